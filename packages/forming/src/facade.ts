@@ -15,8 +15,8 @@ import {
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
+  setLife,
   type SnapshotTaken,
-  withLife,
 } from "@quorate/runtime";
 import { Links } from "./links.ts";
 
@@ -58,7 +58,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
       change: (wish, options) =>
         this.#call(options, (replica, left) => replica.members.change(wish, left)),
     });
-    withLife(this, this.life);
+    setLife(this, this.life);
   }
 
   get id(): NodeId {

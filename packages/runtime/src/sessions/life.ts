@@ -1,10 +1,16 @@
-/** What the users of a replica must know if an instance is behind it, which outlasts replicas and groups. */
+/**
+ * The state of an instance that the users of its replica need. An instance outlasts its replicas, and
+ * can even move to another group, while its users keep one `Replica` object.
+ */
 export class InstanceLife {
-  /** How many groups it has been in. Sessions, terms and indexes mean something in only one of them. */
+  /**
+   * How many groups the instance has been in. A session, a term or an index is valid only while this
+   * number stays the same.
+   */
   originCount = 1;
-  /** Whether its replica is being replaced. The state then goes back to its beginning, and calls wait. */
+  /** Whether the replica is being replaced. The state then goes back to its beginning, and calls wait. */
   isRejoining = false;
-  /** The sessions that are closed when it ends. */
+  /** The sessions to close when the instance ends. */
   readonly sessions: Set<{ close(options: { timeoutMs: number }): Promise<void> }> = new Set();
   readonly #stops = new Set<() => Promise<void>>();
   #isEnding = false;
@@ -16,13 +22,13 @@ export class InstanceLife {
     return () => void this.#stops.delete(stop);
   }
 
-  /** The process is about to end. Resolves once all have stopped who wanted to know. */
+  /** Calls the functions that were given to `onEnding`, and resolves once all of them have settled. */
   async stopWork(): Promise<void> {
     this.#isEnding = true;
     await Promise.allSettled(Array.from(this.#stops, (stop) => stop()));
   }
 
-  /** Never rejects: a session that stays open expires. */
+  /** Closes `sessions`. Never rejects, since a session that stays open expires. */
   async closeSessions(timeoutMs: number): Promise<void> {
     const sessions = [...this.sessions];
     this.sessions.clear();
@@ -30,15 +36,22 @@ export class InstanceLife {
   }
 }
 
-/** The property of such a replica. The same in every copy of the library. */
+/**
+ * The key under which a replica carries its `InstanceLife`. Published functions such as `openSession`
+ * are given only a replica, which another copy or version of this library may have started. So
+ * neither this key nor the names of the members of `InstanceLife` may change.
+ */
 const key = Symbol.for("quorate.instanceLife");
 
-/** Says that `life` is behind `replica`. */
-export function withLife<Replica extends object>(replica: Replica, life: InstanceLife): Replica {
-  return Object.defineProperty(replica, key, { value: life });
+/** Marks `replica` as that of the instance with `life`. */
+export function setLife(replica: object, life: InstanceLife): void {
+  Object.defineProperty(replica, key, { value: life });
 }
 
-/** Undefined for the replica of a fixed member. */
+/**
+ * Returns the state of the instance behind `replica`, or undefined for a fixed member. Call this once,
+ * where a replica is handed in, and pass the result on: a wrapper of the replica does not carry it.
+ */
 export function lifeOf(replica: object): InstanceLife | undefined {
   const property: TypedPropertyDescriptor<InstanceLife> | undefined =
     Object.getOwnPropertyDescriptor(replica, key);

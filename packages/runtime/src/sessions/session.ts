@@ -86,7 +86,7 @@ export async function openSession(replica: Proposer, options: SessionOptions): P
       "a session needs a replica: await startReplica(…) first",
     );
   }
-  const session = new ReplicaSession(replica, options);
+  const session = new ReplicaSession(replica, lifeOf(replica), options);
   await session.open();
   return session;
 }
@@ -95,8 +95,9 @@ export async function openSession(replica: Proposer, options: SessionOptions): P
 const instanceTtlMs = 120_000;
 
 /**
- * Opens a session for as long as its process runs. Instances come and go all day, so with the `life` of one,
- * it is closed at the end, or else soon forgotten.
+ * Opens a session that lasts as long as its process. Instances come and go all day, so a session
+ * that is given the `life` of an instance is closed when the instance ends, and expires soon if the
+ * instance is killed.
  */
 export async function openOwnSession(
   replica: Proposer,
@@ -106,6 +107,7 @@ export async function openOwnSession(
   if (life === undefined) return openSession(replica, options);
   const session = new ReplicaSession(
     replica,
+    life,
     { ...options, ttlMs: instanceTtlMs },
     instanceTtlMs / 2,
   );
@@ -117,7 +119,7 @@ export async function openOwnSession(
 /** How the group identifies a session, and the numbers of its commands. */
 interface Identity {
   readonly id: LogIndex;
-  /** That of the instance when the session was opened. */
+  /** The instance's `originCount` when the session was opened. */
   readonly originCount: number | undefined;
   readonly window: SequenceWindow;
 }
@@ -136,12 +138,13 @@ class ReplicaSession implements Session {
 
   constructor(
     replica: Proposer,
+    life: InstanceLife | undefined,
     { clock, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
     idleMsMax: number = Infinity,
   ) {
     this.#idleMsMax = idleMsMax;
     this.#clock = clock;
-    this.#life = lifeOf(replica);
+    this.#life = life;
     this.#ttlMs = ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
     within(1, 60_000, "retryMs", retryMs);

@@ -11,7 +11,9 @@ import {
   type Clock,
   type CompanionHost,
   explain,
+  type InstanceLife,
   type LibraryHost,
+  lifeOf,
   type ProposalOptions,
   type ReadOptions,
   type Routine,
@@ -38,6 +40,12 @@ export class Group {
   readonly clock: Clock;
   readonly replica: Host["replica"];
   readonly node: Host["node"];
+  /**
+   * The state of the instance behind `replica`. Undefined for a fixed member.
+   *
+   * @internal
+   */
+  readonly life: InstanceLife | undefined;
   /** The default timeout of a call, in milliseconds. */
   readonly timeoutMs: number;
   /** The error with which the member refuses calls once it has ended. Undefined until then. */
@@ -55,6 +63,7 @@ export class Group {
     this.clock = clock;
     this.replica = host.replica;
     this.node = host.node;
+    this.life = lifeOf(host.replica);
     this.timeoutMs = timeoutMs;
   }
 

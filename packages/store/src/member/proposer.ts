@@ -6,11 +6,9 @@ import {
   decodeSessionCommand,
   decodeSessionResult,
   encodeSessionCommand,
-  lifeOf,
   openOwnSession,
   type Proposer,
   type Session,
-  withLife,
 } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
@@ -117,8 +115,8 @@ export class OnceProposer {
   }
 
   async #open(): Promise<void> {
-    const { timeoutMs } = this.#group;
-    const [clock, life] = [this.#clock, lifeOf(this.#replica)];
+    const { life, timeoutMs } = this.#group;
+    const clock = this.#clock;
     this.#isOpening = true;
     do {
       const opened = await openOwnSession(this.#replica, life, { clock, timeoutMs }).catch(
@@ -139,17 +137,15 @@ export class OnceProposer {
  * group between two attempts, and each attempt must suit the group in which it is made.
  */
 function guarded(group: Group, views: Views): Proposer {
-  const { replica } = group;
-  const life = lifeOf(replica);
+  const { replica, life } = group;
   if (life === undefined) return replica;
-  const proposer: Proposer = {
+  return {
     propose(command, options) {
       const refusal = group.end === undefined ? refusalOf(command, views) : undefined;
       return refusal === undefined ? replica.propose(command, options) : Promise.reject(refusal);
     },
     status: () => replica.status(),
   };
-  return withLife(proposer, life);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expected, type LogIndex, RaftError } from "@quorate/core";
-import { CallDeadline, checkCallOptions, lifeOf } from "@quorate/runtime";
+import { CallDeadline, checkCallOptions } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
 import type { Group } from "../group/group.ts";
 import { Waiters } from "../group/waiters.ts";
@@ -68,7 +68,7 @@ export class Views {
 
   /** How many groups this member has been in. */
   get originCount(): number {
-    return lifeOf(this.#group.replica)?.originCount ?? 1;
+    return this.#group.life?.originCount ?? 1;
   }
 
   /**

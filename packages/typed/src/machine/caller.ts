@@ -3,6 +3,7 @@ import {
   CallDeadline,
   type CallOptions,
   type Clock,
+  type InstanceLife,
   lifeOf,
   openOwnSession,
   type Proposer,
@@ -31,6 +32,8 @@ const formatMs = 1000;
 export class Caller {
   readonly #definition: Definition;
   readonly #replica: ReplicatedReplica;
+  /** The state of the instance behind the replica. Undefined for a fixed member. */
+  readonly #life: InstanceLife | undefined;
   readonly #clock: Clock;
   readonly #formats: Formats;
   /** The format that the replica has switched to. It is known before there is a session. */
@@ -45,6 +48,7 @@ export class Caller {
   constructor(definition: Definition, replica: ReplicatedReplica, clock: Clock, formats: Formats) {
     this.#definition = definition;
     this.#replica = replica;
+    this.#life = lifeOf(replica);
     this.#clock = clock;
     this.#formats = formats;
     this.#local = localCopyOf(replica);
@@ -74,7 +78,7 @@ export class Caller {
 
   /** How many groups the replica has been in. */
   get #originCount(): number {
-    return lifeOf(this.#replica)?.originCount ?? 1;
+    return this.#life?.originCount ?? 1;
   }
 
   /** Makes `call` again if it was refused while the replica changed its group. */
@@ -125,7 +129,7 @@ export class Caller {
   /** The replica, which is as good as closed once it is in another group than it is now. */
   #inThisGroup(): Proposer {
     const [replica, originCount] = [this.#replica, this.#originCount];
-    if (lifeOf(replica) === undefined) return replica;
+    if (this.#life === undefined) return replica;
     return {
       propose: (command, options) =>
         originCount === this.#originCount
@@ -165,7 +169,7 @@ export class Caller {
           "the replica was started with another state machine",
         );
       }
-      const session = await openOwnSession(proposer, lifeOf(replica), {
+      const session = await openOwnSession(proposer, this.#life, {
         clock: this.#clock,
         timeoutMs,
       });
