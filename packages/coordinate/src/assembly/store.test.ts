@@ -3,6 +3,7 @@ import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { VirtualTime } from "../../../runtime/test/virtual-time.ts";
+import { storeOn } from "../facade/view.ts";
 import { beforeClose } from "../front/close-hooks.ts";
 import { assembleStore, type StoreAssembly, type StorePorts, type StoreProgram } from "./store.ts";
 
@@ -70,8 +71,14 @@ test.each([
 });
 
 test("the status of a group of one is current as soon as the store is open", async () => {
-  const { member } = await new Process().open();
-  expect(member.status().format.used).toBeGreaterThan(1);
+  let format = 0;
+  await new Process().open({
+    front(platform, member) {
+      format = member.status().format.used;
+      return storeOn(platform, member);
+    },
+  });
+  expect(format).toBeGreaterThan(1);
 });
 
 test("a store that is given up after its replica has started releases the replica", async () => {
