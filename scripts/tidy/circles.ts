@@ -4,7 +4,7 @@ import { type Finding, isShipped, type SourceText } from "./source.ts";
 
 /**
  * Shipped files do not import one another in a circle, not even for a type or on demand. Reports each import
- * that closes one.
+ * that closes one. The linter's `import/no-cycle` does not follow `import()`, and knip ignores types.
  */
 export function noCircles(files: readonly SourceText[]): readonly Finding[] {
   const unvisited = new Map(files.filter(isShipped).map((file) => [file.path, file]));

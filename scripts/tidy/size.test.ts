@@ -24,10 +24,20 @@ test("functionSize refuses a function of 71 lines, and not one of 70", () => {
   for (const head of ["function f() ", "const f = () => ", "class C { f() "]) {
     const tail = head.startsWith("class") ? " }" : ";";
     expect(functionSize({ path, text: head + body(71) + tail }), head).toMatchObject([
-      { line: 1, rule: "function-size", message: "f has 71 lines, at most 70" },
+      { line: 1, rule: "function-size", message: "f has 71 lines of code, at most 70" },
     ]);
     expect(functionSize({ path, text: head + body(70) + tail }), head).toEqual([]);
   }
+});
+
+test("comments and blank lines count towards no limit, but text that looks like them does", () => {
+  const prose = "// A reason.\n\n/**\n * A description.\n */\n".repeat(100);
+  const findings = (code: string): readonly unknown[] => {
+    const file = { path, text: `function f() {\n${code}${lines(68)}}` };
+    return [...fileSize(file), ...functionSize(file)];
+  };
+  expect(findings(prose)).toEqual([]);
+  expect(findings(`f(\`${prose}\`);\n`)).toHaveLength(2);
 });
 
 test("functionSize lets a group of tests be long, and no test in it", () => {
