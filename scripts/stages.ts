@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runScript, runTool } from "./child.ts";
+import { checkDeadCode } from "./dead-code.ts";
 import { checkExamples } from "./examples.ts";
 import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
@@ -41,9 +42,7 @@ export const checks: readonly Stage[] = [
   },
   {
     name: "dead-code",
-    async run() {
-      return verdictOf([await runTool("knip", ["--no-progress"])]);
-    },
+    run: () => checkDeadCode(root),
   },
   {
     name: "tidy",

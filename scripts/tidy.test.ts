@@ -9,13 +9,11 @@ test("tidy applies every rule and sorts what it finds", () => {
   ];
   expect(tidy(files).map(({ path, line, rule }) => `${path}:${line} ${rule}`)).toEqual([
     "packages/core/src/a.ts:1 import-rows",
-    "packages/core/src/a.ts:1 no-dead-files",
     "packages/core/src/a.ts:1 invariant-numbers",
     "packages/core/src/a.ts:2 documented",
     "packages/core/src/a.ts:2 house-words",
     "packages/wal/src/b.ts:1 plain-forms",
     "packages/wal/src/b.ts:1 room-order",
-    "packages/wal/src/b.ts:1 no-dead-files",
     "packages/wal/src/b.ts:2 documented",
   ]);
 });

@@ -1,6 +1,5 @@
 import { changelogBreaksNothing } from "./tidy/changelog.ts";
 import { noCircles } from "./tidy/circles.ts";
-import { noDeadFiles } from "./tidy/dead-files.ts";
 import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { documented, plainForms } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
@@ -48,7 +47,6 @@ const fileRules: readonly FileRule[] = [
 
 const treeRules: readonly TreeRule[] = [
   manifestsAgree,
-  noDeadFiles,
   invariantNumbers,
   variablesTested,
   changelogBreaksNothing,

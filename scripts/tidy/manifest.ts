@@ -11,11 +11,6 @@ export interface Manifest {
   readonly isPrivate: boolean;
   readonly dependencies: ReadonlyMap<string, string>;
   readonly devDependencies: ReadonlyMap<string, string>;
-  /** The commands or scripts, by name. */
-  readonly scripts: ReadonlyMap<string, string>;
-  readonly bin: ReadonlyMap<string, string>;
-  /** The source files in `exports`, relative to the manifest's folder. */
-  readonly sources: readonly string[];
 }
 
 /** Parses a package.json. Throws `SyntaxError` if it is not JSON. */
@@ -30,9 +25,6 @@ export function readManifest(file: SourceText): Manifest {
     isPrivate: at(json, "private") === true,
     dependencies: textsOf(at(json, "dependencies")),
     devDependencies: textsOf(at(json, "devDependencies")),
-    scripts: textsOf(at(json, "scripts")),
-    bin: textsOf(at(json, "bin")),
-    sources: sourcesOf(at(json, "exports")),
   };
 }
 
@@ -41,9 +33,4 @@ export function readReferences(file: SourceText): readonly string[] {
   return listOf(at(parseJson(file.text), "references")).flatMap(
     (reference) => textAt(reference, "path") ?? [],
   );
-}
-
-function sourcesOf(json: unknown): readonly string[] {
-  if (typeof json !== "object" || json === null) return [];
-  return Object.values(json).flatMap((entryPoint) => textAt(entryPoint, "@quorate/source") ?? []);
 }
