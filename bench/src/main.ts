@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { fullCatchUp, measureCatchUp, quickCatchUp } from "./catch-up/measure-catch-up.ts";
-import { drawCharts } from "./charts/draw-charts.ts";
 import { measureCoreCatchUp } from "./core-catch-up.ts";
 import { measureCoreThroughput } from "./core-throughput.ts";
 import { measureCounts } from "./counts/count-figures.ts";
@@ -142,7 +141,9 @@ async function main(): Promise<void> {
     return;
   }
   if (values.charts) {
-    drawCharts(values.json.map(readReport), chartsPath, console.log);
+    // The plotting library is loaded only here, to keep it out of a process that measures.
+    const { drawCharts } = await import("./charts/draw-charts.ts");
+    await drawCharts(values.json.map(readReport), chartsPath, console.log);
     return;
   }
   const parts = await measureChosen(values);

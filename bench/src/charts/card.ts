@@ -1,96 +1,68 @@
+import { parse, View } from "vega";
+import { compile, type Config, type TopLevelSpec } from "vega-lite";
 import type { Report } from "../report.ts";
-import { inFont, line, mark, type Point, text, textWidth } from "./marks.ts";
-import { cardBorder, cardColor, floorColor, quietInk, type SeriesStyle } from "./style.ts";
-import { element } from "./svg.ts";
 
-/** One item of a legend; without a look, it stands for the floor. */
-export interface LegendItem {
-  readonly name: string;
-  readonly look: SeriesStyle | undefined;
-}
-
-/** Everything in a chart except the drawing itself. */
+/** A chart, without the style that all charts share. */
 export interface Card {
   readonly title: string;
-  readonly subtitle: string;
-  readonly legend: readonly LegendItem[];
-  /** The height of the drawing, in pixels. */
-  readonly bodyHeight: number;
-  /** The source of the figures. */
-  readonly report: Report;
+  /** The lines below the title. */
+  readonly notes: readonly string[];
+  /** The data and how it is drawn, in Vega-Lite. */
+  readonly plot: TopLevelSpec;
 }
 
-/** The width of every chart, in pixels. */
-export const cardWidth = 860;
-/** The margin on either side, in pixels. */
-export const cardMargin = 24;
-const legendTop = 76;
-const legendRowHeight = 20;
-const legendSize = 12;
-/** The width of the symbol of an item, in pixels. */
-const keyWidth = 18;
+/** The width that the panels of a chart share, in pixels. */
+export const plotWidth = 720;
 
-/** An SVG file: `card` around the result of `draw`, which receives the upper edge of the free space. */
-export function drawCard(card: Card, draw: (top: number) => readonly string[]): string {
-  const places = placeLegend(card.legend);
-  const bodyTop = (places.at(-1)?.y ?? legendTop) + 22;
-  const height = bodyTop + card.bodyHeight + 34;
-  const frame = element("rect", {
-    x: 0.5,
-    y: 0.5,
-    width: cardWidth - 1,
-    height: height - 1,
-    rx: 6,
-    fill: cardColor,
-    stroke: cardBorder,
-  });
-  const size = { width: cardWidth, height, viewBox: `0 0 ${cardWidth} ${height}` };
-  const head = {
-    xmlns: "http://www.w3.org/2000/svg",
-    ...size,
-    role: "img",
-    "aria-label": card.title,
-  };
-  const x = cardMargin;
-  const content = [
-    frame,
-    inFont([
-      text({ x, y: 32 }, card.title, { size: 17, bold: true }),
-      text({ x, y: 52 }, card.subtitle, { color: quietInk }),
-      ...card.legend.flatMap((item, position) => drawItem(places[position] ?? { x, y: 0 }, item)),
-      ...draw(bodyTop),
-      text({ x, y: height - 14 }, sourceOf(card.report), { size: 10.5, color: quietInk }),
-    ]),
-  ];
-  return `${element("svg", head, content)}\n`;
-}
+/** The colours of Okabe and Ito, which colour-blind readers can distinguish. The first is Quorate's. */
+export const colors: string[] = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#d55e00"];
 
-/** The position of each item in a legend, with as many per row as fit. */
-function placeLegend(items: readonly LegendItem[]): readonly Point[] {
-  let at = { x: cardMargin, y: legendTop };
-  return items.map(({ name }) => {
-    const width = keyWidth + textWidth(name, legendSize);
-    if (at.x > cardMargin && at.x + width > cardWidth - cardMargin) {
-      at = { x: cardMargin, y: at.y + legendRowHeight };
-    }
-    const place = at;
-    at = { ...at, x: at.x + width + 18 };
-    return place;
-  });
-}
+const grey = "#59636e";
 
-function drawItem({ x, y }: Point, { name, look }: LegendItem): readonly string[] {
-  return [drawKey({ x, y: y - 4 }, look), text({ x: x + keyWidth, y }, name, { size: legendSize })];
-}
+/** The style of a line that shows the best possible value. */
+export const floorStyle: { color: string; strokeDash: number[] } = {
+  color: grey,
+  strokeDash: [4, 3],
+};
 
-function drawKey({ x, y }: Point, look: SeriesStyle | undefined): string {
-  if (look !== undefined) return mark({ x: x + 6, y }, look);
-  return line({ x, y }, { x: x + 13, y }, floorColor, "4 3");
+const config: Config = {
+  // With a background of its own, a chart is legible on a dark page too.
+  background: "white",
+  padding: 24,
+  font: "Helvetica, Arial, sans-serif",
+  view: { stroke: null, continuousWidth: plotWidth, continuousHeight: 280 },
+  range: { category: colors },
+  title: {
+    anchor: "start",
+    fontSize: 17,
+    offset: 16,
+    subtitleColor: grey,
+    subtitlePadding: 8,
+    subtitleLineHeight: 17,
+  },
+  axis: {
+    gridColor: "#e4e8ec",
+    labelColor: grey,
+    labelFontSize: 11,
+    labelLimit: 0,
+    titleColor: grey,
+    titleFontWeight: "normal",
+  },
+  header: { title: null, labelFontSize: 12, labelFontWeight: "bold" },
+  legend: { title: null, orient: "top", columns: 3, labelFontSize: 12, labelLimit: 0 },
+  point: { size: 70, opacity: 1 },
+  text: { fontSize: 10, color: grey },
+};
+
+/** Renders a chart as the text of an SVG file, with a line on the machine that measured the report. */
+export async function drawCard({ title, notes, plot }: Card, report: Report): Promise<string> {
+  const subtitle = [...notes, sourceOf(report)];
+  const { spec } = compile({ ...plot, title: { text: title, subtitle } }, { config });
+  return `${await new View(parse(spec), { renderer: "none" }).toSVG()}\n`;
 }
 
 function sourceOf({ machine, effort }: Report): string {
   const { processor = "unknown processor", cores, node } = machine;
-  const where = `${processor}, ${cores} cores, Node.js ${node}`;
   const how = effort === "quick" ? ", a quick run" : "";
-  return `${where}${how}. npm run bench -- --charts, see docs/performance.md`;
+  return `${processor}, ${cores} cores, Node.js ${node}${how}.`;
 }

@@ -53,11 +53,13 @@ function newReport(figures: readonly Figure[]): Report {
   return { machine, effort: "quick", figures, missing: [] };
 }
 
-function draw(reports: readonly Report[]): { files: Map<string, string>; lines: string[] } {
+async function draw(
+  reports: readonly Report[],
+): Promise<{ files: Map<string, string>; lines: string[] }> {
   const directory = mkdtempSync(join(tmpdir(), "quorate-charts-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const lines: string[] = [];
-  drawCharts(reports, directory, (line) => lines.push(line));
+  await drawCharts(reports, directory, (line) => lines.push(line));
   const names = readdirSync(directory).sort();
   return {
     files: new Map(names.map((name) => [name, readFileSync(join(directory, name), "utf8")])),
@@ -65,8 +67,8 @@ function draw(reports: readonly Report[]): { files: Map<string, string>; lines: 
   };
 }
 
-test("drawCharts draws each chart from the report that has its figures", () => {
-  const { files } = draw([newReport(core), newReport(whole), newReport(counts)]);
+test("drawCharts draws each chart from the report that has its figures", async () => {
+  const { files } = await draw([newReport(core), newReport(whole), newReport(counts)]);
   expect([...files.keys()]).toEqual([
     "core.svg",
     "elections.svg",
@@ -79,11 +81,11 @@ test("drawCharts draws each chart from the report that has its figures", () => {
     expect(svg).not.toMatch(/NaN|undefined|Infinity/);
     expect(svg.length).toBeLessThan(60_000);
   }
-  expect(files.get("throughput.svg")).toContain("a &lt;peer> &amp; &quot;co&quot;");
+  expect(files.get("throughput.svg")).toContain("a &lt;peer&gt; &amp; &quot;co&quot;");
 });
 
-test("drawCharts leaves a chart out, and says so, if no report has its figures", () => {
-  const { files, lines } = draw([newReport(counts)]);
+test("drawCharts leaves a chart out, and says so, if no report has its figures", async () => {
+  const { files, lines } = await draw([newReport(counts)]);
   expect([...files.keys()]).toEqual(["messages.svg"]);
   expect(lines.filter((line) => line.startsWith("left out: "))).toHaveLength(4);
 });

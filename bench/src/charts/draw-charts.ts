@@ -1,42 +1,44 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "../report.ts";
+import { type Card, drawCard } from "./card.ts";
 import { coreChart } from "./core-chart.ts";
 import { electionChart } from "./election-chart.ts";
 import { latencyChart } from "./latency-chart.ts";
 import { loadChart } from "./load-chart.ts";
 import { throughputChart } from "./throughput-chart.ts";
 
-/** A chart in the documentation, and the function that draws it from a report with the right figures. */
+/** A chart in the documentation, and the function that makes it from a report with the right figures. */
 interface Chart {
   readonly file: string;
-  readonly draw: (report: Report) => string | undefined;
+  readonly cardOf: (report: Report) => Card | undefined;
   /** The options of the benchmark that measures its figures. */
   readonly source: string;
 }
 
 const charts: readonly Chart[] = [
-  { file: "throughput.svg", draw: throughputChart, source: "--peers --whole" },
-  { file: "lone-write.svg", draw: latencyChart, source: "--peers --whole" },
-  { file: "core.svg", draw: coreChart, source: "--peers --core" },
-  { file: "elections.svg", draw: electionChart, source: "--core" },
-  { file: "messages.svg", draw: loadChart, source: "--counts" },
+  { file: "throughput.svg", cardOf: throughputChart, source: "--peers --whole" },
+  { file: "lone-write.svg", cardOf: latencyChart, source: "--peers --whole" },
+  { file: "core.svg", cardOf: coreChart, source: "--peers --core" },
+  { file: "elections.svg", cardOf: electionChart, source: "--core" },
+  { file: "messages.svg", cardOf: loadChart, source: "--counts" },
 ];
 
 /** Draws each chart into `directory`, from the first of `reports` that has its figures. */
-export function drawCharts(
+export async function drawCharts(
   reports: readonly Report[],
   directory: string,
   log: (line: string) => void,
-): void {
+): Promise<void> {
   mkdirSync(directory, { recursive: true });
-  for (const { file, draw, source } of charts) {
+  for (const { file, cardOf, source } of charts) {
     const path = join(directory, file);
-    const svg = reports.map(draw).find((drawn) => drawn !== undefined);
-    if (svg === undefined) {
+    const report = reports.find((each) => cardOf(each) !== undefined);
+    const card = report && cardOf(report);
+    if (report === undefined || card === undefined) {
       log(`left out: ${path}: no report has its figures, which ${source} measures`);
     } else {
-      writeFileSync(path, svg);
+      writeFileSync(path, await drawCard(card, report));
       log(`drawn: ${path}`);
     }
   }

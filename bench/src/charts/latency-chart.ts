@@ -1,124 +1,59 @@
-import { scaleLog } from "d3-scale";
-import { type Figure, short } from "../figure.ts";
+import { short } from "../figure.ts";
 import type { Report } from "../report.ts";
-import { type Area, bottomAxis } from "./axis.ts";
-import { cardMargin, cardWidth, drawCard } from "./card.ts";
-import { line, mark, text } from "./marks.ts";
+import { type Card, floorStyle, plotWidth } from "./card.ts";
 import { settingOf } from "./setting.ts";
-import { floorColor, lookAt, quietInk } from "./style.ts";
-import { element } from "./svg.ts";
-import { legendOf, systemsOf, valueOf } from "./systems.ts";
-
-const rowHeight = 25;
-const panelGap = 30;
-/** The ticks for times in milliseconds. */
-const tickMs = [0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500];
-
-/** The two figures for writes of one size by a single client. */
-interface LoneWrite {
-  readonly bytes: number;
-  readonly median: Figure;
-  readonly p99: Figure;
-}
+import { systemsOf, valuesOf } from "./systems.ts";
 
 /** How long a single client's write takes in the product and in its peers, compared to the minimum. */
-export function latencyChart(report: Report): string | undefined {
-  const writes = loneWritesOf(report);
-  const [first] = writes;
-  if (first === undefined) return undefined;
-  const systems = systemsOf(writes.map(({ median }) => median));
-  const { floor } = first.median;
-  const floorName = `floor: ${floor?.name ?? ""}, ${short(floor?.value ?? 0)} ms`;
-  const card = {
-    title: "A lone write: median and 99th percentile",
-    subtitle:
-      "From propose to commit with one client, three voters, data sync on. " +
-      "Filled: median. Hollow: 99th percentile.",
-    legend: [
-      ...legendOf(systems),
-      ...(floor === undefined ? [] : [{ name: floorName, look: undefined }]),
-    ],
-    bodyHeight: systems.length * rowHeight + 70,
-    report,
-  };
-  const values = writes.flatMap(({ median, p99 }) =>
-    systems.flatMap((system) => [valueOf(median, system)?.value, valueOf(p99, system)?.value]),
-  );
-  const known = [...values, floor?.value].filter((value) => value !== undefined);
-  const domain = [Math.min(...known) / 1.25, Math.max(...known) * 1.3] as const;
-  const width = (cardWidth - 2 * cardMargin - panelGap * (writes.length - 1)) / writes.length;
-  return drawCard(card, (cardTop) =>
-    writes.flatMap((write, position) => {
-      const left = cardMargin + position * (width + panelGap);
-      const top = cardTop + 26;
-      const bottom = top + systems.length * rowHeight;
-      return drawPanel({ left, right: left + width, top, bottom }, domain, write, systems);
-    }),
-  );
-}
-
-function loneWritesOf(report: Report): readonly LoneWrite[] {
+export function latencyChart(report: Report): Card | undefined {
   const figures = report.figures.filter(
     ({ group, name, peers = [] }) =>
       group === "latency" && name.startsWith("lone write") && peers.length > 0,
   );
-  return figures.flatMap((median) => {
-    if (!median.name.endsWith("median")) return [];
-    const p99 = figures.find(
-      ({ name }) => name === median.name.replace("median", "99th percentile"),
-    );
-    return p99 === undefined ? [] : [{ bytes: settingOf(median).bytes ?? 0, median, p99 }];
+  const medians = figures.filter(({ name }) => name.endsWith("median"));
+  const values = medians.flatMap((figure) => {
+    const tailName = figure.name.replace("median", "99th percentile");
+    const tails = figures.filter(({ name }) => name === tailName).flatMap(valuesOf);
+    const panel = { bytes: settingOf(figure).bytes, floor: figure.floor?.value };
+    return valuesOf(figure).flatMap(({ name: system, value: median }) => {
+      const p99 = tails.find(({ name }) => name === system)?.value;
+      return p99 === undefined ? [] : [{ ...panel, system, median, p99, label: short(median) }];
+    });
   });
-}
-
-function drawPanel(
-  area: Area,
-  domain: readonly [number, number],
-  { bytes, median, p99 }: LoneWrite,
-  systems: readonly string[],
-): string[] {
-  const { left, right, top, bottom } = area;
-  const x = scaleLog().domain(domain).range([left, right]);
-  const ticks = tickMs.filter((tick) => tick >= domain[0] && tick <= domain[1]);
-  const title = { x: (left + right) / 2, y: top - 10 };
-  return [
-    ...bottomAxis(area, x, everySecond(ticks), "ms, logarithmic"),
-    text(title, `${bytes} B`, { size: 12.5, bold: true, anchor: "middle" }),
-    ...(median.floor === undefined
-      ? []
-      : [
-          line(
-            { x: x(median.floor.value), y: top },
-            { x: x(median.floor.value), y: bottom },
-            floorColor,
-            "4 3",
-          ),
-        ]),
-    ...systems.flatMap((system, order) => {
-      const [half, most] = [valueOf(median, system)?.value, valueOf(p99, system)?.value];
-      if (half === undefined || most === undefined) return [];
-      const look = lookAt(order);
-      const y = top + (order + 0.5) * rowHeight;
-      const name = `${system}: ${short(half)} ms, 99th percentile ${short(most)} ms`;
-      const bar = { x: x(half), y: y - 1, width: x(most) - x(half), height: 2, fill: look.color };
-      return [
-        element("g", {}, [
-          element("title", {}, [name]),
-          element("rect", bar),
-          mark({ x: x(most), y }, look, true),
-          mark({ x: x(half), y }, look),
-          text({ x: x(half) - 9, y: y + 4 }, short(half), {
-            size: 10,
-            color: quietInk,
-            anchor: "end",
-          }),
-        ]),
-      ];
-    }),
-  ];
-}
-
-/** Omits every second tick if there are so many that their labels would touch. */
-function everySecond(ticks: readonly number[]): readonly number[] {
-  return ticks.length <= 8 ? ticks : ticks.filter((_, position) => position % 2 === 0);
+  if (values.length === 0) return undefined;
+  const floor = medians[0]?.floor;
+  const bySystem = { field: "system", title: null, scale: { domain: systemsOf(medians) } };
+  const row = { y: bySystem, color: { ...bySystem, legend: null } };
+  return {
+    title: "A lone write: median and 99th percentile",
+    notes: [
+      "From propose to commit with one client, three voters, data sync on.",
+      "Filled: median. Hollow: 99th percentile.",
+      ...(floor ? [`The dashed line is the floor: ${floor.name}, ${short(floor.value)} ms.`] : []),
+    ],
+    plot: {
+      data: { values },
+      facet: { column: { field: "bytes", header: { labelExpr: "datum.value + ' B'" } } },
+      spec: {
+        width: plotWidth / medians.length - 50,
+        height: { step: 28 },
+        encoding: {
+          x: {
+            field: "median",
+            type: "quantitative",
+            title: "ms, logarithmic",
+            axis: { values: [0.1, 0.3, 1, 3, 10, 30, 100, 300], labelExpr: "datum.value" },
+            scale: { type: "log", nice: false, padding: 16 },
+          },
+        },
+        layer: [
+          { mark: { type: "rule", ...floorStyle }, encoding: { x: { field: "floor" } } },
+          { mark: { type: "rule", size: 2 }, encoding: { ...row, x2: { field: "p99" } } },
+          { mark: { type: "point", filled: true }, encoding: row },
+          { mark: { type: "point", fill: "white" }, encoding: { ...row, x: { field: "p99" } } },
+          { mark: { type: "text", dy: -11 }, encoding: { y: bySystem, text: { field: "label" } } },
+        ],
+      },
+    },
+  };
 }
