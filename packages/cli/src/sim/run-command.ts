@@ -107,7 +107,8 @@ async function campaign(settings: SimSettings): Promise<number> {
   const stop = new AbortController();
   const onInterrupt = (): void => stop.abort();
   process.once("SIGINT", onInterrupt);
-  const progress = new Progress(subject);
+  const lengthMs = minutes === undefined ? Number.POSITIVE_INFINITY : minutes * 60_000;
+  const progress = new Progress(subject, range.last - range.first + 1, lengthMs);
   const report = new FailureReport(subject, list, (text) => {
     progress.clear();
     print(text);
@@ -118,7 +119,7 @@ async function campaign(settings: SimSettings): Promise<number> {
       subject,
       ...range,
       without: failing,
-      lengthMs: minutes === undefined ? Number.POSITIVE_INFINITY : minutes * 60_000,
+      lengthMs,
       jobCount: jobs,
       shrinks: shrink,
       signal: stop.signal,
@@ -186,10 +187,15 @@ const ticksPerHour = 36_000;
 /** One line with the progress of a campaign, updated repeatedly. */
 class Progress {
   readonly #subject: Subject;
+  readonly #seedCount: number;
+  readonly #lengthMs: number;
   #shown = 0;
 
-  constructor(subject: Subject) {
+  /** The campaign ends after `seedCount` seeds or `lengthMs`, either of which may be infinite. */
+  constructor(subject: Subject, seedCount: number, lengthMs: number) {
     this.#subject = subject;
+    this.#seedCount = seedCount;
+    this.#lengthMs = lengthMs;
   }
 
   show({ runCount, elapsedMs, eventCount, tickCount, failureCount, coverage }: Tally): void {
@@ -200,12 +206,17 @@ class Progress {
     const seconds = elapsedMs / 1000;
     const kinds = kindsOf(this.#subject);
     const seen = kinds.filter((kind) => coverage.has(kind)).length;
+    const totalMs = Math.min(this.#lengthMs, (elapsedMs * this.#seedCount) / runCount);
+    const secondsLeft = Math.max(0, totalMs / 1000 - seconds);
+    const left = Number.isFinite(secondsLeft) ? `, about ${secondsLeft.toFixed(0)} s left` : "";
     const line =
       `${this.#subject.level} ${seconds.toFixed(0)} s: ${runCount} seeds, ` +
       `${rate(runCount, seconds / 60)}/min, ${rate(eventCount, seconds)} events/s, ` +
       `${(tickCount / ticksPerHour).toFixed(1)} simulated h, ` +
       `${seen} of ${kinds.length} kinds seen, ${failureCount} failed`;
-    process.stderr.write(isTerminal ? `\r\u001B[K${line}` : `${line}\n`);
+    // A line that wraps cannot be erased. A terminal that does not know its width reports 0.
+    const fitted = line.slice(0, (process.stderr.columns || Infinity) - left.length - 1);
+    process.stderr.write(isTerminal ? `\r\u001B[K${fitted}${left}` : `${line}${left}\n`);
   }
 
   clear(): void {
