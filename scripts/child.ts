@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { v8Flags } from "./suite/v8-flags.ts";
 import { root } from "./tree.ts";
 
@@ -28,6 +29,8 @@ export interface RunOptions {
    * @default false: the output is collected
    */
   readonly show?: boolean;
+  /** Called with each line of the collected output as it arrives. */
+  readonly onLine?: (line: string) => void;
   /** Variables besides those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /**
@@ -90,6 +93,7 @@ export function run(
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding("utf8");
       stream?.on("data", (chunk: string) => chunks.push(chunk));
+      if (stream && options.onLine) createInterface(stream).on("line", options.onLine);
     }
     const end = (ok: boolean, how: string): void => {
       clearTimeout(timer);

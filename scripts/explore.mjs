@@ -2,6 +2,7 @@
 // Searches every schedule of a small group: `--nodes 3 --terms 2 --entries 1 --crashes 1`. Build first.
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { Progress } from "@quorate/scripts/progress";
 import { Counterexample, describeBound, explore } from "quorate/sim";
 
 const usage = `usage: npm run explore -- [--nodes N] [--terms N] [--entries N] [--crashes N|any]
@@ -31,17 +32,33 @@ function main() {
   };
   console.log(`${describeBound(bound)}; ${values["writes-max"]} writes under way`);
   const begin = Date.now();
-  const report = explore(bound, {
+  const limits = {
     writesMax: count(values["writes-max"]),
     gatherMax: count(values["gather-max"]),
     statesMax: count(values["states-max"]),
-    onProgress: (progress) => console.log(describe(progress, begin)),
-  });
+  };
+  const report = exploreWithProgress(bound, limits, begin);
   console.log(describe(report, begin));
   const covered = report.complete
     ? "complete: every schedule within the bound keeps every invariant"
     : `not complete: every schedule of up to ${report.depth} steps keeps every invariant`;
   console.log(covered);
+}
+
+/** The number of states is unknown until the search ends, so the time left is that until their limit. */
+function exploreWithProgress(bound, limits, begin) {
+  const progress = new Progress("states, up to the limit", limits.statesMax);
+  const onProgress = (report) => {
+    progress.advanceTo(report.states);
+    progress.print(describe(report, begin));
+  };
+  try {
+    const report = explore(bound, { ...limits, onProgress });
+    progress.advanceTo(report.states);
+    return report;
+  } finally {
+    progress.end();
+  }
 }
 
 function count(text) {

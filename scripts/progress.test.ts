@@ -55,3 +55,15 @@ test("a tool that never lets timers run shows its progress too", () => {
   progress.advance();
   expect(written.at(-1)).toBe("seeds: 1 of 2, 0:40 elapsed, about 0:40 left\n");
 });
+
+test("a part of a step gives an estimate, and the parts add up to the step", () => {
+  const { written, progress } = start(1);
+  progress.advanceTo(0.1);
+  vi.advanceTimersByTime(30_000);
+  for (let tenth = 2; tenth <= 10; tenth++) progress.advance(0.1);
+  progress.end();
+  expect(written.slice(1)).toEqual([
+    "seeds: 0 of 1, 0:30 elapsed, about 4:30 left\n",
+    "seeds: 1 of 1, 0:30 elapsed\n",
+  ]);
+});

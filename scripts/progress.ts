@@ -36,14 +36,19 @@ export class Progress {
 
   /** Counts `count` more steps as done. This also updates the line if the caller never lets timers run. */
   advance(count = 1): void {
-    this.#done += count;
+    this.advanceTo(this.#done + count);
+  }
+
+  /** Sets how many steps are done. A fraction stands for a step under way, and improves the estimate. */
+  advanceTo(done: number): void {
+    this.#done = Math.min(done, this.#total);
     this.#showIfDue();
   }
 
-  /** Prints `line` to the standard output. On a terminal, it appears above the line with the progress. */
-  print(line: string): void {
+  /** Prints `line`, by default to the standard output. On a terminal, it appears above the progress. */
+  print(line: string, log: (line: string) => void = console.log): void {
     if (this.#isTerminal) this.#output.write(eraseLine);
-    console.log(line);
+    log(line);
     if (this.#isTerminal) this.#show();
   }
 
@@ -69,11 +74,13 @@ export class Progress {
 
   #summary(): string {
     const elapsed = formatDuration(performance.now() - this.#startedAt);
-    return `${this.#label}: ${this.#done} of ${this.#total}, ${elapsed} elapsed`;
+    // A sum of fractions can fall just short of a whole number.
+    const done = Math.floor(this.#done + 1e-6);
+    return `${this.#label}: ${done} of ${this.#total}, ${elapsed} elapsed`;
   }
 
   #estimate(): string {
-    if (this.#done === 0 || this.#done >= this.#total) return "";
+    if (this.#done === 0 || this.#done >= this.#total || this.#total === Infinity) return "";
     const stepMs = (performance.now() - this.#startedAt) / this.#done;
     return `, about ${formatDuration(stepMs * (this.#total - this.#done))} left`;
   }

@@ -1,4 +1,5 @@
 import type { Ended } from "./child.ts";
+import type { Progress } from "./progress.ts";
 
 /** One thing that is checked. */
 export interface Stage {
@@ -61,6 +62,14 @@ export async function runStages(
     tallies.push(tests ?? { passed: ok ? 1 : 0, failures: ok ? [] : [name] });
   }
   return totalOf(tallies);
+}
+
+/** The same `stages`, each of which advances `progress` by one step when it ends. */
+export function counted(stages: readonly Stage[], progress: Progress): readonly Stage[] {
+  return stages.map(({ name, run }) => ({
+    name,
+    run: () => run().finally(() => progress.advance()),
+  }));
 }
 
 /**

@@ -1,8 +1,9 @@
-import { runStages, type Stage, summary, type Tally, totalOf } from "./stage.ts";
+import { Progress } from "./progress.ts";
+import { counted, runStages, type Stage, summary, type Tally, totalOf } from "./stage.ts";
 import { checks, longChecks } from "./stages.ts";
 import { type Choice, choiceOf } from "./suite/choice.ts";
 import { longTestFiles } from "./suite/long.ts";
-import { partOf } from "./suite/projects.ts";
+import { isWithin, partOf } from "./suite/projects.ts";
 import { partlyVariable } from "./suite/repeats.ts";
 import { readTree } from "./tree.ts";
 import { runVitest } from "./vitest-run.ts";
@@ -33,39 +34,56 @@ async function run({ stages, quick, long }: Choice): Promise<Tally> {
   const last = stages.filter(({ name }) => name === "platforms");
   const longs = stages.filter((stage) => longChecks.includes(stage) && !last.includes(stage));
   const others = stages.filter((stage) => !makers.includes(stage) && !longChecks.includes(stage));
-  const { whole, partly } = longTestFiles(long, readTree);
-  const quickTests = testStages("", quick, {});
-  const longTests = testStages("long ", [...whole, ...partly], {
-    LONG: "1",
-    [partlyVariable]: partly.join("\n"),
-  });
+  const tree = readTree();
+  const { whole, partly } = longTestFiles(long, () => tree);
+  const longFiles = [...whole, ...partly];
+  const quickFiles = tree.filter(
+    ({ path }) => /(?<!\.long)\.test\.ts$/.test(path) && quick.some((each) => isWithin(path, each)),
+  );
+  const env = { LONG: "1", [partlyVariable]: partly.join("\n") };
   return totalOf([
     await runStages(makers, console.log),
-    await runInTwoLanes([...quickTests.real, ...quickTests.pure, ...others]),
-    await runInTwoLanes([...longTests.real, ...longTests.pure, ...longs]),
+    await runInTwoLanes(
+      { prefix: "", paths: quick, fileCount: quickFiles.length, env: {} },
+      others,
+    ),
+    await runInTwoLanes(
+      { prefix: "long ", paths: longFiles, fileCount: longFiles.length, env },
+      longs,
+    ),
     await runStages(last, console.log),
   ]);
 }
 
-/** The stages, one at most of each kind, that run the tests in `paths`. */
-function testStages(
-  prefix: string,
-  paths: readonly string[],
-  env: Readonly<Record<string, string>>,
-): Record<"pure" | "real", readonly Stage[]> {
-  const stageOf = (name: string, part: readonly string[]): Stage[] =>
-    part.length === 0 ? [] : [{ name: prefix + name, run: () => runVitest(part, env) }];
-  return {
-    pure: stageOf("pure", partOf(paths, ["pure"])),
-    real: stageOf("real", partOf(paths, ["real", "alone"])),
-  };
+/** Tests that run at the same size. */
+interface Tests {
+  /** What the names of their stages begin with. */
+  readonly prefix: string;
+  readonly paths: readonly string[];
+  /** The number of test files in `paths`. */
+  readonly fileCount: number;
+  readonly env: Readonly<Record<string, string>>;
 }
 
 /**
- * Whichever lane is free takes the next stage. Those that often wait come first, so that those that only
- * compute use the processors meanwhile.
+ * Runs the tests and `others`. Whichever lane is free takes the next stage. The tests that often wait come
+ * first, so that the stages that only compute use the processors meanwhile.
  */
-async function runInTwoLanes(stages: readonly Stage[]): Promise<Tally> {
-  const left = stages.values();
-  return totalOf(await Promise.all([runStages(left, console.log), runStages(left, console.log)]));
+async function runInTwoLanes(
+  { prefix, paths, fileCount, env }: Tests,
+  others: readonly Stage[],
+): Promise<Tally> {
+  if (paths.length + others.length === 0) return totalOf([]);
+  const progress = new Progress(`${prefix}test files and checks`, fileCount + others.length);
+  const stageOf = (name: string, part: readonly string[]): Stage[] =>
+    part.length === 0 ? [] : [{ name: prefix + name, run: () => runVitest(part, env, progress) }];
+  const left = [
+    ...stageOf("real", partOf(paths, ["real", "alone"])),
+    ...stageOf("pure", partOf(paths, ["pure"])),
+    ...counted(others, progress),
+  ].values();
+  const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line));
+  const tallies = await Promise.all([lane(), lane()]);
+  progress.end();
+  return totalOf(tallies);
 }

@@ -1,9 +1,11 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { outputOf, runTool } from "./child.ts";
+import { Progress } from "./progress.ts";
 import { root } from "./tree.ts";
 import { packedProgram } from "./upgrade/program.ts";
+import { followProgress, progressReporter } from "./vitest-run.ts";
 
 const tests = join(root, "packages/cli/test");
 
@@ -19,20 +21,33 @@ async function main([revision = "-", ...rest]: readonly string[]): Promise<numbe
     return 2;
   }
   const folder = await mkdtemp(join(tmpdir(), "quorate-upgrade-"));
+  const files = (await readdir(join(tests, "e2e"))).filter((name) =>
+    /^upgrade.*\.test\.ts$/.test(name),
+  );
+  const progress = new Progress("packing and test files", 1 + files.length);
   try {
     const words = ["rev-parse", "--verify", "--short=7", `${revision}^{commit}`];
     const commit = (await outputOf("git", words)).trim();
     const path = join(isKept ? join(tests, "released") : folder, `${commit}.mjs.br`);
-    console.log(`packing ${commit} into ${path} …`);
+    progress.print(`packing ${commit} into ${path} …`);
     await writeFile(path, await packedProgram(commit, folder));
+    progress.advance();
     process.env["UPGRADE_FROM"] = path;
     // A revision from before instances or hosts leaves their files without a test.
-    const args = ["run", join(tests, "e2e/upgrade"), "--passWithNoTests"];
-    return (await runTool("vitest", args, { show: true, env: { LONG: "1" } })).ok ? 0 : 1;
+    const args = [
+      "run",
+      join(tests, "e2e/upgrade"),
+      "--passWithNoTests",
+      "--reporter=default",
+      progressReporter,
+    ];
+    const onLine = followProgress(progress, (line) => progress.print(line));
+    return (await runTool("vitest", args, { onLine, env: { LONG: "1" } })).ok ? 0 : 1;
   } catch (error) {
-    console.error(error instanceof Error ? error.message : error);
+    progress.print(error instanceof Error ? error.message : String(error), console.error);
     return 1;
   } finally {
+    progress.end();
     await rm(folder, { recursive: true, force: true });
   }
 }

@@ -3,17 +3,38 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { type Ended, runTool } from "./child.ts";
 import { at, listOf, parseJson, textAt } from "./json.ts";
+import type { Progress } from "./progress.ts";
 import type { Tally, Verdict } from "./stage.ts";
 import { root } from "./tree.ts";
+
+/** The argument that makes Vitest print the lines that `followProgress` reads. */
+export const progressReporter: string = `--reporter=${join(root, "scripts/suite/progress-reporter.mjs")}`;
+
+/**
+ * Returns a reader for the lines of Vitest's output. It advances `progress` by one step for each test file,
+ * and passes the lines that are not about progress to `onOther`.
+ */
+export function followProgress(
+  progress: Progress,
+  onOther: (line: string) => void,
+): (line: string) => void {
+  return (line) => {
+    const [, share] = /^\[progress\] (\S+)$/.exec(line) ?? [];
+    if (share === undefined) onOther(line);
+    else progress.advance(Number(share));
+  };
+}
 
 /** Runs the tests in `paths`, with the variables of `env`. Only if one fails are there details. */
 export async function runVitest(
   paths: readonly string[],
   env: Readonly<Record<string, string>>,
+  progress: Progress,
 ): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");
+    const lines: string[] = [];
     const ended = await runTool(
       "vitest",
       [
@@ -21,14 +42,15 @@ export async function runVitest(
         "--allowOnly=false",
         "--reporter=minimal",
         "--reporter=json",
+        progressReporter,
         `--outputFile.json=${report}`,
         ...paths.map((path) => join(root, path)),
       ],
-      { timeoutMs: 40 * 60_000, env },
+      { timeoutMs: 40 * 60_000, env, onLine: followProgress(progress, (line) => lines.push(line)) },
     );
     const tests = tallyOf(readReport(report), ended);
     const ok = tests.failures.length === 0;
-    return { ok, details: ok ? "" : ended.output, tests };
+    return { ok, details: ok ? "" : lines.join("\n"), tests };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
 import { ProcessGroup, withGroup } from "./process-group.ts";
+import { inSteps } from "./progress.ts";
 import { Samples } from "./samples.ts";
 
 /** How a group loses its leader. */
@@ -24,10 +25,10 @@ const restMs = 2500;
 /** Measures how long groups with default options have no leader, for each way to lose one. */
 export async function measureFailover(dir: string, count: number): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const [voters, losses] of [
+  for (const [voters, losses] of inSteps([
     [3, ["killed", "vanished", "closed"]],
     [5, ["killed"]],
-  ] as const) {
+  ] as const)) {
     const start = (groupDir: string): Promise<ProcessGroup> =>
       ProcessGroup.start(voters, groupDir, tickMs);
     await withGroup(dir, start, async (group) => {

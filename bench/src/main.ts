@@ -22,6 +22,7 @@ import { measureFailoverPeers } from "./peers/failover-peers.ts";
 import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
+import { log, measureInOrder } from "./progress.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
@@ -178,7 +179,7 @@ interface Values extends Omit<Choice, "minutes" | "only"> {
 
 async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
   if (values.etcd) {
-    return [await withRunDir(values.dir, (dir) => measureEtcd(dir, values.quick, console.error))];
+    return measureAll(values.dir, [[true, (dir) => measureEtcd(dir, values.quick, log)]]);
   }
   const choice = choiceOf(values);
   if (values.peers) return measureBeside(choice);
@@ -219,93 +220,56 @@ function choiceOf(values: Values): Choice {
 
 /** Measures the five figures, each with its floor, and how they change as logs, groups and time grow. */
 async function measureAlone(choice: Choice): Promise<Figure[]> {
-  const figures: Figure[] = [];
-  if (choice.core) {
-    figures.push(...measureElections(choice.quick ? 200 : 3000));
-    figures.push(...measureMessages());
-    figures.push(...measureCoreThroughput(choice.quick ? 64_000 : 640_000));
-    figures.push(...measureCoreCatchUp());
-    figures.push(...(await measureCoreRecorder(choice.quick ? 64_000 : 640_000)));
-  }
-  if (choice.whole) {
-    const effort = choice.quick ? quick : full;
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureWhole(dir, effort))));
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureWholeOverheads(dir, effort))));
-  }
-  if (choice.failover) {
-    const { elections } = choice.quick ? quick : full;
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureFailover(dir, elections))));
-  }
-  if (choice.counts) {
-    const { quick: isQuick } = choice;
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureCounts(dir, isQuick))));
-  }
-  if (choice["catch-up"]) {
-    const effort = choice.quick ? quickCatchUp : fullCatchUp;
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureCatchUp(dir, effort))));
-  }
-  if (choice.growth) {
-    const effort = choice.quick ? quickGrowth : fullGrowth;
-    const measure = (dir: string): Promise<Figure[]> => measureGrowth(dir, effort, choice.minutes);
-    figures.push(...(await withRunDir(choice.dir, measure)));
-  }
-  if (choice.store) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureStore(dir, choice.quick))));
-  }
-  if (choice.locks) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureLocks(dir, choice.quick))));
-  }
-  if (choice.jobs) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureJobs(dir, choice.quick))));
-  }
-  if (choice.typed) {
-    for (const count of [1e3, 1e5, 1e6]) figures.push(...(await measureTypedState(count)));
-  }
-  if (choice.forming) {
-    const effort = choice.quick ? quickForming : fullForming;
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureForming(dir, effort))));
-  }
-  if (choice.skeleton) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureSkeleton(dir, choice.quick))));
-  }
-  if (choice.http) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureHttp(dir, choice.quick))));
-  }
-  if (choice.hosts) {
-    const alone = { only: [], log: console.error };
-    const part = await withRunDir(choice.dir, (dir) => measureHosts(dir, choice.quick, alone));
-    figures.push(...part.figures);
-  }
-  if (choice.spread) {
-    figures.push(...(await withRunDir(choice.dir, (dir) => measureSpread(dir, choice.quick))));
-  }
+  const { quick: isQuick, minutes } = choice;
+  const effort = isQuick ? quick : full;
+  const entryCount = isQuick ? 64_000 : 640_000;
+  const parts = await measureAll<readonly Figure[]>(choice.dir, [
+    [choice.core, async () => [...measureElections(isQuick ? 200 : 3000), ...measureMessages()]],
+    [choice.core, async () => [...measureCoreThroughput(entryCount), ...measureCoreCatchUp()]],
+    [choice.core, () => measureCoreRecorder(entryCount)],
+    [choice.whole, (dir) => measureWhole(dir, effort)],
+    [choice.whole, (dir) => measureWholeOverheads(dir, effort)],
+    [choice.failover, (dir) => measureFailover(dir, effort.elections)],
+    [choice.counts, (dir) => measureCounts(dir, isQuick)],
+    [choice["catch-up"], (dir) => measureCatchUp(dir, isQuick ? quickCatchUp : fullCatchUp)],
+    [choice.growth, (dir) => measureGrowth(dir, isQuick ? quickGrowth : fullGrowth, minutes)],
+    [choice.store, (dir) => measureStore(dir, isQuick)],
+    [choice.locks, (dir) => measureLocks(dir, isQuick)],
+    [choice.jobs, (dir) => measureJobs(dir, isQuick)],
+    ...[1e3, 1e5, 1e6].map((count) => [choice.typed, () => measureTypedState(count)] as const),
+    [choice.forming, (dir) => measureForming(dir, isQuick ? quickForming : fullForming)],
+    [choice.skeleton, (dir) => measureSkeleton(dir, isQuick)],
+    [choice.http, (dir) => measureHttp(dir, isQuick)],
+    [choice.hosts, async (dir) => (await measureHosts(dir, isQuick, { only: [], log })).figures],
+    [choice.spread, (dir) => measureSpread(dir, isQuick)],
+  ]);
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
-  return figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
+  return parts.flat().sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
 }
 
 /** Measures the figures that other systems have, too: first for the core, and then for the whole product. */
 async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
-  const parts: PeerFigures[] = [];
-  const peers = { only: choice.only, log: (line: string): void => console.error(line) };
+  const peers = { only: choice.only, log };
   const effort = choice.quick ? quick : full;
-  if (choice.core) {
-    const [rounds, seconds] = choice.quick ? [2, 0.2] : [5, 0.5];
-    parts.push(await measureCorePeers(rounds, seconds, peers));
-  }
-  if (choice.whole) {
-    parts.push(await withRunDir(choice.dir, (dir) => measureWholePeers(dir, effort, peers)));
-  }
-  if (choice.server) {
-    parts.push(await withRunDir(choice.dir, (dir) => measureServerPeers(dir, effort, peers)));
-  }
-  if (choice.failover) {
-    const { elections } = effort;
-    parts.push(await withRunDir(choice.dir, (dir) => measureFailoverPeers(dir, elections, peers)));
-  }
-  if (choice.hosts) {
-    parts.push(await withRunDir(choice.dir, (dir) => measureHosts(dir, choice.quick, peers)));
-  }
-  return parts;
+  const [rounds, seconds] = choice.quick ? [2, 0.2] : [5, 0.5];
+  return measureAll(choice.dir, [
+    [choice.core, () => measureCorePeers(rounds, seconds, peers)],
+    [choice.whole, (dir) => measureWholePeers(dir, effort, peers)],
+    [choice.server, (dir) => measureServerPeers(dir, effort, peers)],
+    [choice.failover, (dir) => measureFailoverPeers(dir, effort.elections, peers)],
+    [choice.hosts, (dir) => measureHosts(dir, choice.quick, peers)],
+  ]);
+}
+
+type Measurement<T> = readonly [isChosen: boolean, measure: (dir: string) => Promise<T>];
+
+/** Runs the measurements that are chosen, each in a directory of its own below `parent`. */
+function measureAll<T>(parent: string, measurements: readonly Measurement<T>[]): Promise<T[]> {
+  return measureInOrder(
+    measurements.flatMap(([isChosen, measure]) =>
+      isChosen ? [() => withRunDir(parent, measure)] : [],
+    ),
+  );
 }
 
 /** Calls `work` with a new directory below `parent`, which is removed afterwards. */

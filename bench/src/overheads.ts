@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import type { Figure } from "./figure.ts";
 import { ProcessGroup } from "./process-group.ts";
+import { inSteps } from "./progress.ts";
 import type { RecorderLoad } from "./recorder-worker.ts";
 import type { ReplicaSettings } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
@@ -60,7 +61,9 @@ const overheads: readonly Overhead[] = [
 /** Measures the cost of optional features of replicas: two groups take turns under a load of many clients. */
 export async function measureWholeOverheads(dir: string, effort: Effort): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const overhead of overheads) figures.push(...(await measureWhole(overhead, dir, effort)));
+  for (const overhead of inSteps(overheads)) {
+    figures.push(...(await measureWhole(overhead, dir, effort)));
+  }
   return figures;
 }
 

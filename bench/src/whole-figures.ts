@@ -7,6 +7,7 @@ import {
   measureRoundTrip,
 } from "./floors.ts";
 import { ProcessGroup, withGroup } from "./process-group.ts";
+import { inSteps } from "./progress.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
 
@@ -25,7 +26,7 @@ const defaultTickMs = 100;
 /** Measures the whole product: a separate process for each replica, real files, data sync on, loopback. */
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
   const figures = await measureFirstWrites(dir, effort);
-  for (const voters of [3, 5, 7]) {
+  for (const voters of inSteps([3, 5, 7])) {
     const start = (groupDir: string): Promise<ProcessGroup> =>
       ProcessGroup.start(voters, groupDir, tickMs);
     await withGroup(dir, start, async (group) => {

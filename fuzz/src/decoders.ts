@@ -3,6 +3,7 @@ import { catalogTargets } from "./catalog-targets.ts";
 import { coordinationTargets } from "./coordination-targets.ts";
 import { newDiskTargets } from "./disk-targets.ts";
 import { etcdPortTargets } from "./etcd-port-targets.ts";
+import { type Extent, over } from "./extent.ts";
 import { flightTargets } from "./flight-targets.ts";
 import { linkTargets } from "./link-targets.ts";
 import { newDraw } from "./mutation.ts";
@@ -15,9 +16,6 @@ import { newOrderedStoreTargets } from "./ordered-store-targets.ts";
 import { newStoreTargets } from "./store-targets.ts";
 import { type TargetReport, tryTarget } from "./target.ts";
 import { wireTargets } from "./wire-targets.ts";
-
-/** How much to test: a number of inputs over all targets, or a duration. */
-export type Extent = { readonly inputCount: number } | { readonly seconds: number };
 
 /**
  * Tests everything that reads bytes. The inputs for each target depend only on `seed` and the target's name.
@@ -62,16 +60,6 @@ export async function tryDecoders(
     Error.stackTraceLimit = stackTraceLimit;
   }
   return reports;
-}
-
-/** Returns a function that says whether a target has used up its part of the total. */
-function over(extent: Extent, part: number): (inputCount: number) => boolean {
-  if ("inputCount" in extent) {
-    const least = Math.ceil(extent.inputCount * part);
-    return (inputCount) => inputCount >= least;
-  }
-  const endMs = performance.now() + 1000 * extent.seconds * part;
-  return () => performance.now() >= endMs;
 }
 
 /** FNV-1a. */

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Transport } from "./attacker.ts";
+import { type Extent, over } from "./extent.ts";
 import { attackHttpPort } from "./hostile-client.ts";
 import { attackPeerPort } from "./hostile-peer.ts";
 import { type Draw, newDraw } from "./mutation.ts";
@@ -40,7 +41,7 @@ interface AttackSurface {
  * more memory than `memoryGrowthMax`.
  */
 export async function attackLivePorts(
-  extent: { readonly inputCount: number } | { readonly seconds: number },
+  extent: Extent,
   seed: number,
   onReport: (report: LiveReport) => void = () => {},
 ): Promise<LiveReport[]> {
@@ -103,23 +104,20 @@ function frontsOf({ ports }: ServeProcess, secrets: Secrets | undefined): Attack
 async function attackFront(
   node: ServeProcess,
   { name, share, attack }: AttackSurface,
-  extent: { readonly inputCount: number } | { readonly seconds: number },
+  extent: Extent,
   seed: number,
 ): Promise<LiveReport> {
   const before = await node.memoryBytes();
   const startMs = performance.now();
   let inputCount = 0;
   let healthMsMax = 0;
-  const isOver = (): boolean =>
-    "inputCount" in extent
-      ? inputCount >= extent.inputCount * share
-      : performance.now() - startMs >= extent.seconds * share * 1000;
+  const isOver = over(extent, share);
   const attackers = peerIds.map(async (who) => {
     const draw = newDraw(Math.imul(seed + 1, 0x9e37_79b1) ^ who);
-    while (!isOver()) inputCount += await attack(draw, who);
+    while (!isOver(inputCount)) inputCount += await attack(draw, who);
   });
   const watch = (async (): Promise<void> => {
-    while (!isOver()) {
+    while (!isOver(inputCount)) {
       healthMsMax = Math.max(healthMsMax, await node.healthMs());
       await new Promise((done) => setTimeout(done, askMs));
     }

@@ -1,7 +1,9 @@
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { Progress } from "@quorate/scripts/progress";
 import { tryDecoders } from "./decoders.ts";
+import type { Extent } from "./extent.ts";
 import { attackLivePorts, memoryGrowthMax } from "./live.ts";
 
 // `npm run fuzz`: sends hostile inputs to everything that reads bytes, and to the ports of real nodes.
@@ -20,10 +22,6 @@ function numberIn(text: string | undefined, least: number, most: number): number
 
 function mebis(bytes: number): string {
   return `${(bytes / 2 ** 20).toFixed(0)} MiB`;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 /** The memory that this process uses after a garbage collection, in bytes, without what is kept for reuse. */
@@ -49,12 +47,32 @@ async function campaign(argv: readonly string[]): Promise<void> {
   if ((inputs === undefined) === (minutes === undefined)) throw new RangeError(usage);
   const seed = numberIn(values.seed, 0, 0xffff_ffff) ?? Date.now() % 0x1_0000_0000;
   const live = (numberIn(values["live-share"], 0, 100) ?? 10) / 100;
-  print(`seed ${seed}`);
+  process.stdout.write(`seed ${seed}\n`);
 
-  const decoderPart =
+  const seconds = 60 * (minutes ?? 0);
+  const progress = new Progress(
+    inputs === undefined ? "seconds" : "inputs",
+    Math.ceil(inputs ?? seconds),
+  );
+  const startMs = performance.now();
+  const showTime = (): void => progress.advanceTo((performance.now() - startMs) / 1000);
+  const part = (share: number): Extent =>
     inputs === undefined
-      ? { seconds: 60 * (minutes ?? 0) * (1 - live) }
-      : { inputCount: inputs * (1 - live) };
+      ? { seconds: seconds * share, onInputs: showTime }
+      : { inputCount: inputs * share, onInputs: (count) => progress.advance(count) };
+  try {
+    await tryAll(part(1 - live), part(live), seed, (line) => progress.print(line));
+  } finally {
+    progress.end();
+  }
+}
+
+async function tryAll(
+  decoderPart: Extent,
+  livePart: Extent,
+  seed: number,
+  print: (line: string) => void,
+): Promise<void> {
   const before = ownMemory();
   const decoded = await tryDecoders(
     decoderPart,
@@ -70,8 +88,6 @@ async function campaign(argv: readonly string[]): Promise<void> {
   print(`decoders: ${sum(decoded)} inputs, ${memory}`);
   if (after - before > memoryGrowthMax) throw new Error(`the decoders hold too much: ${memory}`);
 
-  const livePart =
-    inputs === undefined ? { seconds: 60 * (minutes ?? 0) * live } : { inputCount: inputs * live };
   const attacked = await attackLivePorts(livePart, seed, (report) => {
     const [held, holds] = report.memoryBytes;
     const figures = `${report.inputCount} inputs in ${report.seconds.toFixed(1)} s`;

@@ -6,7 +6,16 @@ import { build } from "rolldown";
 import { run } from "../child.ts";
 import { newProject, tarballs } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
-import { runStages, type Stage, type Tally, totalOf, type Verdict, verdictOn } from "../stage.ts";
+import { Progress } from "../progress.ts";
+import {
+  counted,
+  runStages,
+  type Stage,
+  type Tally,
+  totalOf,
+  type Verdict,
+  verdictOn,
+} from "../stage.ts";
 import { root } from "../tree.ts";
 import { linesInBrowser } from "./browser.ts";
 import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
@@ -62,9 +71,12 @@ export async function runPlatforms(
   stages: readonly Stage[],
   print: (line: string) => void,
 ): Promise<Tally> {
-  const left = stages.values();
-  const lanes = Array.from({ length: 2 * availableParallelism() }, () => runStages(left, print));
-  return totalOf(await Promise.all(lanes));
+  const progress = new Progress("platforms", stages.length);
+  const left = counted(stages, progress).values();
+  const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line, print));
+  const tallies = await Promise.all(Array.from({ length: 2 * availableParallelism() }, lane));
+  progress.end();
+  return totalOf(tallies);
 }
 
 async function packed(): Promise<string> {

@@ -1,4 +1,5 @@
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 import { measureConflicts } from "./conflicts.ts";
 import { type Gap, measureGap } from "./entries-behind.ts";
 import { measureSnapshotGap, type SnapshotGap } from "./snapshot-behind.ts";
@@ -49,8 +50,10 @@ export const quickCatchUp: CatchUpEffort = {
 /** Measures how fast followers of a whole group catch up when they come back, and what that costs. */
 export async function measureCatchUp(dir: string, effort: CatchUpEffort): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const gap of effort.gaps) figures.push(...(await measureGap(dir, gap)));
+  for (const gap of inSteps(effort.gaps, 0, 0.5)) figures.push(...(await measureGap(dir, gap)));
   figures.push(await measureConflicts(dir, effort.conflictTerms));
-  for (const gap of effort.snapshots) figures.push(...(await measureSnapshotGap(dir, gap)));
+  for (const gap of inSteps(effort.snapshots, 0.5)) {
+    figures.push(...(await measureSnapshotGap(dir, gap)));
+  }
   return figures;
 }

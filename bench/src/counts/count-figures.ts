@@ -1,5 +1,6 @@
 import { fork } from "node:child_process";
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 import { type ProcessGroup, withGroup } from "../process-group.ts";
 import type { Allocations } from "./allocation-meter.ts";
 import type { CoreSetting } from "./core-allocations.ts";
@@ -59,7 +60,7 @@ async function memoryFigures(group: ProcessGroup): Promise<readonly Figure[]> {
 /** Everything except allocations, for the same writes by an increasing number of clients. */
 async function loadFigures(group: ProcessGroup, rounds: number): Promise<Figure[]> {
   const figures: Figure[] = [];
-  for (const clients of [1, 64, 256, 1024]) {
+  for (const clients of inSteps([1, 64, 256, 1024], 0.3, 0.8)) {
     const writes = clients === 1 ? 200 : clients * 40;
     const counted = await countRounds(group, load(clients, 16, writes), rounds);
     figures.push(...shareFigures(counted, clients));

@@ -4,6 +4,7 @@ import type { Figure } from "../figure.ts";
 import { buildPeers, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "../peers/peer-figures.ts";
 import { residentBytesOf } from "../process-memory.ts";
+import { reportShare } from "../progress.ts";
 import { etcdBuild, Group, quorateProgram } from "./group.ts";
 
 /** What the client does, and with how many calls at a time. */
@@ -107,6 +108,8 @@ async function measureSpeed(
     }
     for (let round = 1; round <= effort.rounds; round++) {
       log(`round ${round} of ${effort.rounds}`);
+      // The measurement of memory, which follows, counts as one more round.
+      reportShare((round - 1) / (effort.rounds + 1));
       for (const [at, setting] of settings.entries()) {
         for (const { group, loads } of running) {
           loads[at]?.push(await load(group, setting, effort.seconds));

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
 import type { Figure, Floor } from "../figure.ts";
+import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { Fleet, StoreProcess } from "./fleet.ts";
 
@@ -38,11 +39,12 @@ const alone = "a store of one";
 
 /** What it takes for instances to come and go, and what they cost while they stay. */
 export async function measureForming(dir: string, effort: FormingEffort): Promise<Figure[]> {
-  return [
-    ...(await measureChanges(dir, effort)),
-    ...(await Fleet.with(dir, (fleet) => measureIdle(dir, fleet, effort))),
-    ...(await Fleet.with(dir, (fleet) => measureReplaced(fleet, effort))),
-  ];
+  const changes = await measureChanges(dir, effort);
+  reportShare(1 / 3);
+  const idle = await Fleet.with(dir, (fleet) => measureIdle(dir, fleet, effort));
+  reportShare(2 / 3);
+  const replaced = await Fleet.with(dir, (fleet) => measureReplaced(fleet, effort));
+  return [...changes, ...idle, ...replaced];
 }
 
 async function measureChanges(dir: string, effort: FormingEffort): Promise<Figure[]> {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "../figure.ts";
 import { ProcessGroup, withGroup } from "../process-group.ts";
+import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { thirdsOf } from "./thirds.ts";
 
@@ -41,6 +42,7 @@ export async function measureMemory(parent: string, minutes: number): Promise<Fi
     const everyMs = Math.min(5000, (minutes * 60_000) / sampleCountMin);
     for (; Date.now() < end; await delay(everyMs)) {
       for (const [id, seen] of looks) seen.push(await lookAt(group, id));
+      reportShare(1 - (end - Date.now()) / (minutes * 60_000));
     }
     const count = await writing;
     const name = `${minutes} min of load, ${Math.round(count / 1000)}k entries of ${bytes} B`;

@@ -9,6 +9,7 @@ import {
 } from "../peers/peer-figures.ts";
 import { peerLauncher } from "../peers/spawn-peer.ts";
 import { residentBytesOf } from "../process-memory.ts";
+import { inSteps, reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { type HostSystem, product, typedProduct, withHosts } from "./hosts.ts";
 import { type Idle, killAndStart, type Outage, watchIdle, writeRate } from "./trials.ts";
@@ -51,8 +52,9 @@ export async function measureHosts(
   const run = { dir, isQuick, log, missing: [...missing] };
   const shared = peersWith("Pebble", ["--pebble"]);
   const figures = await measureMany(run, shared);
+  reportShare(0.3);
   figures.push(...(await measureTyped(run)));
-  for (const groups of busyGroups) {
+  for (const groups of inSteps(busyGroups, 0.5)) {
     figures.push(...(await measureBusy(run, [...shared, ...peersWith("Tan", [])], groups)));
   }
   return { figures, missing: run.missing };

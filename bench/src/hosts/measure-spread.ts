@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "rolldown";
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 
 /** What is counted for each host, by its name in the simulator, with its unit. */
 const kinds = {
@@ -28,7 +29,7 @@ export async function measureSpread(dir: string, isQuick: boolean): Promise<Figu
   const hostCounts = isQuick ? [3, 9] : [3, 9, 27, 81];
   const load = { groupCount: isQuick ? 9 : 81, writeCount: 10 };
   const runs = [];
-  for (const hostCount of hostCounts) runs.push(await countWork({ ...load, hostCount }));
+  for (const hostCount of inSteps(hostCounts)) runs.push(await countWork({ ...load, hostCount }));
   const figures: Figure[] = [];
   for (const [kind, [what, unit]] of Object.entries(kinds)) {
     let total: number | undefined;

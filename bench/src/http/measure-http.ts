@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
+import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { type HttpLoad, writeOverHttp } from "./writers.ts";
 
@@ -47,6 +48,7 @@ async function compare(port: number, floorPort: number, rounds: number): Promise
   const floors: number[] = [];
   const owns: number[] = [];
   for (let round = 0; round < rounds; round++) {
+    reportShare(round / rounds);
     floors.push(await microsPerWrite(floorPort, load));
     owns.push(await microsPerWrite(port, load));
   }

@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import type { Figure } from "../figure.ts";
+import { reportShare } from "../progress.ts";
 import { type CoreSample, type CoreSetting, sampleCore } from "./core-sample.ts";
 import {
   buildPeers,
@@ -104,6 +105,7 @@ export async function measureCorePeers(
   const product = newProduct();
   // The first round only determines how large the samples must be.
   for (let round = 0; round <= rounds; round++) {
+    reportShare(round / (rounds + 1));
     for (const setting of settings) {
       log(`round ${round} of ${rounds}: ${settingName(setting)}`);
       await take(product, setting, seconds);

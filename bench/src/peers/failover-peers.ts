@@ -2,6 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { electionMs, failOver, failoverOf } from "../failover.ts";
 import { ProcessGroup } from "../process-group.ts";
+import { reportShare } from "../progress.ts";
 import { Competitors } from "./competitors.ts";
 import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures } from "./peer-figures.ts";
@@ -56,6 +57,7 @@ export async function measureFailoverPeers(
     }
     for (let round = 1; round <= count; round++) {
       log(`election ${round} of ${count}`);
+      reportShare((round - 1) / count);
       for (const [system, group] of field.groups) {
         await field.attempt(system, async () => {
           system.samples.push(await failOver(group, "killed"));

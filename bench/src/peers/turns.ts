@@ -5,6 +5,7 @@ import type { Figure, Floor } from "../figure.ts";
 import { firstWrites } from "../first-writes.ts";
 import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
 import { ProcessGroup } from "../process-group.ts";
+import { reportShare } from "../progress.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
 import { Competitors } from "./competitors.ts";
@@ -85,6 +86,7 @@ export async function measureTurns(
     const roundDir = mkdtempSync(join(dir, "round-"));
     try {
       log(`round ${round} of ${rounds}`);
+      reportShare((round - 1) / rounds);
       for (const { name, reason } of await measureRound(systems, plan, roundDir)) {
         failed.push({ name, reason: `in round ${round}: ${reason}` });
       }

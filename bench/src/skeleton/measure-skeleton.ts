@@ -1,6 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { Member } from "../store/measure-store.ts";
 
@@ -61,11 +62,15 @@ async function measureLoads(skeleton: Member, replica: Member, rounds: number): 
   await compare("warm-up", 1, 1, 16, 9000, 6000);
   figures.push(await compare("lone write, 16 B", rounds, 1, 16, 1000));
   await compare("warm-up", 1, 256, 256, 2000);
-  for (const [clients, bytes] of [
-    [256, 16],
-    [1024, 256],
-    [256, 4096],
-  ] as const) {
+  for (const [clients, bytes] of inSteps(
+    [
+      [256, 16],
+      [1024, 256],
+      [256, 4096],
+    ] as const,
+    0,
+    0.6,
+  )) {
     figures.push(await compare(`${clients} clients, ${bytes} B`, rounds, clients, bytes, 1000));
   }
   return figures;

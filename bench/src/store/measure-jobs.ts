@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 import type { JobCosts } from "./job-process.ts";
 import { figureOf } from "./measure-store.ts";
 
@@ -19,7 +20,7 @@ export async function measureJobs(dir: string, isQuick: boolean): Promise<Figure
   const children: ChildProcess[] = [];
   const figures: Figure[] = [];
   try {
-    for (const [kind, own] of Object.entries(variables)) {
+    for (const [kind, own] of inSteps(Object.entries(variables))) {
       const program = new URL("job-process.js", import.meta.url);
       const env = { ...process.env, ...own };
       const child = fork(program, ["2000", isQuick ? "6000" : "30000"], { env, execArgv: [] });

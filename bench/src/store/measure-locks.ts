@@ -5,6 +5,7 @@ import { at } from "@quorate/core";
 import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
 import { buildPeers, npmProgram } from "../peers/peer-builds.ts";
+import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { figureOf, Member } from "./measure-store.ts";
 
@@ -25,6 +26,7 @@ export async function measureLocks(dir: string, isQuick: boolean): Promise<Figur
       await first.ask("lead");
       resigned.push(await timeMove(first, next, () => first.ask("resign")));
       killed.push(await timeMove(first, next, () => first.kill()));
+      reportShare((round + 1) / rounds);
     }
     figures.push(figureOf("lead moves after an orderly end", "ms", resigned));
     figures.push(figureOf("lead moves after kill -9 of the Raft leader", "ms", killed));

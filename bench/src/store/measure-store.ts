@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { at } from "@quorate/core";
 import { freePorts } from "@quorate/app/testing";
 import type { Figure } from "../figure.ts";
+import { inSteps } from "../progress.ts";
 import { Samples } from "../samples.ts";
 
 /** A process with a replica, which does one of its tasks at a time. */
@@ -82,7 +83,7 @@ async function measureGroup(bare: Member, store: Member[], rounds: number): Prom
     const value = new Samples(floors.slice(1)).median;
     figures.push({ ...figureOf(name, unit, owns.slice(1)), floor: { name: floorName, value } });
   };
-  for (const clients of [1024, 64, 1]) {
+  for (const clients of inSteps([1024, 64, 1], 0, 0.5)) {
     const write = (member: Member) => () =>
       member.ask("write", Math.min(1e5, 1000 * clients), clients);
     await compare(`writes, ${clients} clients`, "/s", "a bare replica", write(bare), write(leader));

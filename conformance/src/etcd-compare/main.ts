@@ -1,6 +1,7 @@
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { etcdBuild, quorateProgram } from "@quorate/bench/etcd-group";
 import { buildPeers, type PeerProgram } from "@quorate/bench/peer-builds";
+import { Progress } from "@quorate/scripts/progress";
 import { Coverage } from "./coverage.ts";
 import { describe, type Episode, type Plan, runEpisode } from "./episode.ts";
 import { recordedSeeds, saveRecording } from "./recording.ts";
@@ -51,6 +52,9 @@ async function main(): Promise<number> {
   if (!values.record) {
     for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => interrupt.abort());
   }
+  const progress = values.record
+    ? new Progress("episodes", recordedSeeds.length)
+    : new Progress("seconds", Math.ceil(minutes * 60));
   const plan: Plan = {
     signal: interrupt.signal,
     etcd,
@@ -58,9 +62,13 @@ async function main(): Promise<number> {
     stepCount,
     pace,
     coverage: new Coverage(),
-    log: values.verbose ? console.log : undefined,
+    log: values.verbose ? (line) => progress.print(line) : undefined,
   };
-  return values.record ? record(plan) : compare(plan, seed, minutes);
+  try {
+    return await (values.record ? record(plan, progress) : compare(plan, seed, minutes, progress));
+  } finally {
+    progress.end();
+  }
 }
 
 async function buildEtcd(): Promise<PeerProgram | undefined> {
@@ -72,8 +80,14 @@ async function buildEtcd(): Promise<PeerProgram | undefined> {
   return built[0]?.program;
 }
 
-async function compare(plan: Plan, firstSeed: number, minutes: number): Promise<number> {
-  const endMs = performance.now() + minutes * 60_000;
+async function compare(
+  plan: Plan,
+  firstSeed: number,
+  minutes: number,
+  progress: Progress,
+): Promise<number> {
+  const startMs = performance.now();
+  const endMs = startMs + minutes * 60_000;
   const goesOn = (): boolean => performance.now() < endMs && plan.signal?.aborted !== true;
   let [seed, stepCount, differenceCount] = [firstSeed, 0, 0];
   let reportMs = performance.now() + 60_000;
@@ -82,47 +96,56 @@ async function compare(plan: Plan, firstSeed: number, minutes: number): Promise<
   do {
     const episode = await runEpisode(seed++, plan);
     stepCount += episode.steps.length;
-    if (await isDifferent(episode, plan)) differenceCount++;
+    if (await isDifferent(episode, plan, progress)) differenceCount++;
+    progress.advanceTo((performance.now() - startMs) / 1000);
     if (performance.now() > reportMs) {
-      console.log(summary());
+      progress.print(summary());
       reportMs += 60_000;
     }
   } while (goesOn() && differenceCount < differenceCountMax);
-  console.log(`${plan.coverage.report()}\n${summary()}`);
+  progress.print(`${plan.coverage.report()}\n${summary()}`);
   return differenceCount === 0 ? 0 : 1;
 }
 
 /** Prints an episode's difference, if it has one. It does not count if etcd disagrees with itself there. */
-async function isDifferent({ seed, steps, difference }: Episode, plan: Plan): Promise<boolean> {
+async function isDifferent(
+  { seed, steps, difference }: Episode,
+  plan: Plan,
+  progress: Progress,
+): Promise<boolean> {
   if (difference === undefined) return false;
   const what = difference.etcd.crash === undefined ? "the answers differ" : "etcd has crashed";
-  console.log(`Seed ${seed}, step ${steps.length}: ${what}\n${describe(difference)}`);
+  progress.print(`Seed ${seed}, step ${steps.length}: ${what}\n${describe(difference)}`);
   const again = await runEpisode(seed, { ...plan, coverage: new Coverage(), log: undefined });
   const [step, etcd] = again.steps[steps.length - 1] ?? [];
   if (isDeepStrictEqual(step, difference.step) && isDeepStrictEqual(etcd, difference.quorate)) {
-    console.log("  In a second run, etcd gave the answer that Quorate had given.");
+    progress.print("  In a second run, etcd gave the answer that Quorate had given.");
     plan.coverage.add("Also", "answers on which etcd disagreed with itself");
     return false;
   }
-  if (again.steps.length !== steps.length) console.log("  A second run went otherwise.");
+  if (again.steps.length !== steps.length) progress.print("  A second run went otherwise.");
   const options = `--seed ${seed} --steps ${plan.stepCount} --minutes 0 --verbose`;
-  console.log(`  Repeat it with: npm run etcd:compare -- ${options}`);
+  progress.print(`  Repeat it with: npm run etcd:compare -- ${options}`);
   return true;
 }
 
 /** Records etcd beside a second etcd, so that nothing of Quorate, and nothing of chance, gets in. */
-async function record(plan: Plan): Promise<number> {
+async function record(plan: Plan, progress: Progress): Promise<number> {
   const episodes: Episode[] = [];
   for (const seed of recordedSeeds) {
     const episode = await runEpisode(seed, { ...plan, quorate: plan.etcd, stepCount: 400 });
     if (episode.difference !== undefined) {
-      console.error(`etcd disagrees with itself at seed ${seed}:\n${describe(episode.difference)}`);
+      progress.print(
+        `etcd disagrees with itself at seed ${seed}:\n${describe(episode.difference)}`,
+        console.error,
+      );
       return 1;
     }
     episodes.push(episode);
+    progress.advance();
   }
   await saveRecording(episodes);
-  console.log(plan.coverage.report());
+  progress.print(plan.coverage.report());
   return 0;
 }
 

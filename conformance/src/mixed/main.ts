@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { buildPeers, type PeerBuild } from "@quorate/bench/peer-builds";
+import { Progress } from "@quorate/scripts/progress";
 import { EtcdProcess } from "./etcd-members.ts";
 import { type MixedRun, runMixed } from "./mixed-run.ts";
 
@@ -47,17 +48,21 @@ async function main(): Promise<number> {
 }
 
 async function runAll(etcd: EtcdProcess, first: number, count: number): Promise<number> {
-  const log = count === 1 ? console.log : undefined;
+  const progress = new Progress("groups", count);
+  const log = count === 1 ? (line: string) => progress.print(line) : undefined;
   const runs: MixedRun[] = [];
   for (let seed = first; seed < first + count; seed++) {
     try {
       runs.push(await runMixed(seed, etcd, log));
+      progress.advance();
     } catch (error) {
+      progress.end();
       console.error(error);
       console.error(`Repeat it with: npm run mixed -- --seeds 1 --seed ${seed}`);
       return 1;
     }
   }
+  progress.end();
   const sum = (of: (run: MixedRun) => number): number =>
     runs.reduce((total, run) => total + of(run), 0);
   console.log(
