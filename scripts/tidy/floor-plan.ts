@@ -44,7 +44,7 @@ export const floorPlan: FloorPlan = {
     "leases/",
     "member/",
   ],
-  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/"],
+  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/", "assembly/"],
   sim: [
     "engine/",
     "checking/",
