@@ -1,13 +1,11 @@
 import { expected, isJoint, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import {
-  CallDeadline,
   type Clock,
-  delay,
   type InnerHost,
   type InstanceView,
   isLarge,
   type ReplicaStatus,
-  Sleeper,
+  Scope,
 } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
 import { Admissions, lastIdOf } from "./admissions.ts";
@@ -46,7 +44,7 @@ const snapshotMs = 1000;
 export class Autopilot {
   readonly term: Term;
   readonly #deps: AutopilotDeps;
-  readonly #sleeper: Sleeper;
+  readonly #scope: Scope;
   readonly #health = new Health((id) => this.#deps.isUnfit(id));
   readonly #admissions = new Admissions();
   /** Once this entry is applied, so is all that earlier leaders have committed. */
@@ -64,7 +62,7 @@ export class Autopilot {
     this.#deps = deps;
     this.#roster = roster;
     this.#checksum = crc32c(encodeMessage(roster));
-    this.#sleeper = new Sleeper(deps.clock);
+    this.#scope = new Scope(deps.clock);
     this.term = deps.node.term;
     this.#startIndex = deps.replica.status().last.index;
     this.#startedAt = deps.clock.now();
@@ -82,20 +80,20 @@ export class Autopilot {
   /** Resolves once it is stopped. */
   async run(): Promise<void> {
     const { clock, node } = this.#deps;
-    while (this.#sleeper.isRunning) {
+    while (this.#scope.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
       this.#answerHeld();
       const idleMs = isLarge(node.confState) ? largeMs : calmMs;
       const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : turnMs;
       const asleepAt = clock.now();
-      await this.#sleeper.sleep(pauseMs);
+      await this.#scope.idle(pauseMs);
       if (clock.now() - asleepAt > pauseMs + 1000) this.#health.restart(clock.now());
-      if (this.#held.size > 0) await delay(clock, gatherMs);
+      if (this.#held.size > 0) await new Scope(clock).sleep(gatherMs);
     }
   }
 
   stop(): void {
-    this.#sleeper.stop();
+    this.#scope.stop();
     this.#admissions.refuse(notLeading());
     this.#answerHeld();
   }
@@ -103,15 +101,16 @@ export class Autopilot {
   /** Resolves with the id of the instance at `address`: `knownId` if that is still a member, or a new one. */
   async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
     const view = this.#deps.replica.members.list();
-    if (!this.#sleeper.isRunning) return notLeading();
+    if (!this.#scope.isRunning) return notLeading();
     if (knownId !== undefined && view.members.some(({ id }) => id === knownId)) return knownId;
     // Only a later leader can have given out that id.
     if (knownId !== undefined && knownId > lastIdOf(view)) return notLeading();
-    this.#sleeper.wake();
+    this.#scope.wake();
     const admitted = this.#admissions.enter(address);
     // Once it has its id, it connects, and is sent whatever there is.
-    const deadline = new CallDeadline(this.#deps.clock, {}, snapshotMs);
-    await deadline.wait("a snapshot", this.#deps.prepareSnapshot()).catch(expected);
+    await new Scope(this.#deps.clock)
+      .within(snapshotMs, this.#deps.prepareSnapshot())
+      .catch(expected);
     return admitted;
   }
 
@@ -122,13 +121,13 @@ export class Autopilot {
     this.#health.onReport(report, clock.now());
     const asksAgain = this.#released.get(id)?.isTold === true && !report.mayGo;
     if (!isLeaving || asksAgain) this.#released.delete(id);
-    if (isLeaving && !this.#released.has(id) && this.#sleeper.isRunning) {
+    if (isLeaving && !this.#released.has(id) && this.#scope.isRunning) {
       this.#held.get(id)?.();
       const turn = new Promise<void>((resolve) => void this.#held.set(id, resolve));
-      this.#sleeper.wake();
+      this.#scope.wake();
       await turn;
       // The others must hear of it before the leader goes.
-      if (id === node.id) await delay(clock, gatherMs);
+      if (id === node.id) await new Scope(clock).sleep(gatherMs);
     }
     const { commitIndex } = node;
     if (commitIndex < this.#startIndex) throw notLeading();

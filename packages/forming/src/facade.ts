@@ -2,7 +2,6 @@ import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type Answered,
   type Applied,
-  CallDeadline,
   type CallOptions,
   type Clock,
   Events,
@@ -15,8 +14,10 @@ import {
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
+  Scope,
   setLife,
   type SnapshotTaken,
+  WaitQueue,
 } from "@quorate/runtime";
 import { Links } from "./links.ts";
 
@@ -28,9 +29,6 @@ export interface FacadeDeps {
   leave(): Promise<void>;
   close(): Promise<void>;
 }
-
-/** How many calls may wait for the next replica. */
-const waitingCountMax = 65_536;
 
 /**
  * One `Replica` for all those that an instance has in turn. Between two of them, and until the new one has
@@ -44,7 +42,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait; undefined while none need to. */
-  #waiting: Set<() => void> | undefined;
+  #waiting: WaitQueue | undefined;
   /** Whether no other replica will follow, and the error that has ended the instance, if one has. */
   #isOver = false;
   #failure: Error | undefined;
@@ -134,7 +132,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   /** The replica is about to be replaced. */
   suspend(): void {
     if (this.#isOver) return;
-    this.#waiting ??= new Set();
+    this.#waiting ??= new WaitQueue();
     this.life.isRejoining = true;
   }
 
@@ -142,9 +140,8 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   resume(isSameGroup: boolean): void {
     if (!isSameGroup) this.life.originCount += 1;
     this.life.isRejoining = false;
-    const waiting = this.#waiting ?? [];
+    this.#waiting?.notify();
     this.#waiting = undefined;
-    for (const go of waiting) go();
   }
 
   /** No other replica will follow. One that has not caught up gets no call. */
@@ -152,7 +149,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     this.#isOver = true;
     this.#failure ??= failure;
     this.life.isRejoining = false;
-    for (const go of this.#waiting ?? []) go();
+    this.#waiting?.notify();
     if (failure !== undefined) this.#events.emit({ kind: "failed", error: failure });
   }
 
@@ -206,22 +203,16 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   async #later<Options extends CallOptions, Result>(
-    waiting: Set<() => void>,
+    waiting: WaitQueue,
     options: Options,
     make: (replica: Replica<Query, Answer>, options: Options) => Promise<Result>,
     fitsAnyOrigin: boolean,
   ): Promise<Result> {
     const { originCount } = this.life;
-    if (waiting.size >= waitingCountMax) {
-      throw new RaftError("busy", `${waiting.size} calls are waiting`);
+    const scope = Scope.ofCall(this.#deps.clock, options, this.#deps.callTimeoutMs);
+    if (!this.#isOver) {
+      await scope.until("this instance to join its group anew", waiting, () => true);
     }
-    const deadline = new CallDeadline(this.#deps.clock, options, this.#deps.callTimeoutMs);
-    let go = (): void => {};
-    const resumed = new Promise<void>((resolve) => void waiting.add((go = resolve)));
-    if (this.#isOver) go();
-    await deadline
-      .wait("this instance to join its group anew", resumed)
-      .finally(() => waiting.delete(go));
     if (this.#isOver) {
       const reason = "this instance has ended before it had joined its group anew";
       throw new RaftError("closed", reason, { cause: this.#failure });
@@ -230,7 +221,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (!fitsAnyOrigin && originCount !== this.life.originCount) {
       throw new RaftError("unavailable", "this instance has joined another group meanwhile");
     }
-    return make(this.#current.replica, { ...options, ...deadline.leftToWrite() });
+    return make(this.#current.replica, { ...options, ...scope.leftToWrite() });
   }
 
   /** The end of a replica is not that of the instance: its callers may try again. */

@@ -1,6 +1,6 @@
 // The steps of a founding. All must accept, and then the user's `mayFound`; the proposer's log decides.
 import { assert, expected, messageOf, RaftError } from "@quorate/core";
-import { Sleeper } from "@quorate/runtime";
+import { Scope } from "@quorate/runtime";
 import { writeFounderLog } from "./logs.ts";
 import type { Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
@@ -89,7 +89,7 @@ async function refusalOf<Query, Reply>(
 ): Promise<string | undefined> {
   const question: Question = { kind: "found", card: own.card, founding };
   const owing = new Set(founding.founders.slice(1));
-  const sleeper = new Sleeper(options.clock);
+  const scope = new Scope(options.clock);
   const refusals = Promise.all(
     Array.from(owing, async (founder) => {
       const { address } = founder;
@@ -99,11 +99,11 @@ async function refusalOf<Query, Reply>(
       return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
     }),
   );
-  void Promise.allSettled([refusals]).then(() => sleeper.stop());
-  while (sleeper.isRunning) {
+  void Promise.allSettled([refusals]).then(() => scope.stop());
+  while (scope.isRunning) {
     const [slow] = owing;
     notices.onWait(slow && acceptanceOf(slow.address));
-    await sleeper.sleep(glanceMs);
+    await scope.sleep(glanceMs);
   }
   return (await refusals).find((each) => each !== undefined);
 }
@@ -124,7 +124,7 @@ async function verdictOn<Query, Reply>(
 ): Promise<boolean | string> {
   const { mayFound } = parts.settings;
   if (typeof mayFound === "boolean") return mayFound;
-  const sleeper = new Sleeper(parts.options.clock);
+  const scope = new Scope(parts.options.clock);
   let verdict: boolean | string = `it has taken ${hookMs / 1000} s`;
   const ask = async (): Promise<void> => {
     try {
@@ -133,15 +133,15 @@ async function verdictOn<Query, Reply>(
     } catch (error) {
       verdict = messageOf(error);
     }
-    sleeper.stop();
+    scope.stop();
   };
   void ask();
   for (
     let leftMs = hookMs;
-    leftMs > 0 && sleeper.isRunning && parts.isRunning();
+    leftMs > 0 && scope.isRunning && parts.isRunning();
     leftMs -= glanceMs
   ) {
-    await sleeper.sleep(glanceMs);
+    await scope.sleep(glanceMs);
   }
   return verdict;
 }

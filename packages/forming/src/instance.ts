@@ -1,11 +1,9 @@
-import { asError, expected, hasCode, type NodeId, RaftError } from "@quorate/core";
+import { asError, hasCode, type NodeId, RaftError } from "@quorate/core";
 import {
-  CallDeadline,
-  delay,
   type FormingEvent,
   type FormingStatus,
   type Replica,
-  Sleeper,
+  Scope,
   StopSignal,
   whenAborted,
 } from "@quorate/runtime";
@@ -40,7 +38,7 @@ export class Instance<Query, Answer> {
   readonly #facade: ReplicaFacade<Query, Answer>;
   readonly #replicas: Replicas<Query, Answer>;
   readonly #notices: Notices;
-  readonly #sleeper: Sleeper;
+  readonly #scope: Scope;
   /** Ends what a step waits for: an answer, or the start of a replica. */
   readonly #stopped = new StopSignal();
   readonly #running: Promise<void>;
@@ -62,7 +60,7 @@ export class Instance<Query, Answer> {
     const settings = (this.#settings = validateInstanceOptions(options));
     const { zone, host, dataDirLasts: lasts } = settings;
     this.#options = options;
-    this.#sleeper = new Sleeper(clock);
+    this.#scope = new Scope(clock, this.#stopped);
     this.#notices = new Notices(clock, warn, settings.onForming);
     this.#facade = new ReplicaFacade({
       clock,
@@ -139,10 +137,10 @@ export class Instance<Query, Answer> {
         this.#fail(error),
       ));
       await endpoint.open((question) => steps.answer(question));
-      while (this.#sleeper.isRunning) {
+      while (this.#scope.isRunning) {
         const pauseMs = await steps.next();
         await this.#observe(folder);
-        await this.#sleeper.sleep(pauseMs);
+        await this.#scope.idle(pauseMs);
       }
     } catch (error) {
       this.#fail(error);
@@ -152,7 +150,7 @@ export class Instance<Query, Answer> {
   }
 
   #partsWith(folder: Folder): InstanceParts<Query, Answer> {
-    const [options, replicas, sleeper] = [this.#options, this.#replicas, this.#sleeper];
+    const [options, replicas, scope] = [this.#options, this.#replicas, this.#scope];
     const { clock, endpoint } = options;
     const own: OwnCard<Query, Answer> = new OwnCard(options, folder, replicas, () => survey.known);
     const survey = new Survey({
@@ -160,9 +158,9 @@ export class Instance<Query, Answer> {
       endpoint,
       own,
       signal: this.#stopped,
-      onChanged: () => sleeper.wake(),
+      onChanged: () => scope.wake(),
     });
-    const isRunning = (): boolean => sleeper.isRunning;
+    const isRunning = (): boolean => scope.isRunning;
     return {
       options,
       settings: this.#settings,
@@ -179,7 +177,7 @@ export class Instance<Query, Answer> {
     const { member } = this.#replicas;
     if (member?.reporter.isCaughtUp !== true || member === this.#caughtUp) return;
     await folder.dropRemoved();
-    if (!this.#sleeper.isRunning) return;
+    if (!this.#scope.isRunning) return;
     this.#caughtUp = member;
     this.#replicas.resume();
     this.#tell("joined");
@@ -188,7 +186,7 @@ export class Instance<Query, Answer> {
 
   #onReceipt(): void {
     const { member } = this.#replicas;
-    if (member?.reporter.isCaughtUp === true && member !== this.#caughtUp) this.#sleeper.wake();
+    if (member?.reporter.isCaughtUp === true && member !== this.#caughtUp) this.#scope.wake();
   }
 
   #tell(kind: "joined" | "left"): void {
@@ -223,27 +221,23 @@ export class Instance<Query, Answer> {
     const { reporter } = member;
     const beganAt = clock.now();
     // It may be promoted until the leader has heard that it leaves, but not before it has caught up.
-    while (
-      this.#sleeper.isRunning &&
-      !member.isStranded &&
-      (reporter.isCaughtUp || member.hasSeat)
-    ) {
+    while (this.#scope.isRunning && !member.isStranded && (reporter.isCaughtUp || member.hasSeat)) {
       if (reporter.mayGo) return true;
       if (clock.now() - beganAt >= desertedMs && !member.reachesMajority) break;
       if (clock.now() - beganAt >= times.leave) {
         warn(overdue(member.replica.id));
         break;
       }
-      await delay(clock, 10);
+      await new Scope(clock).sleep(10);
     }
     return false;
   }
 
   async #finish(): Promise<void> {
     const { life } = this.#facade;
-    const deadline = new CallDeadline(this.#options.clock, {}, times.lastWork);
+    const scope = new Scope(this.#options.clock);
     const leaving = Promise.all([this.leave(), this.#leaveAgain()]);
-    await Promise.all([deadline.wait("work", life.stopWork()).catch(expected), leaving]);
+    await Promise.all([scope.within(times.lastWork, life.stopWork()), leaving]);
     if (this.#replicas.member?.isInTouch === true) await life.closeSessions(times.lastWrite);
   }
 
@@ -254,16 +248,15 @@ export class Instance<Query, Answer> {
   }
 
   #fail(error: unknown): void {
-    if (!this.#sleeper.isRunning) return;
+    if (!this.#scope.isRunning) return;
     this.#failure = { error };
     this.#stop();
   }
 
   #stop(): void {
-    if (!this.#sleeper.isRunning) return;
+    if (!this.#scope.isRunning) return;
     const error = this.#failure?.error;
     const isQuiet = this.#failure === undefined || hasCode(error, "aborted");
-    this.#sleeper.stop();
     this.#stopped.abort();
     this.#facade.end(isQuiet ? undefined : asError(error));
   }

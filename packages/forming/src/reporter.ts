@@ -1,5 +1,5 @@
 import { expected, isMember, type LogIndex, none, RaftError } from "@quorate/core";
-import { type Clock, type InnerHost, isLarge, Sleeper } from "@quorate/runtime";
+import { type Clock, type InnerHost, isLarge, Scope } from "@quorate/runtime";
 import {
   decodeReceipt,
   encodeMessage,
@@ -38,7 +38,7 @@ export class Reporter {
   isCalm = false;
   roster: Roster = { instances: [] };
   readonly #deps: ReporterDeps;
-  readonly #sleeper: Sleeper;
+  readonly #scope: Scope;
   readonly #startedAt: number;
   #checksum = 0;
   /** How many reports have been due since the last news. */
@@ -47,7 +47,7 @@ export class Reporter {
 
   constructor(deps: ReporterDeps) {
     this.#deps = deps;
-    this.#sleeper = new Sleeper(deps.clock);
+    this.#scope = new Scope(deps.clock);
     this.#startedAt = deps.clock.now();
   }
 
@@ -55,9 +55,9 @@ export class Reporter {
   async run(): Promise<void> {
     const { node, clock } = this.#deps;
     // A sleep before the first report: the replica is still starting.
-    for (let pauseMs = 0; this.#sleeper.isRunning;) {
-      await this.#sleeper.sleep(pauseMs);
-      if (node.leader === none || !this.#sleeper.isRunning) {
+    for (let pauseMs = 0; this.#scope.isRunning;) {
+      await this.#scope.idle(pauseMs);
+      if (node.leader === none || !this.#scope.isRunning) {
         pauseMs = times.report;
         continue;
       }
@@ -81,7 +81,7 @@ export class Reporter {
   /** Reports at once: there is another leader, or something new to say. */
   hurry(): void {
     this.expectNews();
-    this.#sleeper.wake();
+    this.#scope.wake();
   }
 
   /** Leaves out none of the next reports: the roster may be about to change. */
@@ -96,7 +96,7 @@ export class Reporter {
   }
 
   stop(): void {
-    this.#sleeper.stop();
+    this.#scope.stop();
   }
 
   get #mayIdle(): boolean {
