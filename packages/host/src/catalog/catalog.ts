@@ -1,5 +1,5 @@
 import { expected, none } from "@quorate/core";
-import { type CallOptions, type Clock, type Replica, Sleeper } from "@quorate/runtime";
+import { type CallOptions, type Clock, type Replica, Scope } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
 import { encodeChanges } from "./format.ts";
@@ -37,7 +37,7 @@ export class Catalog {
   readonly #listeners = new Set<(groups: readonly GroupId[]) => void>();
   /** By their bytes, so that a change waits only once however often it is asked for. */
   readonly #submissions = new Map<string, Submission>();
-  readonly #sleeper: Sleeper;
+  readonly #scope: Scope;
   /** The groups whose last change a restart without a majority might not know. */
   #unsaved = new Set<GroupId>();
   #saving: Promise<void> | undefined;
@@ -54,7 +54,7 @@ export class Catalog {
     this.#machine = machine;
     this.#clock = clock;
     this.#electionMs = electionMs;
-    this.#sleeper = new Sleeper(clock);
+    this.#scope = new Scope(clock);
     machine.onChanged = (groups) => {
       for (const id of groups) this.#unsaved.add(id);
       this.#tell(groups);
@@ -132,7 +132,7 @@ export class Catalog {
 
   /** Proposes nothing more, and closes the replica. */
   async close(): Promise<void> {
-    this.#sleeper.stop();
+    this.#scope.stop();
     this.#submissions.clear();
     await this.save();
     await this.replica.close();
@@ -154,14 +154,14 @@ export class Catalog {
 
   async #propose(): Promise<void> {
     let batch: Submission[] = [];
-    while (this.#sleeper.isRunning && (batch = this.#filled(batch)).length > 0) {
+    while (this.#scope.isRunning && (batch = this.#filled(batch)).length > 0) {
       try {
         const command = encodeChanges(batch.map(({ change }) => change));
         const { index } = await this.replica.propose(command);
         await this.replica.read(undefined, { consistency: "local", atLeast: index });
       } catch (error) {
         expected(error);
-        await this.#sleeper.sleep(this.#electionMs / 10);
+        await this.#scope.sleep(this.#electionMs / 10);
         continue;
       }
       for (const { waiters } of batch.splice(0)) for (const { resolve } of waiters) resolve();

@@ -4,6 +4,7 @@ import {
   type Finding,
   type Replica,
   type ReplicaEvent,
+  type Scope,
   StopSignal,
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
@@ -16,7 +17,7 @@ import { Inspector } from "../observe/inspector.ts";
 import type { Journals } from "../observe/journals.ts";
 import type { Router } from "../routing/router.ts";
 import { shardsOf } from "../routing/shards.ts";
-import { type CallDeps, HostCall } from "./call.ts";
+import { beginCall, type CallDeps, catchUp, submit, untilHolds } from "./call.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
@@ -86,18 +87,24 @@ export class RunningHost implements Host {
 
   async remove(name: string, options: CallOptions = {}): Promise<void> {
     const { catalog, copies } = this.#parts;
-    const call = new HostCall(this.#parts, options);
+    const call = beginCall(this.#parts, options);
     checkName(name);
-    await call.catchUp();
+    await catchUp(call, this.#parts);
     const named = catalog.state.names.get(name);
     if (named === undefined) return;
     const group = named.first;
-    await call.submit(
+    await submit(
+      call,
+      catalog,
       ...retirementSignature.map((host) => ({ kind: "decline", group, host }) as const),
     );
     await this.#untilFree(named, call);
     const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
-    await call.allowFor(Promise.all(reviews));
+    // The group is removed even if the disk here fails or takes too long.
+    await call.within(
+      Infinity,
+      Promise.all(reviews).catch(() => {}),
+    );
   }
 
   status(): HostStatus {
@@ -134,7 +141,7 @@ export class RunningHost implements Host {
     checkObject(options);
     const wish = wishOf(name, options, isShards);
     const definition = definitions.of(options, isShards);
-    const call = new HostCall(this.#parts, options);
+    const call = beginCall(this.#parts, options);
     // Without a majority, the groups that exist must work all the same.
     await catalog.catchUp(call.left);
     for (;;) {
@@ -149,9 +156,9 @@ export class RunningHost implements Host {
       copies.checkOwner(named.first, definition);
       const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
       for (const group of groups) {
-        await call.until(catalog, () => group.record === undefined || group.hosts.length > 0);
+        await untilHolds(call, catalog, () => group.record === undefined || group.hosts.length > 0);
       }
-      const saved = call.allowFor(catalog.save(groupIdsOf(named)));
+      const saved = call.within(Infinity, Promise.allSettled([catalog.save(groupIdsOf(named))]));
       await Promise.all([saved, this.#opened(groups, call)]);
       call.checkOpen();
       // Otherwise somebody has removed it meanwhile.
@@ -162,32 +169,32 @@ export class RunningHost implements Host {
   async #create(
     wish: GroupWish,
     definition: Definition,
-    call: HostCall,
+    call: Scope,
   ): Promise<NameRecord | undefined> {
     const { catalog, copies } = this.#parts;
-    if (!catalog.hasMajority) await call.catchUp();
+    if (!catalog.hasMajority) await catchUp(call, this.#parts);
     if (!catalog.state.names.has(wish.name)) {
       copies.checkOwner(undefined, definition);
       const hosts = membersOf(catalog.replica.members.list().confState);
       const unfit = wish.hosts.find((id) => !hosts.includes(id) || catalog.state.drains.has(id));
       if (unfit !== undefined) refuse(`hosts names ${unfit}, which is no host, or is drained`);
-      await call.submit({ kind: "create", ...wish });
+      await submit(call, catalog, { kind: "create", ...wish });
     }
     return catalog.state.names.get(wish.name);
   }
 
   /** Waits until the retired name `named` is free: its groups then acknowledge nothing more. */
-  async #untilFree(named: NameRecord, call: HostCall): Promise<void> {
+  async #untilFree(named: NameRecord, call: Scope): Promise<void> {
     const { catalog, removals } = this.#parts;
     const isFree = (): boolean => !catalog.state.groups.has(named.first);
-    await call.until(catalog, isFree, () => removals.obstacleOf(named));
+    await untilHolds(call, catalog, isFree, () => removals.obstacleOf(named));
   }
 
   /** Waits for the copies here, as far as they can open now. The groups work without them. */
-  async #opened(groups: readonly HostedGroup[], call: HostCall): Promise<void> {
+  async #opened(groups: readonly HostedGroup[], call: Scope): Promise<void> {
     for (const group of groups) {
       const isSettled = (): boolean => !group.isOpening;
-      await call.until(group, isSettled).catch((error: unknown) => {
+      await untilHolds(call, group, isSettled).catch((error: unknown) => {
         const { code } = expected(error);
         if (code !== "unavailable" && code !== "deadline_exceeded") throw error;
       });

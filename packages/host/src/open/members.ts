@@ -1,12 +1,12 @@
 import { expected, isSafe, membersOf, type NodeId, RaftError, shownForNumber } from "@quorate/core";
-import type { CallOptions, MembersView, MemberWish, NewMember } from "@quorate/runtime";
+import type { CallOptions, MembersView, MemberWish, NewMember, Scope } from "@quorate/runtime";
 import type { HostMembers } from "../api/host.ts";
 import { hostIdMax } from "../api/ids.ts";
 import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
-import { type CallDeps, HostCall } from "./call.ts";
+import { beginCall, type CallDeps, catchUp, submit, untilHolds } from "./call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([
@@ -24,27 +24,27 @@ export class Members implements HostMembers {
   }
 
   async add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#deps, options);
+    const call = beginCall(this.#deps, options);
     const id = checkedId(host?.id);
-    await call.catchUp();
+    await catchUp(call, this.#deps);
     await this.#change(call, ({ confState: { voters } }) => {
       const as = voters.includes(id) || voters.length < voterCountMax ? "voter" : "learner";
       return { kind: "add", id, address: host.address, as };
     });
     // So that the status here has it.
-    await call.catchUp();
+    await catchUp(call, this.#deps);
     if (this.#deps.catalog.state.drains.has(id)) {
-      await call.submit({ kind: "drain", host: id, drain: undefined });
+      await submit(call, this.#deps.catalog, { kind: "drain", host: id, drain: undefined });
     }
   }
 
   async drain(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#deps, options);
+    const call = beginCall(this.#deps, options);
     if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
   }
 
   async remove(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = new HostCall(this.#deps, options);
+    const call = beginCall(this.#deps, options);
     if (!(await this.#isMember(call, id))) return;
     await this.#empty(call, id, "leaving");
     try {
@@ -57,16 +57,16 @@ export class Members implements HostMembers {
   }
 
   /** Whether `id` is a host, rather than one that was removed. Rejects if it never was one. */
-  async #isMember(call: HostCall, id: NodeId): Promise<boolean> {
+  async #isMember(call: Scope, id: NodeId): Promise<boolean> {
     checkedId(id);
-    await call.catchUp();
+    await catchUp(call, this.#deps);
     const { confState, removed } = this.#deps.catalog.replica.members.list();
     if (removed.includes(id)) return false;
     if (membersOf(confState).includes(id)) return true;
     throw new RaftError("invalid_change", `there is no host ${id}`);
   }
 
-  async #empty(call: HostCall, id: NodeId, drain: Drain): Promise<void> {
+  async #empty(call: Scope, id: NodeId, drain: Drain): Promise<void> {
     const { catalog } = this.#deps;
     const held = (): GroupRecord[] =>
       groupsInUse(catalog.state).filter((group) => copyOn(group, id) !== undefined);
@@ -82,10 +82,11 @@ export class Members implements HostMembers {
       throw noOther(`no other host can take the copy of ${groupsNamed(stranded.map(nameOf))}`);
     }
     if (before !== drain && before !== "leaving") {
-      await call.submit({ kind: "drain", host: id, drain });
+      await submit(call, catalog, { kind: "drain", host: id, drain });
     }
     const isCalledOff = (): boolean => !catalog.state.drains.has(id);
-    await call.until(
+    await untilHolds(
+      call,
       catalog,
       () => isCalledOff() || held().length === 0,
       () =>
@@ -96,7 +97,7 @@ export class Members implements HostMembers {
     if (isCalledOff()) throw new RaftError("configuration_changed", `host ${id} was added again`);
   }
 
-  async #change(call: HostCall, wishFor: (view: MembersView) => MemberWish): Promise<void> {
+  async #change(call: Scope, wishFor: (view: MembersView) => MemberWish): Promise<void> {
     const { catalog, electionMs } = this.#deps;
     const { members } = catalog.replica;
     for (;;) {
@@ -109,11 +110,11 @@ export class Members implements HostMembers {
         // The planner promotes a host that is alive, which displaces an `add` that has not heard it yet.
         const mayCatchUp = code === "catch_up_failed" && call.left.timeoutMs > electionMs;
         if (!passing.has(code) && !mayCatchUp) throw error;
-        await call.catchUp();
+        await catchUp(call, this.#deps);
         // The planner may have promoted the host meanwhile.
         const isSame = JSON.stringify(wish) === JSON.stringify(wishFor(members.list()));
         if (code === "invalid_change" && isSame) throw error;
-        await call.pause(electionMs / 10, `its turn: ${reason}`);
+        await call.pause(`its turn: ${reason}`, electionMs / 10);
       }
     }
   }

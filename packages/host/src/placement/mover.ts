@@ -3,7 +3,7 @@ import {
   type CallOptions,
   type Clock,
   type ReplicaMembers,
-  Sleeper,
+  Scope,
   StopSignal,
 } from "@quorate/runtime";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -41,18 +41,17 @@ export class Mover {
 
   async #persist({ id, generation }: GroupRecord, move: Move, signal: StopSignal): Promise<void> {
     const { catalog, clock, electionMs } = this.#deps;
-    const sleeper = new Sleeper(clock);
-    signal.addEventListener("abort", () => sleeper.stop());
+    const scope = new Scope(clock, signal);
     // This may have been called from within an event of the replica.
     await new Promise<void>((resolve) => clock.defer(resolve));
-    while (sleeper.isRunning) {
+    while (scope.isRunning) {
       try {
         const kind = await carryOut(this.#members, move, { signal });
         void catalog.submit({ kind, group: id, generation });
         return;
       } catch (error) {
         expected(error);
-        await sleeper.sleep(electionMs / 2);
+        await scope.sleep(electionMs / 2);
       }
     }
   }

@@ -1,12 +1,12 @@
 import { messageOf, type NodeId, RaftError } from "@quorate/core";
 import {
+  backoffMs,
   type CallOptions,
   type Clock,
   type Deadlines,
   listen,
   retrying,
-  routinely,
-  type Timer,
+  Scope,
 } from "@quorate/runtime";
 import type { Requests } from "../api/ports.ts";
 import { decodeReply, type Reply } from "./codec.ts";
@@ -52,8 +52,8 @@ export class Search<Result> {
   readonly #refusals = new Map<NodeId, RaftError>();
   /** Who has the call now: the copy here, which keeps the deadline and the signal itself, or another. */
   #holder: "none" | "here" | "there" = "none";
-  #isOver = false;
-  #pause: Timer | undefined;
+  /** Stopped once the call is given up. The deadline is in `Deadlines`, since every call comes here. */
+  readonly #scope: Scope;
   #resolve: (result: Result) => void = () => {};
   #reject: (error: unknown) => void = () => {};
 
@@ -66,6 +66,7 @@ export class Search<Result> {
     this.#deps = deps;
     this.#call = call;
     this.#signal = signal;
+    this.#scope = new Scope(deps.clock);
     this.#endMs = deps.clock.now() + timeoutMs;
     const unlisten = signal && listen(signal, () => this.#onAbort());
     if (unlisten instanceof RaftError) throw unlisten;
@@ -108,18 +109,17 @@ export class Search<Result> {
   }
 
   #giveUp(error: RaftError): void {
-    this.#isOver = true;
-    this.#pause?.cancel();
+    this.#scope.stop();
     this.#reject(error);
   }
 
   async #run(): Promise<Result> {
     const { clock, retryMs } = this.#deps;
-    for (let pauseMs = retryMs; ; pauseMs = Math.max(retryMs, Math.min(2 * pauseMs, pauseMsMax))) {
+    for (let roundCount = 1; ; roundCount++) {
       const hosts = this.#candidates();
       for (const host of hosts) {
         const timeoutMs = this.#endMs - clock.now();
-        if (this.#isOver || timeoutMs <= 0) throw this.#expiry();
+        if (!this.#scope.isRunning || timeoutMs <= 0) throw this.#expiry();
         try {
           return await this.#attempt(host, timeoutMs);
         } catch (error) {
@@ -132,11 +132,9 @@ export class Search<Result> {
       }
       const refusals = hosts.map((host) => this.#refusals.get(host));
       if (refusals[0] && refusals.every((error) => error?.code === "disk_full")) throw refusals[0];
-      if (this.#isOver || clock.now() >= this.#endMs) throw this.#expiry();
-      await new Promise<void>((resolve) => {
-        this.#pause = clock.setTimer(pauseMs, resolve);
-        routinely(this.#pause, retrying);
-      });
+      if (!this.#scope.isRunning || clock.now() >= this.#endMs) throw this.#expiry();
+      const backoff = { firstMs: retryMs, maxMs: Math.max(retryMs, pauseMsMax) };
+      await this.#scope.sleep(backoffMs(roundCount, backoff), { routine: retrying });
     }
   }
 
@@ -176,7 +174,7 @@ export class Search<Result> {
     return new Promise((resolve, reject) => {
       const check = {
         onDeadline: (): void => {
-          if (this.#isOver) return;
+          if (!this.#scope.isRunning) return;
           if (requests.isAlive(host) && clock.now() < halfTimeMs) {
             key = deadlines.add(check, checkMs);
             return;
@@ -197,8 +195,7 @@ export class Search<Result> {
       if (this.#mayRepeatAfter(error)) return;
       this.#reject(error);
     }
-    this.#isOver = true;
-    this.#pause?.cancel();
+    this.#scope.stop();
   }
 
   async #ask(host: NodeId, timeoutMs: number): Promise<Reply> {
