@@ -79,7 +79,6 @@ export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export { type RetryPolicy, Scope } from "./time/scope.ts";
-export { delay, Sleeper } from "./time/sleeper.ts";
 export { StopSignal } from "./time/stop-signal.ts";
 export { Ticker } from "./time/ticker.ts";
 export { WaitQueue } from "./time/wait-queue.ts";

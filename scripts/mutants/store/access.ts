@@ -139,14 +139,14 @@ export const accessMutants: readonly Mutant[] = [
     "watch",
     calls,
     "Anybody begins a watch.",
-    "this.#guardRead(await views.reach(0, deadline), request);",
-    "await views.reach(0, deadline);",
+    "this.#guardRead(await views.reach(0, scope), request);",
+    "await views.reach(0, scope);",
   ),
   unchecked(
     "renewal",
     calls,
     "Anybody keeps the keys of others alive.",
-    'await this.#guardLease(await views.fresh(deadline.left), "write", id);',
+    'await this.#guardLease(await views.fresh(scope.left), "write", id);',
   ),
   unchecked(
     "lease-shown",

@@ -261,7 +261,7 @@ export const expiryMutants: readonly Mutant[] = [
     rows: ["K23"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: calls, find: "deadline)) ?? 0", replace: "deadline)) ?? 1" }],
+    patches: [{ file: calls, find: "scope)) ?? 0", replace: "deadline)) ?? 1" }],
     why: "The renewal of a lease that is over succeeds.",
   },
   {

@@ -14,7 +14,7 @@ export const watchMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: calls, find: "if (from === 0) await group.catchUp(deadline.left);", replace: "" },
+      { file: calls, find: "if (from === 0) await group.catchUp(scope.left);", replace: "" },
     ],
     why: "A watch from now begins wherever its node happens to be.",
   },

@@ -3,6 +3,7 @@ import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
+import { Scope } from "../time/scope.ts";
 import type { DiskBudget } from "./budget.ts";
 import { GrowthPause } from "./pause.ts";
 import { isSilent } from "./silence.ts";
@@ -88,9 +89,7 @@ export class DiskGuard {
   /** The current update of the budget; never rejects. */
   #measuring: Promise<void> | undefined;
   #timer: Timer | undefined;
-  /** Ends the wait for a snapshot. */
-  #endWait: (() => void) | undefined;
-  #isStopped = false;
+  readonly #scope: Scope;
   readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
   readonly #afterAppend = (): void => {
     const { log, reserve, budget } = this.#deps;
@@ -105,6 +104,7 @@ export class DiskGuard {
   constructor(options: DiskGuardOptions, deps: DiskGuardDeps) {
     this.#deps = deps;
     this.#clock = options.clock;
+    this.#scope = new Scope(options.clock);
     this.#retryMs = options.diskFullRetryMs;
     this.#electionTimeoutTicks = options.electionTimeoutTicks;
     this.#pause = new GrowthPause(options.clock, () => deps.resume(() => this.#keepRoom()));
@@ -186,10 +186,9 @@ export class DiskGuard {
 
   /** Stops acting. Resolves when nothing is left running. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.#scope.stop();
     this.#timer?.cancel();
     this.#pause.cancel();
-    this.#endWait?.();
     await this.#deps.reserve.close();
     await this.#working;
     if (this.#measuring !== undefined) await this.#measuring;
@@ -203,20 +202,18 @@ export class DiskGuard {
       .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
   }
 
+  get #isStopped(): boolean {
+    return !this.#scope.isRunning;
+  }
+
   /** Leaves the rest of the disk to the next snapshot. If that takes long, the disk counts as full. */
   async #untilCompacted(): Promise<void> {
     if (this.#isStopped) return;
     if (this.#deps.isStoring()) this.#work(() => this.#relieve());
     else this.#compactOrGrow();
-    let timer: Timer | undefined;
-    const isLate = await Promise.race([
-      this.#working?.then(() => false),
-      new Promise<boolean>((resolve) => {
-        timer = this.#clock.setTimer(graceCount * this.#retryMs, () => resolve(true));
-      }),
-    ]);
-    timer?.cancel();
-    if (isLate === true) await this.#freeSpace();
+    const done = Promise.resolve(this.#working).then(() => true);
+    const isInTime = await new Scope(this.#clock).within(graceCount * this.#retryMs, done);
+    if (isInTime !== true) await this.#freeSpace();
   }
 
   async #appendInNeed(append: Append, error: unknown): Promise<void> {
@@ -239,15 +236,7 @@ export class DiskGuard {
 
   /** Makes room for a write that was refused although its place is allocated, or waits for some. */
   async #untilRoom(): Promise<void> {
-    if (!(await this.#freeSpace()) && !this.#isStopped) {
-      await new Promise<void>((resolve) => {
-        const timer = this.#clock.setTimer(this.#retryMs, resolve);
-        this.#endWait = () => {
-          timer.cancel();
-          resolve();
-        };
-      });
-    }
+    if (!(await this.#freeSpace())) await this.#scope.sleep(this.#retryMs);
     if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
   }
 
@@ -378,20 +367,15 @@ export class DiskGuard {
    */
   async #compactInTime(extent: "some" | "all"): Promise<boolean> {
     if (this.#isStopped) return false;
-    let timer: Timer | undefined;
-    const timeout = new Promise<boolean>((resolve) => {
-      this.#endWait = () => resolve(false);
-      const wait = (before: number): void => {
-        timer = this.#clock.setTimer(waitCount * this.#retryMs, () => {
-          const bytes = this.#deps.unfinishedBytes();
-          if (bytes === before) resolve(false);
-          else wait(bytes);
-        });
-      };
-      wait(this.#deps.unfinishedBytes());
-    });
-    const hasFreed = await Promise.race([this.#deps.compact(extent), timeout]);
-    timer?.cancel();
-    return hasFreed && !this.#isStopped;
+    let bytes = this.#deps.unfinishedBytes();
+    const compacting = this.#deps.compact(extent);
+    for (;;) {
+      const hasFreed = await this.#scope.within(waitCount * this.#retryMs, compacting);
+      if (this.#isStopped) return false;
+      if (hasFreed !== undefined) return hasFreed;
+      const before = bytes;
+      bytes = this.#deps.unfinishedBytes();
+      if (bytes === before) return false;
+    }
   }
 }

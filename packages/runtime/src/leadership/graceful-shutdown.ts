@@ -1,3 +1,4 @@
+import { Scope } from "../time/scope.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Clock } from "../api/ports.ts";
 
@@ -39,15 +40,10 @@ export class GracefulShutdown {
   }
 
   #wait(timeoutMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel();
-        this.#end = undefined;
-        resolve();
-      };
-      const timer = this.#deps.clock.setTimer(Math.max(0, timeoutMs), end);
-      this.#end = end;
+    return new Scope(this.#deps.clock).within<void>(Math.max(0, timeoutMs), (resolve) => {
+      this.#end = resolve;
       this.observe();
+      return () => (this.#end = undefined);
     });
   }
 }

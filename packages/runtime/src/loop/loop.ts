@@ -1,5 +1,6 @@
 import {
   asError,
+  hasCode,
   type Message,
   type NodeId,
   none,
@@ -27,6 +28,7 @@ import type {
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import { prepareForJoiner } from "../snapshots/for-joiner.ts";
 import { isInstall } from "../snapshots/sender.ts";
+import { Scope } from "../time/scope.ts";
 import type { LoopControl } from "./control.ts";
 import type { Entries, LoopOptions, Opened } from "./opened.ts";
 import { ReplicaParts } from "./parts.ts";
@@ -34,7 +36,6 @@ import { isOver, proposalRefusalIn, refusalIn, type ReplicaState } from "./state
 import { replicaStatusOf } from "./status.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
-import { withinCall } from "../time/within-call.ts";
 
 const noOptions: ProposalOptions = {};
 
@@ -191,12 +192,18 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     const refusal = this.#refusalOf(options);
     if (refusal !== undefined) throw refusal;
-    const { timeoutMs = this.#options.callTimeoutMs } = options;
-    const { snapshotter, deadlines } = this.#parts;
-    const taken = snapshotter.take().then(({ snapshot: { index, term }, contentBytes: bytes }) => {
-      return { index, term, bytes };
-    });
-    return withinCall(taken, deadlines, timeoutMs, options.signal);
+    const scope = Scope.ofCall(this.#options.clock, options, this.#options.callTimeoutMs);
+    try {
+      const { snapshot, contentBytes } = await scope.wait(
+        "a snapshot",
+        this.#parts.snapshotter.take(),
+      );
+      return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
+    } catch (error) {
+      if (!hasCode(error, "aborted")) throw error;
+      // The snapshot goes on without its caller, so the outcome is unknown.
+      throw new RaftError("aborted", "the call was aborted", { cause: options.signal?.reason });
+    }
   }
 
   status(): ReplicaStatus {

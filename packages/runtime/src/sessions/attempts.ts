@@ -2,6 +2,7 @@ import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
+import { Scope } from "../time/scope.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
 
 /**
@@ -60,6 +61,8 @@ interface Host {
   readonly clock: Clock;
   /** How long to wait before repeating an attempt that failed, in milliseconds. */
   readonly retryMs: number;
+  /** Aborts when the replica has ended, which cuts the pauses between attempts short. @internal */
+  readonly closing?: CallOptions["signal"];
 }
 
 /** Proposes commands that may end up in the log more than once. */
@@ -83,10 +86,8 @@ export class Attempts {
 
   /** Resolves when it is time for another attempt, or at the deadline. */
   async pause({ deadline }: CallBudget): Promise<void> {
-    const { clock, retryMs } = this.#host;
-    await new Promise<void>((resolve) => {
-      clock.setTimer(Math.min(retryMs, Math.max(1, deadline - clock.now())), resolve);
-    });
+    const { clock, closing } = this.#host;
+    await pauseIn(new Scope(clock, closing, Math.max(1, deadline - clock.now())), this.#host);
   }
 }
 
@@ -139,7 +140,7 @@ class Series {
     this.#pendingCount -= 1;
     this.#next?.cancel();
     if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;
-    if (this.#mayPass(error)) this.#repeatIn(this.#host.retryMs);
+    if (this.#mayPass(error)) void this.#repeatAfterPause();
     else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
 
@@ -152,8 +153,17 @@ class Series {
     return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
 
-  #repeatIn(delayMs: number): void {
-    this.#next = this.#host.clock.setTimer(delayMs, () => this.attempt());
+  async #repeatAfterPause(): Promise<void> {
+    const scope = new Scope(this.#host.clock, this.#host.closing);
+    let isWanted = true;
+    this.#next = {
+      cancel() {
+        isWanted = false;
+        scope.stop();
+      },
+    };
+    await pauseIn(scope, this.#host);
+    if (isWanted) this.attempt();
   }
 
   /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */
@@ -173,6 +183,12 @@ class Series {
 interface Caller {
   resolve(attempted: Attempted): void;
   reject(error: unknown): void;
+}
+
+/** Waits before another attempt. A pause that is cut short still lets other events go first. */
+async function pauseIn(scope: Scope, { clock, closing, retryMs }: Host): Promise<void> {
+  await scope.sleep(retryMs);
+  if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
 }
 
 function waitsForLeader(replica: Proposer): boolean {

@@ -17,6 +17,8 @@ export interface SessionOptions {
    * stamped.
    */
   readonly clock: Clock;
+  /** Aborts when the replica has ended, so that no timer of the session outlasts it. @internal */
+  readonly closing?: CallOptions["signal"];
   /**
    * How long the group remembers the session after its last use, in milliseconds: at least 1, and longer
    * than any call may take. A session that expires between two calls is replaced without the caller
@@ -139,7 +141,7 @@ class ReplicaSession implements Session {
   constructor(
     replica: Proposer,
     life: InstanceLife | undefined,
-    { clock, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
+    { clock, closing, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
     idleMsMax: number = Infinity,
   ) {
     this.#idleMsMax = idleMsMax;
@@ -148,7 +150,7 @@ class ReplicaSession implements Session {
     this.#ttlMs = ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
     within(1, 60_000, "retryMs", retryMs);
-    this.#attempts = new Attempts({ replica, clock, retryMs });
+    this.#attempts = new Attempts({ replica, clock, closing, retryMs });
   }
 
   /** Opens the session, or another one in its place. */

@@ -11,6 +11,7 @@ import {
 import type { StoredSnapshot, Wal } from "@quorate/wal";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { failureOf } from "../api/failure.ts";
+import { Scope } from "../time/scope.ts";
 import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
 import { type Capture, type CaptureDeps, captureState } from "./capture.ts";
@@ -83,14 +84,13 @@ export class Snapshotter {
   #retry: Timer | undefined;
   /** Settles when the last snapshot has been written or given up; never rejects. */
   #writing: Promise<void> = Promise.resolve();
-  /** Ends a pause in writing. */
-  #endPause: (() => void) | undefined;
-  #isStopped = false;
+  readonly #scope: Scope;
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
   constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: readonly Entry[] = []) {
     this.#options = options;
     this.#deps = deps;
+    this.#scope = new Scope(deps.clock);
     const { appliedIndex } = deps.node;
     const applied = log.filter(({ index }) => index <= appliedIndex);
     this.#compactor = new LogCompactor(options, deps, (applied[0]?.index ?? appliedIndex + 1) - 1);
@@ -210,9 +210,8 @@ export class Snapshotter {
 
   /** Takes no more snapshots, and gives up the current one. Resolves when nothing is left running. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.#scope.stop();
     this.#retry?.cancel();
-    this.#endPause?.();
     // This includes callers that wait for the current one: the disk may never finish it.
     const asking = [...this.#served, ...this.#waiting];
     this.#served = [];
@@ -330,20 +329,18 @@ export class Snapshotter {
     }
   }
 
+  get #isStopped(): boolean {
+    return !this.#scope.isRunning;
+  }
+
   /** Lets other work go first, for `ms` or at least one turn. Rejects with `closed` if stopped meanwhile. */
   async #pause(ms: number): Promise<void> {
-    if (!this.#isStopped) {
-      await new Promise<void>((resolve) => {
-        const { clock } = this.#deps;
-        let timer: Timer | undefined;
-        if (ms > 0) timer = clock.setTimer(ms, resolve);
-        else clock.defer(resolve);
-        this.#endPause = () => {
-          timer?.cancel();
-          resolve();
-        };
-      });
-      this.#endPause = undefined;
+    if (ms > 0) await this.#scope.sleep(ms);
+    else if (!this.#isStopped) {
+      await this.#scope.within(
+        Infinity,
+        new Promise<void>((resolve) => this.#deps.clock.defer(resolve)),
+      );
     }
     if (this.#isStopped) throw closed();
   }

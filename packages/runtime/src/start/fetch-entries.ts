@@ -3,6 +3,7 @@ import type { Damage, MissingEntries } from "@quorate/wal";
 import { decodeCallResult, encodeCall, encodeFrame, type Frame } from "@quorate/wire";
 import type { Mended } from "../api/repair.ts";
 import { methods } from "../calls/calls.ts";
+import { Scope } from "../time/scope.ts";
 import { decodeEntriesResponse, encodeEntriesRequest } from "./serve-entries.ts";
 import type { Clock, Network, Random, Receiver } from "../api/ports.ts";
 
@@ -32,11 +33,8 @@ export class EntryFetcher {
   /** Takes the expected answer, if it comes from the member that was asked. */
   #onAnswer: (from: NodeId, frame: Frame) => void = () => {};
   #lastRequestId: number;
-  /** Ends a pause: another member may know more. */
-  #onNews: () => void = () => {};
-  /** Ends the wait for an answer. */
-  #onStopped: () => void = () => {};
-  #isStopped = false;
+  /** Woken when a member connects, since that member may have the entries. */
+  readonly #scope: Scope;
   /** The last answers of members that could not help, by member id, oldest first. */
   readonly #answers = new Map<NodeId, string>();
 
@@ -47,7 +45,7 @@ export class EntryFetcher {
     },
     onConnected: (peer) => {
       this.#connected.add(peer);
-      this.#onNews();
+      this.#scope.wake();
     },
     onDisconnected: (peer) => {
       this.#connected.delete(peer);
@@ -58,6 +56,7 @@ export class EntryFetcher {
 
   constructor(deps: EntryFetcherDeps) {
     this.#deps = deps;
+    this.#scope = new Scope(deps.clock);
     // As for other requests: an answer to an earlier run matches nothing.
     this.#lastRequestId = deps.random.uint32() * 2 ** 20 + (deps.random.uint32() >>> 12);
   }
@@ -70,9 +69,7 @@ export class EntryFetcher {
 
   /** Stops asking. `repair` resolves at once, with undefined if something is still missing. */
   stop(): void {
-    this.#isStopped = true;
-    this.#onNews();
-    this.#onStopped();
+    this.#scope.stop();
   }
 
   /**
@@ -92,13 +89,14 @@ export class EntryFetcher {
           this.#note(by, "its entries are not the ones that were here");
         }
       }
-      await this.#pause(Math.min(pauseMs, deadline - this.#deps.clock.now()));
+      const leftMs = deadline - this.#deps.clock.now();
+      if (leftMs > 0) await this.#scope.sleep(Math.min(pauseMs, leftMs));
     }
     return undefined;
   }
 
   #isOver(deadline: number): boolean {
-    return this.#isStopped || this.#deps.clock.now() >= deadline;
+    return !this.#scope.isRunning || this.#deps.clock.now() >= deadline;
   }
 
   /** Everything in `missing`, as `peer` has it; undefined if it does not have it, or does not answer. */
@@ -138,27 +136,22 @@ export class EntryFetcher {
     }
     const requestId = ++this.#lastRequestId;
     const call = encodeCall({ requestId, method: methods.entries, payload, timeoutMs });
-    return await new Promise((resolve, reject) => {
-      const settle = (result: Uint8Array | RaftError): void => {
-        this.#onAnswer = () => {};
-        this.#onStopped = () => {};
-        timer.cancel();
-        if (result instanceof RaftError) reject(result);
-        else resolve(result);
-      };
-      const timer = clock.setTimer(timeoutMs, () => {
-        settle(new RaftError("unavailable", `it did not answer within ${timeoutMs} ms`));
-      });
+    const answer = await this.#scope.within<Uint8Array>(timeoutMs, (resolve, reject) => {
       this.#onAnswer = (from, frame) => {
         const result = from === peer ? resultOf(frame, requestId) : undefined;
-        if (result !== undefined) settle(result);
+        if (result instanceof RaftError) reject(result);
+        else if (result !== undefined) resolve(result);
       };
-      this.#onStopped = () =>
-        settle(new RaftError("unavailable", "nobody is waiting for it any longer"));
-      if (this.#isStopped || !send(peer, encodeFrame("call", call))) {
-        settle(new RaftError("unavailable", "it cannot be reached"));
+      if (!send(peer, encodeFrame("call", call))) {
+        reject(new RaftError("unavailable", "it cannot be reached"));
       }
+      return () => (this.#onAnswer = () => {});
     });
+    if (answer !== undefined) return answer;
+    const reason = this.#scope.isRunning
+      ? `it did not answer within ${timeoutMs} ms`
+      : "nobody is waiting for it any longer";
+    throw new RaftError("unavailable", reason);
   }
 
   /**
@@ -169,18 +162,6 @@ export class EntryFetcher {
     this.#answers.set(peer, text);
     const [oldest = peer] = this.#answers.keys();
     if (this.#answers.size > answerCountMax) this.#answers.delete(oldest);
-  }
-
-  async #pause(ms: number): Promise<void> {
-    if (ms <= 0 || this.#isStopped) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.#deps.clock.setTimer(ms, () => resolve());
-      this.#onNews = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
-    this.#onNews = () => {};
   }
 }
 

@@ -17,7 +17,7 @@ import {
   type ProposalOptions,
   type ReadOptions,
   type Routine,
-  routinely,
+  Scope,
 } from "@quorate/runtime";
 import { encodeStoreCommand, type Step } from "../format/command.ts";
 import { decodeNumbers, encodeQuestion, type Question } from "../format/question.ts";
@@ -56,11 +56,12 @@ export class Group {
    */
   isRejoining = false;
   readonly #host: LibraryHost<KvQuery, KvAnswer>;
-  readonly #sleepers = new Set<() => void>();
+  readonly #scope: Scope;
 
   constructor(host: Host, clock: Clock, timeoutMs: number) {
     this.#host = host;
     this.clock = clock;
+    this.#scope = new Scope(clock);
     this.replica = host.replica;
     this.node = host.node;
     this.life = lifeOf(host.replica);
@@ -178,17 +179,7 @@ export class Group {
 
   /** Resolves after `ms` milliseconds, or at the next `wake`. */
   sleep(ms: number, routine?: Routine): Promise<void> {
-    if (this.end !== undefined) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        this.#sleepers.delete(wake);
-        resolve();
-      };
-      const timer = this.clock.setTimer(ms, wake);
-      if (routine !== undefined) routinely(timer, routine);
-      this.#sleepers.add(wake);
-    });
+    return this.end === undefined ? this.#scope.sleep(ms, { routine }) : Promise.resolve();
   }
 
   /**
@@ -196,6 +187,6 @@ export class Group {
    * the member has ended.
    */
   wake(): void {
-    for (const wake of this.#sleepers) wake();
+    this.#scope.wake();
   }
 }

@@ -1,5 +1,5 @@
 import { expected, none, type Term } from "@quorate/core";
-import { type CallDeadline, routinely, type Timer } from "@quorate/runtime";
+import { routinely, type Scope, type Timer } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
@@ -142,10 +142,10 @@ export class Checkpoints {
    * In a group with one voter, marks the lease as unheld and waits for its first checkpoint,
    * because the process may exit right after the call.
    */
-  async untilFirst(id: LeaseId, deadline: CallDeadline): Promise<void> {
+  async untilFirst(id: LeaseId, scope: Scope): Promise<void> {
     if (this.#term === none || !this.#parts.group.isSoleVoter) return;
     const recorded = this.markUnheld(id).then(() => Promise.allSettled(this.#proposals));
-    await deadline.wait("a checkpoint", recorded).catch(expected);
+    await scope.wait("a checkpoint", recorded).catch(expected);
   }
 
   /**
@@ -183,10 +183,10 @@ export class Checkpoints {
    * Waits briefly until the leases that are already overdue have been ended. Without this wait, a
    * program that runs only for a moment would always see their keys.
    */
-  async untilCurrent(deadline: CallDeadline): Promise<void> {
+  async untilCurrent(scope: Scope): Promise<void> {
     const { group, times } = this.#parts;
     const startAt = group.clock.now();
-    const endAt = startAt + Math.min(overdueMs, deadline.left.timeoutMs / 2);
+    const endAt = startAt + Math.min(overdueMs, scope.leftMs / 2);
     while (this.#term !== none && group.clock.now() < endAt && this.#isNeeded) {
       if (this.#hasSwept && !times.hasOverdue(startAt)) break;
       await group.sleep(2);

@@ -1,5 +1,5 @@
 import { expected, none, RaftError } from "@quorate/core";
-import { type CallDeadline, retrying } from "@quorate/runtime";
+import { retrying, type Scope } from "@quorate/runtime";
 import { type Question, questionLeaseCountMax } from "../format/question.ts";
 import type { Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
@@ -52,7 +52,7 @@ export class Renewals {
    * Asks the leader to renew a lease, or only to look at it. Resolves with the milliseconds that
    * the lease has left, or with undefined if it has ended.
    */
-  async ask(kind: Kind, id: LeaseId, deadline: CallDeadline): Promise<number | undefined> {
+  async ask(kind: Kind, id: LeaseId, scope: Scope): Promise<number | undefined> {
     if (this.#pendingCount >= pendingCountMax) {
       throw new RaftError("busy", `${pendingCountMax} renewals wait for the leader`);
     }
@@ -62,10 +62,10 @@ export class Renewals {
       while (this.#group.end === undefined) {
         const { ids, answer } = this.#round(kind);
         const place = ids.push(id) - 1;
-        const verdict = (await deadline.wait(what, answer))[place] ?? verdicts.askAgain;
+        const verdict = (await scope.wait(what, answer))[place] ?? verdicts.askAgain;
         if (verdict === verdicts.over) return undefined;
         if (verdict >= verdicts.lasts) return verdict - verdicts.lasts;
-        await deadline.wait(what, this.#group.sleep(retryMs, retrying));
+        await scope.wait(what, this.#group.sleep(retryMs, retrying));
       }
       throw this.#group.end;
     } finally {

@@ -1,5 +1,5 @@
 import { expected, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
-import { CallDeadline, type CallOptions } from "@quorate/runtime";
+import { type CallOptions, Scope } from "@quorate/runtime";
 import { restoreOf, settledIndexOf, skipOf } from "../admin/restore.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
@@ -94,10 +94,10 @@ export class Bumper {
 
   /** Resolves once the bump is no longer due. */
   async wait(options: CallOptions): Promise<void> {
-    const deadline = new CallDeadline(this.#group.clock, options, this.#group.timeoutMs);
+    const scope = Scope.ofCall(this.#group.clock, options, this.#group.timeoutMs);
     while (this.isDue) {
       if (this.#group.end !== undefined) throw this.#group.end;
-      await deadline.wait(awaited, this.#group.sleep(retryMs)).catch((error: unknown) => {
+      await scope.wait(awaited, this.#group.sleep(retryMs)).catch((error: unknown) => {
         throw this.#formats.explained(expected(error));
       });
     }

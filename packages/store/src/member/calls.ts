@@ -161,17 +161,17 @@ export class StoreCalls implements GuardedStore {
     options: RawWriteOptions,
   ): Promise<Written<Incremented>> {
     const { writes, checkpoints, views, group } = this.#context.running;
-    const deadline = views.deadlineOf(options);
+    const scope = views.deadlineOf(options);
     // A process that has just started must not increment a key whose lease ran out before the
     // start.
     const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
-    if (mayBeOverdue) await views.fresh(deadline.left);
+    if (mayBeOverdue) await views.fresh(scope.left);
     const written = await writes.submit(
       step,
-      mayBeOverdue ? { ...options, ...deadline.leftToWrite() } : options,
+      mayBeOverdue ? { ...options, ...scope.leftToWrite() } : options,
     );
     const { isNewLease, lease } = written.result;
-    if (isNewLease) await checkpoints.untilFirst(lease, deadline);
+    if (isNewLease) await checkpoints.untilFirst(lease, scope);
     return written;
   }
 
@@ -181,14 +181,14 @@ export class StoreCalls implements GuardedStore {
     checkWhole("from", from);
     checkChoice("only", only, ["put", "delete"]);
     const { views, group } = this.#context.running;
-    const deadline = views.deadlineOf(options);
-    if (from === 0) await group.catchUp(deadline.left);
+    const scope = views.deadlineOf(options);
+    if (from === 0) await group.catchUp(scope.left);
     try {
-      this.#guardRead(await views.reach(0, deadline), request);
+      this.#guardRead(await views.reach(0, scope), request);
     } catch (error) {
       if (from === 0 || !(error instanceof AccessError)) throw error;
       // This member may not have heard of the permission yet, and clients take a refusal as final.
-      this.#guardRead(await views.fresh(deadline.left), request);
+      this.#guardRead(await views.fresh(scope.left), request);
     }
     if (group.end !== undefined) throw group.end;
     const { watches } = this.#context;
@@ -221,26 +221,26 @@ export class StoreCalls implements GuardedStore {
     checkLeaseId(id);
     const { views, renewals } = this.#context.running;
     const { machine } = this.#context;
-    const deadline = views.deadlineOf(options);
-    if (!views.isOpen) await views.reach(0, deadline);
+    const scope = views.deadlineOf(options);
+    if (!views.isOpen) await views.reach(0, scope);
     if (this.#caller !== undefined) {
-      await this.#guardLease(await views.fresh(deadline.left), "write", id);
+      await this.#guardLease(await views.fresh(scope.left), "write", id);
     }
     const { originCount } = views;
     const restore = restoreOf(machine.admin);
     if (restore !== undefined) {
       // A lease from before the restore is not renewed. It may have keys that its holder has
       // deleted since the backup, and that the holder would now keep alive without knowing.
-      const view = machine.view ?? (await views.reach(0, deadline));
+      const view = machine.view ?? (await views.reach(0, scope));
       if ((options.granted ?? Infinity) < restore.revision) {
         throw new CompactedError(oldestRevisionOf(view), true);
       }
       if ((view.leases.get(id)?.serial ?? Infinity) <= restore.grantCount) return 0;
     }
-    const leftMs = (await renewals.ask("renew", id, deadline)) ?? 0;
+    const leftMs = (await renewals.ask("renew", id, scope)) ?? 0;
     if (originCount === views.originCount) return leftMs;
     // This member has changed groups, so the answer may be about another lease with the same id.
-    return this.renew(id, { ...options, ...deadline.left });
+    return this.renew(id, { ...options, ...scope.left });
   }
 
   async lease(
@@ -249,12 +249,12 @@ export class StoreCalls implements GuardedStore {
   ): Promise<LeaseState | undefined> {
     checkLeaseId(id);
     const { views, renewals } = this.#context.running;
-    const deadline = views.deadlineOf(options);
-    const view = await views.fresh(deadline.left);
+    const scope = views.deadlineOf(options);
+    const view = await views.fresh(scope.left);
     this.#guardCaller(view);
     if (options.keys === true) await this.#guardLease(view, "read", id);
     const lease = view.leases.get(id);
-    const leftMs = lease && (await renewals.ask("look", id, deadline));
+    const leftMs = lease && (await renewals.ask("look", id, scope));
     if (lease === undefined || leftMs === undefined) return undefined;
     const keys =
       options.keys === true

@@ -2,20 +2,20 @@ import { expected, RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   Attempts,
-  type CallDeadline,
   decodeSessionCommand,
   decodeSessionResult,
   encodeSessionCommand,
   openOwnSession,
   type Proposer,
+  type Scope,
   type Session,
+  StopSignal,
+  WaitQueue,
 } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
-import { Waiters } from "../group/waiters.ts";
 import { byteArrayOf } from "../model/bytes.ts";
 import { storeFormat } from "../model/limits.ts";
 import type { Idempotency } from "../model/raw-store.ts";
-import { SessionClock } from "./session-clock.ts";
 import type { Views } from "./views.ts";
 
 /** How many commands of the session may be in flight: half as many as a session can tell apart. */
@@ -29,10 +29,10 @@ const retryMs = 20;
 export class OnceProposer {
   readonly #group: Group;
   readonly #replica: Proposer;
-  readonly #clock: SessionClock;
+  readonly #closing = new StopSignal();
   readonly #attempts: Attempts;
   /** The calls that wait for the session to open, or for room among its commands in flight. */
-  readonly #waiters = new Waiters();
+  readonly #waiters = new WaitQueue();
   #session: Session | undefined;
   #isOpening = false;
   #flyingCount = 0;
@@ -40,15 +40,19 @@ export class OnceProposer {
   constructor(group: Group, views: Views) {
     this.#group = group;
     this.#replica = guarded(group, views);
-    this.#clock = new SessionClock(group.clock);
-    this.#attempts = new Attempts({ replica: this.#replica, clock: this.#clock, retryMs });
+    this.#attempts = new Attempts({
+      replica: this.#replica,
+      clock: group.clock,
+      retryMs,
+      closing: this.#closing,
+    });
   }
 
   /**
    * Proposes `command` in this member's own session, and repeats it until there is an answer or the
    * deadline has passed.
    */
-  async inSession(command: Uint8Array, deadline: CallDeadline): Promise<AppliedOnce> {
+  async inSession(command: Uint8Array, scope: Scope): Promise<AppliedOnce> {
     if (this.#group.end !== undefined) throw this.#group.end;
     let hasPlace = false;
     const enter = (): Session | undefined => {
@@ -59,11 +63,11 @@ export class OnceProposer {
     try {
       if (this.#session === undefined && !this.#isOpening) void this.#open();
       const what = "a leader: is a majority of the group running?";
-      const session = enter() ?? (await this.#waiters.wait(what, deadline, enter));
-      return await session.propose(command, deadline.leftToWrite());
+      const session = enter() ?? (await scope.until(what, this.#waiters, enter));
+      return await session.propose(command, scope.leftToWrite());
     } finally {
       if (hasPlace) this.#flyingCount -= 1;
-      this.#waiters.look(1);
+      this.#waiters.notify(1);
     }
   }
 
@@ -71,19 +75,15 @@ export class OnceProposer {
    * Proposes `command` under an idempotency key or a number in the caller's session, with which the
    * caller can repeat it.
    */
-  async named(
-    command: Uint8Array,
-    name: Idempotency,
-    deadline: CallDeadline,
-  ): Promise<AppliedOnce> {
+  async named(command: Uint8Array, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
     const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
     const bytes = encodeSessionCommand(
       name.kind === "once"
         ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
         : { ...name, stamp, command },
     );
-    const { signal, timeoutMs } = deadline.leftToWrite();
-    const endMs = this.#clock.now() + timeoutMs;
+    const { signal, timeoutMs } = scope.leftToWrite();
+    const endMs = this.#group.clock.now() + timeoutMs;
     // A caller with a session of its own also repeats its commands itself, perhaps at another
     // member.
     const { index, result } =
@@ -111,24 +111,22 @@ export class OnceProposer {
 
   stop(error: RaftError): void {
     this.#waiters.fail(error);
-    this.#clock.stop();
+    this.#closing.abort();
   }
 
   async #open(): Promise<void> {
-    const { life, timeoutMs } = this.#group;
-    const clock = this.#clock;
+    const { clock, life, timeoutMs } = this.#group;
+    const options = { clock, timeoutMs, closing: this.#closing };
     this.#isOpening = true;
     do {
-      const opened = await openOwnSession(this.#replica, life, { clock, timeoutMs }).catch(
-        expected,
-      );
+      const opened = await openOwnSession(this.#replica, life, options).catch(expected);
       if (!(opened instanceof RaftError)) this.#session = opened;
       else if (opened.outcome === "unknown" || opened.code === "unavailable") {
         await this.#group.sleep(retryMs);
       } else this.#waiters.fail(opened);
     } while (this.#session === undefined && this.#waiters.count > 0);
     this.#isOpening = false;
-    this.#waiters.look(flyingCountMax);
+    this.#waiters.notify(flyingCountMax);
   }
 }
 

@@ -1,8 +1,7 @@
 import { expected, type LogIndex, RaftError } from "@quorate/core";
-import { CallDeadline, checkCallOptions } from "@quorate/runtime";
+import { checkCallOptions, Scope, WaitQueue } from "@quorate/runtime";
 import { restoreOf } from "../admin/restore.ts";
 import type { Group } from "../group/group.ts";
-import { Waiters } from "../group/waiters.ts";
 import type { Checkpoints } from "../leases/checkpoints.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
@@ -22,7 +21,7 @@ export class Views {
   readonly #formats: FormatUpgrader;
   readonly #bumper: Bumper;
   readonly #checkpoints: Checkpoints;
-  readonly #waiters = new Waiters();
+  readonly #waiters = new WaitQueue();
 
   constructor(
     group: Group,
@@ -88,24 +87,23 @@ export class Views {
   async fresh(options: StoreReadOptions): Promise<View> {
     const view = this.atHand(options);
     if (view !== undefined) return view;
-    const deadline = this.deadlineOf(options);
+    const scope = this.deadlineOf(options);
     const { consistency, stalenessMsMax, atLeast = 0 } = options;
     if (!isAnyAge(options)) {
-      await this.#group.catchUp({ consistency, stalenessMsMax, ...deadline.left });
-      if (this.#checkpoints.mayBeOverdue) await this.#checkpoints.untilCurrent(deadline);
+      await this.#group.catchUp({ consistency, stalenessMsMax, ...scope.left });
+      if (this.#checkpoints.mayBeOverdue) await this.#checkpoints.untilCurrent(scope);
     }
-    return checkKept(await this.reach(atLeast, deadline), atLeast);
+    return checkKept(await this.reach(atLeast, scope), atLeast);
   }
 
   /** Waits until the store is open and has reached `revision`, and resolves with a view of it. */
-  async reach(revision: Revision, deadline: CallDeadline): Promise<View> {
+  async reach(revision: Revision, scope: Scope): Promise<View> {
     if (this.#group.end !== undefined) throw this.#group.end;
     const what =
       revision > 1 ? `revision ${revision}` : "the state: is a majority of the group running?";
     try {
       return (
-        this.#find(revision) ??
-        (await this.#waiters.wait(what, deadline, () => this.#find(revision)))
+        this.#find(revision) ?? (await scope.until(what, this.#waiters, () => this.#find(revision)))
       );
     } catch (error) {
       throw this.isOpen ? error : this.#formats.explained(expected(error));
@@ -116,10 +114,10 @@ export class Views {
    * Resolves once the store is open. Rejects at once if the store is not open and this member's
    * disk is full, because the write would be refused anyway.
    */
-  async untilWritable(deadline: CallDeadline): Promise<void> {
+  async untilWritable(scope: Scope): Promise<void> {
     const refusal = this.isOpen ? undefined : this.#group.diskRefusal();
     if (refusal !== undefined) throw refusal;
-    await this.reach(0, deadline);
+    await this.reach(0, scope);
   }
 
   /** Whether the command at `index` is known to have been applied here. */
@@ -131,19 +129,19 @@ export class Views {
    * Waits until this member has applied the entry at `index`. Gives up without an error after half
    * of the remaining time.
    */
-  async untilApplied(index: LogIndex, { left }: CallDeadline): Promise<void> {
+  async untilApplied(index: LogIndex, { left }: Scope): Promise<void> {
     const options = { signal: left.signal, timeoutMs: left.timeoutMs / 2, atLeast: index };
     await this.#group.catchUp({ ...options, consistency: "local" }).catch(expected);
   }
 
-  /** Returns the deadline of a call with `options`. */
-  deadlineOf(options: StoreReadOptions): CallDeadline {
-    return new CallDeadline(this.#group.clock, options, this.#group.timeoutMs);
+  /** Starts the scope of a call with `options`, which holds its deadline. */
+  deadlineOf(options: StoreReadOptions): Scope {
+    return Scope.ofCall(this.#group.clock, options, this.#group.timeoutMs);
   }
 
   onSettled(): void {
     this.#bumper.observe();
-    this.#waiters.look();
+    this.#waiters.notify();
   }
 
   stop(error: RaftError): void {

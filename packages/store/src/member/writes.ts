@@ -1,5 +1,5 @@
 import { at, RaftError } from "@quorate/core";
-import { type CallDeadline, checkCallOptions } from "@quorate/runtime";
+import { checkCallOptions, type Scope } from "@quorate/runtime";
 import { checkStep, formatOf, mayGrow, type Step, writeStep } from "../format/command.ts";
 import { decodeStoreResult, errorOf } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
@@ -32,7 +32,7 @@ interface Waiter {
 interface Batch {
   readonly options: RawWriteOptions;
   readonly timeoutMs: number;
-  readonly deadline: CallDeadline;
+  readonly scope: Scope;
   /** The oldest format that can express all steps of the batch. */
   format: number;
   /**
@@ -121,12 +121,12 @@ export class Writes {
   #begin(step: Step, options: RawWriteOptions): Batch {
     this.#flush();
     const { timeoutMs = this.#options.callTimeoutMs } = options;
-    const deadline = this.#views.deadlineOf(options);
+    const scope = this.#views.deadlineOf(options);
     writeStep(this.#writer, step);
     this.#batch = {
       options,
       timeoutMs,
-      deadline,
+      scope,
       format: formatOf(step),
       mayGrow: mayGrow(step),
       isOfClients: step.caller !== undefined,
@@ -156,7 +156,7 @@ export class Writes {
   }
 
   async #send(command: Uint8Array, batch: Batch): Promise<void> {
-    const { options, deadline, callers } = batch;
+    const { options, scope, callers } = batch;
     const { idempotency } = options;
     if (!this.#views.isOpen) await this.#untilWritable(batch);
     if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
@@ -165,10 +165,10 @@ export class Writes {
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#proposer.inSession(command, deadline)
-      : this.#proposer.named(command, idempotency, deadline));
+      ? this.#proposer.inSession(command, scope)
+      : this.#proposer.named(command, idempotency, scope));
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
-      await this.#views.untilApplied(index, deadline);
+      await this.#views.untilApplied(index, scope);
     }
     const outcomes = decodeStoreResult(bytes);
     const { restoredRevision } = this.#views;
@@ -190,9 +190,9 @@ export class Writes {
    * caller's own session and this member has changed groups meanwhile, because a session is valid
    * in one group only.
    */
-  async #untilWritable({ deadline, options }: Batch): Promise<void> {
+  async #untilWritable({ scope, options }: Batch): Promise<void> {
     const { originCount } = this.#views;
-    await this.#views.untilWritable(deadline);
+    await this.#views.untilWritable(scope);
     if (options.idempotency?.kind !== "command" || originCount === this.#views.originCount) return;
     throw new RaftError("session_expired", "the session is one of another group: open another");
   }
@@ -201,8 +201,8 @@ export class Writes {
    * Throws if the group does not use the batch's format. The member catches up first, because it
    * may merely be behind, as it is after every start until a snapshot includes the upgrade.
    */
-  async #checkFormat({ format, deadline }: Batch): Promise<void> {
-    await this.#views.fresh(deadline.left);
+  async #checkFormat({ format, scope }: Batch): Promise<void> {
+    await this.#views.fresh(scope.left);
     const refusal = this.#views.refusalOf(format);
     if (refusal !== undefined) throw refusal;
   }

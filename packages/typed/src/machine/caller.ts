@@ -1,6 +1,5 @@
 import { RaftError } from "@quorate/core";
 import {
-  CallDeadline,
   type CallOptions,
   type Clock,
   type InstanceLife,
@@ -9,6 +8,7 @@ import {
   type Proposer,
   type ReadOptions,
   type Replica,
+  Scope,
   type Session,
 } from "@quorate/runtime";
 import { itemsOf } from "../values/plain.ts";
@@ -55,18 +55,18 @@ export class Caller {
   }
 
   async command(name: string, given: readonly unknown[], options: CallOptions): Promise<unknown> {
-    const deadline = new CallDeadline(this.#clock, options);
-    const args = await this.#arguments(name, given, deadline);
-    const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, deadline));
+    const scope = Scope.ofCall(this.#clock, options);
+    const args = await this.#arguments(name, given, scope);
+    const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, scope));
     const { isThrown, value } = format.decodeResult(result, this.#definition.errors);
     if (isThrown) throw value;
     return value;
   }
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
-    const deadline = new CallDeadline(this.#clock, options);
-    const args = await this.#arguments(name, given, deadline);
-    const left = { ...options, ...deadline.left };
+    const scope = Scope.ofCall(this.#clock, options);
+    const args = await this.#arguments(name, given, scope);
+    const left = { ...options, ...scope.left };
     if (this.#local === undefined) {
       return (await this.#replica.read({ kind: "query", name, args }, left)).answer;
     }
@@ -94,10 +94,10 @@ export class Caller {
     }
   }
 
-  async #propose(name: string, args: unknown[], deadline: CallDeadline) {
+  async #propose(name: string, args: unknown[], scope: Scope) {
     while (this.#opened?.originCount !== this.#originCount) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
-      await deadline.wait("a leader: is a majority of the group running?", this.#opening);
+      await scope.wait("a leader: is a majority of the group running?", this.#opening);
     }
     const { session } = this.#opened;
     if (this.#local !== undefined) this.#followFormat();
@@ -105,9 +105,9 @@ export class Caller {
     const format = this.#formats.at(Math.min(this.#used(), this.#formats.newest));
     const command = format.encodeCommand({ name, args, fields: undefined });
     if (this.#definition.rehearse) {
-      await this.#replica.read({ kind: "rehearse", command }, deadline.left).catch(notApplied);
+      await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(notApplied);
     }
-    const { result } = await session.propose(command, deadline.leftToWrite());
+    const { result } = await session.propose(command, scope.leftToWrite());
     return { format, result };
   }
 
@@ -142,13 +142,13 @@ export class Caller {
   #arguments(
     name: string,
     given: readonly unknown[],
-    deadline: CallDeadline,
+    scope: Scope,
   ): unknown[] | Promise<unknown[]> {
     const args = ownArguments(name, given);
     const schemas = this.#definition.schemas.get(name);
     return schemas === undefined
       ? args
-      : deadline.wait("a schema", validArguments(name, args, schemas));
+      : scope.wait("a schema", validArguments(name, args, schemas));
   }
 
   /** Opens the session, and puts new initial fields into the log. Resolves without one if time runs out. */

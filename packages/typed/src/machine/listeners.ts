@@ -1,5 +1,5 @@
 import { hasCode, RaftError } from "@quorate/core";
-import { CallDeadline, type Clock, lifeOf } from "@quorate/runtime";
+import { type Clock, lifeOf, Scope } from "@quorate/runtime";
 import type { ReplicatedReplica } from "./caller.ts";
 import type { Platform } from "./definition.ts";
 import { type LocalCopy, localCopyOf } from "./local-copy.ts";
@@ -107,7 +107,7 @@ async function listenOnCopies(
   };
   look();
   try {
-    await new CallDeadline(platform.clock, {}).wait(`the copy of ${local.name} here`, begun);
+    await Scope.ofCall(platform.clock, {}).wait(`the copy of ${local.name} here`, begun);
     return end;
   } catch (error) {
     end();

@@ -1,5 +1,5 @@
 import { asError, RaftError } from "@quorate/core";
-import { CallDeadline, type CallOptions, type Clock, whenAborted } from "@quorate/runtime";
+import { type CallOptions, type Clock, Scope, whenAborted } from "@quorate/runtime";
 import type {
   RawPage,
   RawStore,
@@ -157,7 +157,7 @@ export class Relay implements RawStore {
   ): Promise<T> {
     const { own, clock } = this.#caller;
     if (own !== undefined && this.#world.answerMs === 0) return make(own.raw, options, own);
-    const deadline = new CallDeadline(clock, options ?? {});
+    const deadline = Scope.ofCall(clock, options ?? {});
     let outcome: "not-applied" | "unknown" = "not-applied";
     const wait = <Step>(step: Promise<Step>): Promise<Step> =>
       deadline.wait("an answer", this.#whileOpen(step)).catch((error: unknown) => {
