@@ -92,7 +92,7 @@ export { decodeText, encodingOf } from "./api/text.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";
 export { checkToken, loginHeader } from "./calls/credentials.ts";
-export { resultWithin } from "./calls/result-within.ts";
+export { networkScope } from "./calls/scope.ts";
 export { UsableTls } from "./calls/tls.ts";
 export {
   decodeForgotten,

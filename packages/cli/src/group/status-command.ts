@@ -1,5 +1,7 @@
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import Table from "cli-table3";
+import { NodeClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { Command } from "commander";
 import colors from "picocolors";
 import { readCredentials } from "../shell/credentials.ts";
@@ -186,20 +188,7 @@ function lagOfPeers({ progress, last, snapshots }: NodeStatus): string {
  * user interrupts.
  */
 function onceInterrupted(): (ms: number) => Promise<boolean> {
-  let interrupted = false;
-  let wake = (): void => {};
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    process.once(signal, () => {
-      interrupted = true;
-      wake();
-    });
-  }
-  return (ms) =>
-    new Promise((resolve) => {
-      wake = () => {
-        clearTimeout(timer);
-        resolve(interrupted);
-      };
-      const timer = setTimeout(wake, interrupted ? 0 : ms);
-    });
+  const scope = new Scope(new NodeClock());
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => scope.stop());
+  return (ms) => scope.sleep(ms).then(() => !scope.isRunning);
 }

@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import { Client, type NodeStatus } from "@quorate/client";
 import type { NodeId, Term } from "@quorate/core";
-import { formatAddress } from "@quorate/node";
+import { formatAddress, NodeClock } from "@quorate/node";
 import colors from "picocolors";
+import { Scope } from "@quorate/runtime";
 import { fetchReports } from "../group/status-command.ts";
 import type { LogLevel } from "../logging/log.ts";
 import { defaultHttpPort } from "../shell/options.ts";
@@ -40,8 +41,8 @@ export class LocalCluster {
   readonly #gone = new Set<NodeId>();
   /** The process ids of nodes that the user started. */
   readonly #foreign = new Map<NodeId, number>();
-  #stopRequested = false;
-  #wake: () => void = () => {};
+  /** Stopped when the user asks the nodes to stop, and woken when a node exits. */
+  readonly #scope = new Scope(new NodeClock());
   /** The latest leader that the user was told about. */
   #leader: { readonly id: NodeId; readonly term: Term } | undefined;
   /** The exit status of a node that could not start; undefined if all could. */
@@ -79,8 +80,7 @@ export class LocalCluster {
 
   /** Asks all nodes to stop. Safe to call again. */
   requestStop(): void {
-    this.#stopRequested = true;
-    this.#wake();
+    this.#scope.stop();
   }
 
   /** Watches until a stop is requested, or no node is left. Resolves with the exit status. */
@@ -88,7 +88,7 @@ export class LocalCluster {
     const client = new Client({ endpoints: this.#endpoints });
     while (!this.#stopRequested && this.#failedStart === undefined && this.#isAnyLeft()) {
       await this.#look(client);
-      await this.#pause();
+      await this.#scope.sleep(lookMs);
     }
     client.close();
     if (this.#stopRequested) this.#say("\nStopping.");
@@ -108,15 +108,8 @@ export class LocalCluster {
     return `All nodes have stopped${except}. The data stays.`;
   }
 
-  async #pause(): Promise<void> {
-    if (this.#stopRequested) return;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, lookMs);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+  get #stopRequested(): boolean {
+    return !this.#scope.isRunning;
   }
 
   /** Tells the user what has changed: who leads, and which nodes are back. */
@@ -199,7 +192,7 @@ export class LocalCluster {
       this.#say(colors.yellow(`Node ${id} (pid ${node.pid}) ${how}.`));
       this.#say(`Start it again, in another terminal:\n\n  ${restartCommand(node.options)}\n`);
     }
-    this.#wake();
+    this.#scope.wake();
   }
 }
 

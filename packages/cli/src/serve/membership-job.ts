@@ -1,7 +1,7 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { ApiError, Client, type ClientCredentials } from "@quorate/client";
 import { type NodeId, RaftError, shown } from "@quorate/core";
-import type { MemberView, MemberWish } from "@quorate/runtime";
+import { NodeClock } from "@quorate/node";
+import { type MemberView, type MemberWish, Scope } from "@quorate/runtime";
 import type { KvReplica } from "@quorate/server";
 import type { Logger } from "pino";
 
@@ -124,7 +124,8 @@ async function persist(
   log: Logger,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  while (!signal.aborted) {
+  const scope = new Scope(new NodeClock(), signal);
+  while (scope.isRunning) {
     try {
       await change();
       return undefined;
@@ -135,7 +136,7 @@ async function persist(
       if (!signal.aborted) log.warn({ code: error.code, reason }, "no success yet");
     }
     // An abort ends the wait, and with it the loop.
-    await delay(retryMs, undefined, { signal }).catch(() => undefined);
+    await scope.sleep(retryMs);
   }
   return undefined;
 }

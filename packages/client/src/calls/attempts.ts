@@ -1,17 +1,19 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { type CallOptions, whenAborted } from "@quorate/runtime";
+import {
+  type Backoff,
+  backoffMs,
+  type CallOptions,
+  type Scope,
+  whenAborted,
+} from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { RequestSignal } from "../api/request-signal.ts";
-import type { Countdown } from "./countdown.ts";
 import type { Choice, EndpointChoice } from "./endpoint-choice.ts";
 import type { Exchange, Reply } from "./exchange.ts";
 import { type ClientRequest, isRead, isRepeatable, type Served } from "./request.ts";
 
-/**
- * The pause between attempts doubles from the minimum to the maximum, in milliseconds, with random jitter.
- */
-const pauseMsMin = 25;
-const pauseMsMax = 500;
+/** The pauses between attempts, of which jitter takes away up to half. */
+const backoff: Backoff = { firstMs: 25, maxMs: 500 };
 /** How many overdue attempts of a call are still awaited. Further ones are given up when they are overdue. */
 const overdueCountMax = 2;
 
@@ -41,7 +43,7 @@ interface Failure {
 export class Attempts {
   readonly #deps: AttemptDeps;
   readonly #request: ClientRequest;
-  readonly #countdown: Countdown;
+  readonly #scope: Scope;
   readonly #ending = new RequestSignal();
   /** The attempts on their way. */
   readonly #pending = new Map<Promise<void>, URL>();
@@ -53,10 +55,10 @@ export class Attempts {
   #resolve: (served: Served) => void = () => {};
   #reject: (error: unknown) => void = () => {};
 
-  constructor(deps: AttemptDeps, request: ClientRequest, countdown: Countdown, attemptMs: number) {
+  constructor(deps: AttemptDeps, request: ClientRequest, scope: Scope, attemptMs: number) {
     this.#deps = deps;
     this.#request = request;
-    this.#countdown = countdown;
+    this.#scope = scope;
     this.#attemptMs = attemptMs;
   }
 
@@ -78,7 +80,7 @@ export class Attempts {
 
   async #persist(): Promise<void> {
     let isTold = false;
-    for (let pauseMs = pauseMsMin; !this.#isSettled; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+    for (let attemptCount = 1; !this.#isSettled; attemptCount++) {
       const choice = await this.#choose();
       if (this.#isSettled) return;
       // If one node refuses, the next may serve the call at once.
@@ -86,12 +88,13 @@ export class Attempts {
       if (choice.endpoint === undefined) this.#note(undefined, choice.reason);
       else await this.#attempt(choice.endpoint);
       if (this.#isSettled) return;
+      const pauseMs = backoffMs(attemptCount, backoff);
       if (this.#reasonToEnd(pauseMs) !== undefined) {
         await Promise.all(this.#pending.keys());
         throw this.#unknown ?? new ApiError("unavailable", this.#reasonToEnd(Infinity) ?? "");
       }
       if (isNews) {
-        this.#deps.onRetry(this.#failed?.reason ?? "", this.#countdown.leftMs);
+        this.#deps.onRetry(this.#failed?.reason ?? "", Math.ceil(this.#scope.leftMs));
         isTold = true;
       }
       await delay(pauseMs * (0.5 + Math.random() / 2));
@@ -102,13 +105,13 @@ export class Attempts {
   #reasonToEnd(pauseMs: number): string | undefined {
     if (this.#ending.aborted) return "aborted by the caller";
     if (this.#deps.isClosed()) return "the client was closed";
-    return this.#countdown.isOver(pauseMs) ? this.#failed?.reason : undefined;
+    return this.#scope.isOverdue(pauseMs) ? this.#failed?.reason : undefined;
   }
 
   #choose(): Promise<Choice> {
     const { choice } = this.#deps;
     const { need } = this.#request;
-    const wait = { timeoutMs: this.#countdown.leftMs, signal: this.#ending };
+    const wait = { timeoutMs: Math.ceil(this.#scope.leftMs), signal: this.#ending };
     const [slow] = this.#pending.values();
     if (slow !== undefined) return choice.findBeside(slow, need, wait);
     const { endpoint: avoid, isLeaving = false } = this.#failed ?? {};
@@ -136,7 +139,7 @@ export class Attempts {
         endpoint,
         // The usual connections may all be waiting for the same frozen node.
         lane: isHedge && request.lane !== "stream" ? "hedge" : request.lane,
-        timeoutMs: this.#countdown.leftMs,
+        timeoutMs: Math.ceil(this.#scope.leftMs),
         signal: this.#ending,
         onOverdue: this.#pending.size < overdueCountMax ? onOverdue : undefined,
       } as const;

@@ -3,7 +3,7 @@ import type { CallOptions } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import type { ClientConnections } from "./connections.ts";
 import { exchange, ExchangeError } from "./exchange.ts";
-import { resultWithin } from "./result-within.ts";
+import { networkScope } from "./scope.ts";
 
 /** Which nodes can serve a call: those that know a leader, or all that are running. */
 export type Need = "ready" | "alive";
@@ -66,7 +66,7 @@ export class EndpointChoice {
   ): Promise<Choice> {
     if (this.#current !== undefined) return { endpoint: this.#current };
     const { timeoutMs, avoid, isLeaving = false, signal } = options;
-    const choice = await resultWithin(this.#search(need, avoid), timeoutMs, signal);
+    const choice = await networkScope(signal).within(timeoutMs, this.#search(need, avoid));
     if (choice?.endpoint !== undefined) return choice;
     if (avoid !== undefined && !isLeaving) return { endpoint: avoid };
     return choice ?? { endpoint: undefined, reason: "no node reported in time that it can serve" };
@@ -85,10 +85,11 @@ export class EndpointChoice {
     if (this.#current !== undefined && this.#current !== overdue) {
       return { endpoint: this.#current };
     }
-    const probe = this.#probe(overdue, probePaths[need]);
-    const choice = await resultWithin(this.#search(need, overdue), timeoutMs, signal);
+    const scope = networkScope(signal);
+    const probe = this.#probe(overdue, probePaths[need]).catch(() => undefined);
+    const choice = await scope.within(timeoutMs, this.#search(need, overdue));
     if (choice?.endpoint !== undefined) return choice;
-    if ((await resultWithin(probe, overdueProbeMs, signal)) === "serves") {
+    if ((await scope.within(overdueProbeMs, probe)) === "serves") {
       return { endpoint: overdue };
     }
     const others = choice === undefined ? "" : `, and ${choice.reason}`;
@@ -122,7 +123,8 @@ export class EndpointChoice {
     try {
       const endpoint = await Promise.any(
         endpoints.map(async (candidate) => {
-          const verdict = await resultWithin(this.#probe(candidate, path), searchMs, undefined);
+          const probe = this.#probe(candidate, path).catch(() => undefined);
+          const verdict = await networkScope().within(searchMs, probe);
           if (verdict === "serves") return candidate;
           const { reason } = verdict ?? { reason: `no answer within ${searchMs} ms` };
           reasons.push(`${candidate.origin}: ${reason}`);

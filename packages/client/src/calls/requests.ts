@@ -1,11 +1,10 @@
 import { withNumbers, type RaftError } from "@quorate/core";
-import { isSignal } from "@quorate/runtime";
+import { isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { Attempts } from "./attempts.ts";
 import { Batches } from "./batches.ts";
 import { ClientConnections } from "./connections.ts";
-import { Countdown } from "./countdown.ts";
 import type { ClientCredentials } from "./credentials.ts";
 import { decodeRefusal } from "./decode.ts";
 import { EndpointChoice, parseEndpoint } from "./endpoint-choice.ts";
@@ -25,6 +24,7 @@ import {
   isRepeatable,
   type Served,
 } from "./request.ts";
+import { networkScope } from "./scope.ts";
 import { ClientSession } from "./session.ts";
 
 /** The options of a client that concern its requests. */
@@ -96,9 +96,9 @@ export class ClientRequests {
     return Math.min(timeoutMs, timerMsMax);
   }
 
-  /** Starts the time of a call. Throws as `timeoutMsOf` does. */
-  countdown(options: AttemptOptions): Countdown {
-    return new Countdown(this.timeoutMsOf(options));
+  /** Starts the scope of a call. Throws as `timeoutMsOf` does. */
+  scopeOf(options: AttemptOptions): Scope {
+    return networkScope(options.signal, this.timeoutMsOf(options));
   }
 
   /** How long a server may take for a change in a call with `options`, in milliseconds. */
@@ -187,7 +187,7 @@ export class ClientRequests {
   ): Promise<Reply> {
     const request = { ...write, need: "ready", isRepeatable: true } as const;
     return name === undefined
-      ? this.#session.write(request, options, this.countdown(options))
+      ? this.#session.write(request, options, this.scopeOf(options))
       : this.call({ ...request, headers: { ...write.headers, ...name } }, options);
   }
 
@@ -205,7 +205,7 @@ export class ClientRequests {
       onRetry: this.#onRetry,
     };
     const { attemptMs = this.#attemptMs } = request;
-    const attempts = new Attempts(host, request, this.countdown(options), attemptMs);
+    const attempts = new Attempts(host, request, this.scopeOf(options), attemptMs);
     const served = attempts.run(options.signal);
     return needsGroup ? this.#outage.during(served) : served;
   }

@@ -1,13 +1,12 @@
 import { randomInt } from "node:crypto";
 import type { LogIndex } from "@quorate/core";
-import { SequenceWindow } from "@quorate/runtime";
+import { type Scope, SequenceWindow } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { sealHeader, sessionHeader } from "../api/idempotency.ts";
-import type { Countdown } from "./countdown.ts";
 import { decodeSession } from "./decode.ts";
 import type { Reply } from "./exchange.ts";
 import { type AttemptOptions, type ClientRequest, jsonBody } from "./request.ts";
-import { resultWithin } from "./result-within.ts";
+import { withTimeLeft } from "./scope.ts";
 
 /**
  * How long the group remembers an unused session, in milliseconds: longer than a call may take. A client
@@ -43,13 +42,9 @@ export class ClientSession {
   }
 
   /** Makes `request` in a session, which is opened first if there is none. Rejects with an `ApiError`. */
-  async write(
-    request: ClientRequest,
-    options: AttemptOptions,
-    countdown: Countdown,
-  ): Promise<Reply> {
+  async write(request: ClientRequest, options: AttemptOptions, scope: Scope): Promise<Reply> {
     for (;;) {
-      const identity = await this.#opened(options, countdown);
+      const identity = await this.#opened(options, scope);
       const sequence = identity.window.begin();
       if (sequence === undefined) {
         // Too many writes are waiting for the oldest one, so the next ones get another session.
@@ -57,11 +52,11 @@ export class ClientSession {
         continue;
       }
       try {
-        return await this.#make(request, identity, sequence, countdown.rest(options));
+        return await this.#make(request, identity, sequence, withTimeLeft(scope, options));
       } catch (error) {
         if (!isUnknownSession(error)) throw error;
         this.#leave(identity);
-        if (countdown.isOver()) {
+        if (scope.isOverdue()) {
           throw new ApiError("unavailable", "the session had expired", { cause: error });
         }
       }
@@ -92,14 +87,14 @@ export class ClientSession {
   }
 
   /** The client's session. If several writes need one at the same time, only one of them opens it. */
-  async #opened(options: AttemptOptions, countdown: Countdown): Promise<Identity> {
+  async #opened(options: AttemptOptions, scope: Scope): Promise<Identity> {
     for (;;) {
       if (this.#identity !== undefined) return this.#identity;
-      if (this.#opening === undefined) return this.#open(countdown.rest(options));
-      if (countdown.isOver() || options.signal?.aborted === true) {
+      if (this.#opening === undefined) return this.#open(withTimeLeft(scope, options));
+      if (scope.isOverdue() || !scope.isRunning) {
         throw new ApiError("unavailable", "no session could be opened in time");
       }
-      await resultWithin(this.#opening, countdown.leftMs, options.signal);
+      await scope.within(Infinity, Promise.allSettled([this.#opening]));
     }
   }
 

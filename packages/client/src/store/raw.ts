@@ -40,6 +40,7 @@ import { targetOf } from "../api/store/query-fields.ts";
 import type { Reply } from "../calls/exchange.ts";
 import { type ClientRequest, jsonBody, resultBytesMax } from "../calls/request.ts";
 import { ClientRequests } from "../calls/requests.ts";
+import { withTimeLeft } from "../calls/scope.ts";
 import {
   decodeIncremented,
   decodeLease,
@@ -90,8 +91,8 @@ class HttpRawStore implements HookedRawStore {
   range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     return this.#call(options, async () => {
       checkRead(request, options);
-      const countdown = this.#requests.countdown(options);
-      const step: Step = (work) => work(countdown.rest(options));
+      const scope = this.#requests.scopeOf(options);
+      const step: Step = (work) => work(withTimeLeft(scope, options));
       const entries: KeyValue[] = [];
       let whole: RawPage = { entries, more: false, count: undefined, revision: 0 };
       for await (const page of this.#pages.read(request, step)) {
@@ -208,12 +209,12 @@ class HttpRawStore implements HookedRawStore {
   leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<readonly LeaseId[]> {
     return this.#call(options, async () => {
       checkWhole("limit", limit, 1);
-      const countdown = this.#requests.countdown(options);
+      const scope = this.#requests.scopeOf(options);
       const ids: LeaseId[] = [];
       while (ids.length < limit) {
         const rest = { after: ids.at(-1) ?? after, limit: Math.min(limit - ids.length, 1000) };
         const path = targetOf("/v1/leases", rest);
-        const page = decodeLeases(await this.#get(path, countdown.rest(options)));
+        const page = decodeLeases(await this.#get(path, withTimeLeft(scope, options)));
         for (const id of page.ids) ids.push(id);
         if (!page.more) break;
       }

@@ -1,4 +1,6 @@
 import type { Message } from "@bufbuild/protobuf";
+import { NodeClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { CachedStatus } from "../api/cached-status.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import type { EtcdLimits } from "../api/limits.ts";
@@ -124,9 +126,8 @@ export class Calls implements ExchangeDeps {
     const stopped = etcdError("stopped");
     for (const exchange of this.#open) if (exchange.isOpenEnded) exchange.end(stopped);
     if (this.#open.size === 0) return;
-    const timer = setTimeout(() => this.#onEmpty?.(), this.limits.drainMs);
-    await new Promise<void>((resolve) => (this.#onEmpty = resolve));
-    clearTimeout(timer);
+    const emptied = new Promise<void>((resolve) => (this.#onEmpty = resolve));
+    await new Scope(new NodeClock()).within(this.limits.drainMs, emptied);
     for (const exchange of this.#open) exchange.end(stopped);
   }
 

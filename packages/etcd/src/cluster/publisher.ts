@@ -1,5 +1,6 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { type NodeId, RaftError } from "@quorate/core";
+import { NodeClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
 import {
@@ -104,7 +105,8 @@ export class MemberPublisher {
 
   async #persist(work: () => Promise<void>): Promise<boolean> {
     const { signal } = this.#closing;
-    while (!signal.aborted) {
+    const scope = new Scope(new NodeClock(), signal);
+    while (scope.isRunning) {
       try {
         await work();
         return true;
@@ -112,7 +114,7 @@ export class MemberPublisher {
         if (!(error instanceof RaftError)) throw error;
         if (error.code === "closed" || error.code === "removed") return false;
       }
-      await delay(retryMs, undefined, { signal }).catch(() => undefined);
+      await scope.sleep(retryMs);
     }
     return false;
   }

@@ -1,4 +1,6 @@
 import { RaftError } from "@quorate/core";
+import { NodeClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import { type Caller, checkCaller, checkRoot } from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import type { EtcdNode } from "../api/node.ts";
@@ -54,13 +56,12 @@ export async function requireUser(node: EtcdNode, call: Call): Promise<void> {
 }
 
 function countdown(totalMs: number): Left {
-  const endMs = performance.now() + totalMs;
+  const scope = new Scope(new NodeClock(), undefined, totalMs);
   return () => {
-    const timeoutMs = Math.ceil(endMs - performance.now());
-    if (timeoutMs <= 0) {
+    if (scope.isOverdue()) {
       throw new RaftError("unavailable", "the members could not be changed in time");
     }
-    return { timeoutMs };
+    return { timeoutMs: Math.ceil(scope.leftMs) };
   };
 }
 

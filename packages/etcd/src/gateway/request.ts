@@ -1,3 +1,5 @@
+import { GuestClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { Client } from "../calls/calls.ts";
 import type { Headers } from "../calls/metadata.ts";
 import type { Channel } from "../http2/channel.ts";
@@ -27,15 +29,16 @@ export interface Page {
  * Drops the body of a request, which may yet turn out to be malformed. Resolves with true at its end or after
  * `timeoutMs`, and with false if the client is gone before.
  */
-export function arrival(channel: Channel, timeoutMs: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, timeoutMs, true).unref();
-    const settle = (isThere: boolean) => (): void => {
-      clearTimeout(timer);
-      resolve(isThere);
+export async function arrival(channel: Channel, timeoutMs: number): Promise<boolean> {
+  const ended = new Promise<boolean>((resolve) => {
+    channel.listener = {
+      onData() {},
+      onDrain() {},
+      onEnd: () => resolve(true),
+      onClose: () => resolve(false),
     };
-    channel.listener = { onData() {}, onDrain() {}, onEnd: settle(true), onClose: settle(false) };
   });
+  return (await new Scope(new GuestClock()).within(timeoutMs, ended, { keepAlive: false })) ?? true;
 }
 
 /** Answers with `page`, or with `body` in place of its text. */

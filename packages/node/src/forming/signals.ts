@@ -1,8 +1,9 @@
 import cluster from "node:cluster";
 import { constants } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isMainThread } from "node:worker_threads";
 import { processWide } from "@quorate/core";
+import { Scope } from "@quorate/runtime";
+import { NodeClock } from "../system/clock.ts";
 
 /** An instance, as far as the end of its process concerns it. Nothing here rejects. */
 export interface Leaver {
@@ -55,7 +56,7 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
   // A further signal ends the process at once. Not in this turn, in which passive listeners count the others.
   setImmediate(unlisten);
   // A handler that has removed itself may have sent this one, at once.
-  await (shared.signalCount > 1 ? Promise.race([leaving, sleep(graceMs)]) : leaving);
+  await (shared.signalCount > 1 ? new Scope(new NodeClock()).within(graceMs, leaving) : leaving);
   unlisten();
   process.kill(process.pid, signal);
   // The first process of a container survives a signal for which it has no handler.

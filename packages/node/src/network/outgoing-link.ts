@@ -1,9 +1,8 @@
 import type net from "node:net";
 import { type NodeId, RaftError } from "@quorate/core";
-import { LinkProbe, pieceBytesMax } from "@quorate/runtime";
+import { backoffMs, LinkProbe, pieceBytesMax } from "@quorate/runtime";
 import { decodeRefusal, decodeWelcome, type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress, sameAddress } from "../addresses/address.ts";
-import { backoffMs } from "./backoff.ts";
 import { connectionFailure, wasRefused } from "../addresses/connection-failure.ts";
 import { dial } from "./dial.ts";
 import {
@@ -365,7 +364,9 @@ export class OutgoingLink {
   }
 
   #connectLater(): void {
-    const delayMs = backoffMs(this.#failureCount, this.#limits, Math.random());
+    const { reconnectMsMin: firstMs, reconnectMsMax: maxMs } = this.#limits;
+    // With full jitter, nodes that lost a peer at the same moment do not all return to it together.
+    const delayMs = Math.random() * backoffMs(Math.max(1, this.#failureCount), { firstMs, maxMs });
     this.#state = { kind: "waiting", timer: setTimeout(() => this.#connect(), delayMs) };
   }
 

@@ -1,5 +1,5 @@
 import { ApiError } from "@quorate/client";
-import { resultWithin } from "@quorate/client/internal";
+import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { NodeClock } from "@quorate/node";
@@ -37,7 +37,7 @@ export class GroupSurvey {
     }
     this.#sources = [...hosts.keys()];
     const asked = Array.from(hosts, ([source, host]) => this.#ask(source, host));
-    await resultWithin(Promise.all(asked), times.graceMs, undefined);
+    await networkScope().within(times.graceMs, Promise.allSettled(asked));
     const reporter = { id, clusterId: this.#name };
     const view = viewOf(reporter, this.#sources, Date.now(), (source) =>
       this.#silenceOf(source, hosts.get(source) ?? none),

@@ -1,4 +1,4 @@
-import { resultWithin } from "@quorate/client/internal";
+import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { CopyReport, GroupSummary, Host, HostReport, HostsUpdate } from "@quorate/host";
 import { type Finding, findingKey, ranked } from "@quorate/runtime";
@@ -42,7 +42,10 @@ export class HostSurvey {
     for (const [id, { heardMs }] of this.#heard) {
       if (!alive.includes(id) || performance.now() - heardMs > presentMs) this.#heard.delete(id);
     }
-    await resultWithin(Promise.all(alive.map((id) => this.#ask(id))), times.graceMs, undefined);
+    await networkScope().within(
+      times.graceMs,
+      Promise.allSettled(alive.map((id) => this.#ask(id))),
+    );
     const summaries = groups.map((group) => this.#summaryOf(group, alive));
     return {
       clusterId: this.#host.inspector.catalog.status().clusterId,

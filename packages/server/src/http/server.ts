@@ -3,8 +3,8 @@ import type { Server as NetServer, Socket } from "node:net";
 import { assert, isOn, withNumbers } from "@quorate/core";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, onlyReads, timeoutMsMax } from "@quorate/client/internal";
-import type { RegisteredTracer } from "@quorate/node";
-import type { ReplicaStatus } from "@quorate/runtime";
+import { NodeClock, type RegisteredTracer } from "@quorate/node";
+import { type ReplicaStatus, Scope } from "@quorate/runtime";
 import {
   type Answering,
   closeWithConnection,
@@ -201,17 +201,12 @@ class KvHttpServer implements InstanceHttpServer {
   /** Resolves once `condition` holds, or after `ms`. */
   async #within(ms: number, condition: () => boolean): Promise<void> {
     if (condition()) return;
-    await new Promise<void>((resolve) => {
+    await new Scope(new NodeClock()).within<void>(ms, (resolve) => {
       const look = (): void => {
-        if (condition()) finish();
+        if (condition()) resolve();
       };
-      const finish = (): void => {
-        clearTimeout(timer);
-        this.#onEnd.delete(look);
-        resolve();
-      };
-      const timer = setTimeout(finish, ms);
       this.#onEnd.add(look);
+      return () => this.#onEnd.delete(look);
     });
   }
 

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from "node:timers/promises";
 import {
   Connection,
   type JobFindingCode,
@@ -8,8 +7,8 @@ import {
   jobsPrefix,
 } from "@quorate/coordinate";
 import { none, RaftError } from "@quorate/core";
-import { storePlatform } from "@quorate/node";
-import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import { GuestClock, storePlatform } from "@quorate/node";
+import { type Finding, type ReplicaStatus, Scope } from "@quorate/runtime";
 import {
   AccessError,
   type Caller,
@@ -61,7 +60,8 @@ export async function surveyJobs(
   const latest = surveys.get(store) ?? { until: 0, result: undefined, ready: Promise.resolve() };
   surveys.set(store, latest);
   if (performance.now() >= latest.until) {
-    latest.ready = Promise.race([renew(latest, store), delay(waitMs, undefined, { ref: false })]);
+    const scope = new Scope(new GuestClock());
+    latest.ready = scope.within(waitMs, renew(latest, store), { keepAlive: false });
   }
   await latest.ready;
   return latest.result;

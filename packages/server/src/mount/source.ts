@@ -1,5 +1,5 @@
 import { ApiError } from "@quorate/client";
-import { type Relay, relayOf, resultWithin } from "@quorate/client/internal";
+import { networkScope, type Relay, relayOf } from "@quorate/client/internal";
 import type { Store } from "@quorate/coordinate";
 import { messageOf, RaftError } from "@quorate/core";
 import type { Host } from "@quorate/host";
@@ -88,7 +88,7 @@ export class MountedStore {
 
   async #store(): Promise<AnyStore> {
     const opening = (this.#opening ??= this.#open());
-    const store = await resultWithin(opening, openingMs, undefined);
+    const store = await networkScope().within(openingMs, opening);
     if (store === undefined) throw new ApiError("unavailable", "the store is still opening");
     if (!(store instanceof ApiError)) return store;
     // Only after a failure: a function that is called during a shutdown would open a closed store again.
