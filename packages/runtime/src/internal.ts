@@ -74,7 +74,6 @@ export {
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
-export { CallDeadline } from "./time/call-deadline.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
