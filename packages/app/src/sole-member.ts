@@ -3,7 +3,14 @@ import { promises as dns, type LookupAddress } from "node:dns";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isLoopback } from "@quorate/client/internal";
 import { type RaftError, sameBytes } from "@quorate/core";
-import { type Address, formatAddress, incarnationAt, parseAddress } from "@quorate/node";
+import {
+  type Address,
+  formatAddress,
+  GuestClock,
+  incarnationAt,
+  parseAddress,
+} from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { MemberConfig } from "./environment.ts";
 import { misconfigured, type ProcessEnvironment } from "./variables.ts";
 
@@ -99,7 +106,8 @@ export class SoleMember {
   /** The distinct addresses of the name; none if that takes long. An answer that is late serves next time. */
   async #resolve(): Promise<LookupAddress[]> {
     this.#lookup ??= dns.lookup(this.#address.host, { all: true }).catch(() => []);
-    const found = await Promise.race([this.#lookup, sleep(answerMs, undefined, { ref: false })]);
+    const scope = new Scope(new GuestClock());
+    const found = await scope.within(answerMs, this.#lookup, { keepAlive: false });
     if (found === undefined) return [];
     this.#lookup = undefined;
     const families = new Map(

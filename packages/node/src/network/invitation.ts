@@ -1,7 +1,9 @@
 import net from "node:net";
 import { type NodeId, none, RaftError } from "@quorate/core";
+import { Scope } from "@quorate/runtime";
 import { decodeHello, FrameReader } from "@quorate/wire";
 import { parseAddress } from "../addresses/address.ts";
+import { NodeClock } from "../system/clock.ts";
 import { PeerTls, type PeerTlsOptions, socketOptions } from "../tls/peers.ts";
 import { handshakeFrameBytesMax, type RefusedConnection, RefusalReporter } from "./handshake.ts";
 import { listenError } from "./listener.ts";
@@ -47,7 +49,7 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
   const server = net.createServer(socketOptions);
   let leave = (): void => {};
   try {
-    return await new Promise<Invitation>((resolve, reject) => {
+    const invited = new Promise<Invitation>((resolve, reject) => {
       const handshakes = new PendingHandshakes({
         limits,
         tls,
@@ -55,10 +57,7 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
         onRefused: (refusal) => reporter.refused(refusal),
       });
       const abort = (): void => reject(new RaftError("aborted", "nobody waits for the start"));
-      const silence = `no member of a group has called ${listen} within ${timeoutMs} ms`;
-      const timer = setTimeout(() => reject(new RaftError("unavailable", silence)), timeoutMs);
       leave = () => {
-        clearTimeout(timer);
         signal?.removeEventListener("abort", abort);
         handshakes.clear();
       };
@@ -69,6 +68,10 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
         else signal?.addEventListener("abort", abort);
       });
     });
+    const invitation = await new Scope(new NodeClock()).within(timeoutMs, invited);
+    if (invitation !== undefined) return invitation;
+    const silence = `no member of a group has called ${listen} within ${timeoutMs} ms`;
+    throw new RaftError("unavailable", silence);
   } finally {
     leave();
     tls?.close();
