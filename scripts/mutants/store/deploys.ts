@@ -81,11 +81,11 @@ export const deployMutants: readonly Mutant[] = [
     patches: [
       neverSilent,
       {
-        file: `${jobs}/voter.ts`,
+        file: `${jobs}/decider.ts`,
         find: "const move = nextMove(state, here);",
         replace:
           "const all = { present: others, awaited: [] };\n" +
-          "const move = nextMove(state, isSameSchedule(state, ballot.job) ? { ...here, votes: all } : here);",
+          "const move = nextMove(state, isSameSchedule(state, here.job) ? { ...here, votes: all } : here);",
       },
     ],
     why: "Every heartbeat counts for the time of a job, so dead processes keep a slot from being due.",
@@ -98,11 +98,11 @@ export const deployMutants: readonly Mutant[] = [
     patches: [
       neverSilent,
       {
-        file: `${jobs}/voter.ts`,
+        file: `${jobs}/decider.ts`,
         find: "const move = nextMove(state, here);",
         replace:
           "const all = { present: others, awaited: [] };\n" +
-          "const move = nextMove(state, isSameSchedule(state, ballot.job) ? here : { ...here, votes: all });",
+          "const move = nextMove(state, isSameSchedule(state, here.job) ? here : { ...here, votes: all });",
       },
     ],
     why: "Every heartbeat counts for the expression, so one instance in a crash loop outvotes the others.",

@@ -118,7 +118,7 @@ export const watchMutants: readonly Mutant[] = [
     rows: ["K15"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: tracker, find: "copy.clearing()", replace: "new Map()" }],
+    patches: [{ file: tracker, find: "contents.clearing()", replace: "new Map()" }],
     why: "A mirror that reads its keys anew keeps those that were deleted meanwhile.",
   },
   {

@@ -30,7 +30,7 @@ import {
   type StoreDeleteOptions,
   type StorePut,
   type StorePutOptions,
-  Writes,
+  KeyWriter,
 } from "../front/writes.ts";
 import type { Job } from "../jobs/job.ts";
 import { Scheduler } from "../jobs/scheduler.ts";
@@ -44,7 +44,7 @@ import { oversightOn } from "./oversight.ts";
 import type { Store } from "./store.ts";
 
 /** What all views of one store share, whatever their format of values. */
-interface StoreParts {
+interface SharedParts {
   readonly connection: Connection;
   readonly coordination: Coordination;
   readonly scheduler: Scheduler;
@@ -56,7 +56,7 @@ interface StoreParts {
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
 export function storeOn(platform: StorePlatform, raw: RawStore): Store {
   const connection = new Connection(raw, platform);
-  const parts: StoreParts = {
+  const parts: SharedParts = {
     connection,
     coordination: coordinationOn(connection),
     scheduler: new Scheduler(connection),
@@ -67,7 +67,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): Store {
   return viewOf(parts, "json");
 }
 
-function viewOf(parts: StoreParts, format: ValueFormat): Store {
+function viewOf(parts: SharedParts, format: ValueFormat): Store {
   const { connection, coordination } = parts;
   const view = Object.assign(new StoreView(parts, format), coordination, oversightOn(connection));
   return disposable(view, () => connection.close());
@@ -79,18 +79,18 @@ const noOptions = {};
 class StoreView {
   readonly raw: RawStore;
   readonly #connection: Connection;
-  readonly #parts: StoreParts;
+  readonly #parts: SharedParts;
   readonly #entries: Entries;
-  readonly #writes: Writes;
+  readonly #writer: KeyWriter;
   readonly #counters: Counters;
 
-  constructor(parts: StoreParts, format: ValueFormat) {
+  constructor(parts: SharedParts, format: ValueFormat) {
     const { connection } = parts;
     this.raw = connection.raw;
     this.#connection = connection;
     this.#parts = parts;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
-    this.#writes = new Writes(connection, this.#entries);
+    this.#writer = new KeyWriter(connection, this.#entries);
     this.#counters = new Counters(connection, this.#entries, parts.windows);
   }
 
@@ -114,14 +114,14 @@ class StoreView {
   }
 
   put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {
-    return this.#writes.put(key, value, options);
+    return this.#writer.put(key, value, options);
   }
 
   delete(
     keys: StoreKey | KeySelection,
     options: StoreDeleteOptions = noOptions,
   ): Promise<StoreDeleted> {
-    return this.#writes.delete(keys, options);
+    return this.#writer.delete(keys, options);
   }
 
   update(

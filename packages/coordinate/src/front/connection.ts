@@ -36,7 +36,7 @@ export interface StoreWriteOptions extends CallOptions {
 }
 
 /** Keys that this process reads without asking the store. */
-export interface LocalCopy {
+export interface OpenMirror {
   readonly range: KeyRange;
   /** Waits until it has `revision`, or says that it is not current. Never rejects. */
   show(revision: Revision, options: CallOptions): Promise<void>;
@@ -49,7 +49,7 @@ export class Connection {
   /** For the leases of keys with `ttlMs`. */
   readonly leaseIds: LeaseIds;
   /** Its open mirrors. */
-  readonly copies: Set<LocalCopy> = new Set();
+  readonly mirrors: Set<OpenMirror> = new Set();
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -96,14 +96,14 @@ export class Connection {
   ): Promise<Written> {
     const writing =
       this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
-    if (this.copies.size === 0) return writing;
+    if (this.mirrors.size === 0) return writing;
     const { clock } = this.platform;
     const startMs = clock.now();
     return writing.then(async (written) => {
       const { signal, timeoutMs = Infinity } = options;
       const left = { signal, timeoutMs: startMs + timeoutMs - clock.now() };
-      const copies = [...this.copies].filter(({ range }) => mayChange(effect, range));
-      await Promise.all(copies.map((copy) => copy.show(written.revision, left)));
+      const mirrors = [...this.mirrors].filter(({ range }) => mayChange(effect, range));
+      await Promise.all(mirrors.map((mirror) => mirror.show(written.revision, left)));
       return written;
     });
   }

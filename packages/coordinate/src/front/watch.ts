@@ -113,7 +113,7 @@ export function beginWatch(
 class PulledWatch {
   readonly ready: Promise<void>;
   readonly #entries: Entries;
-  readonly #tellsUpToDate: boolean;
+  readonly #emitsUpToDate: boolean;
   /** What to undo at the end. */
   readonly #endings: (() => void)[] = [];
   #raw: RawWatch | undefined;
@@ -132,7 +132,7 @@ class PulledWatch {
   ) {
     const { signal, timeoutMs } = options;
     this.#entries = entries;
-    this.#tellsUpToDate = options.upToDate === true;
+    this.#emitsUpToDate = options.upToDate === true;
     if (request.from !== undefined) this.#revision = request.from - 1;
     this.#endings.push(connection.onClose(() => this.close()));
     const release = connection.platform.hold?.("waiting");
@@ -217,7 +217,7 @@ class PulledWatch {
     this.#revision = following === undefined ? revision : following.entry.modRevision - 1;
     if (change !== undefined) return changeOf(this.#entries, change);
     this.#batch = undefined;
-    return isCurrent && this.#tellsUpToDate ? { kind: "up-to-date", revision } : undefined;
+    return isCurrent && this.#emitsUpToDate ? { kind: "up-to-date", revision } : undefined;
   }
 }
 

@@ -92,7 +92,7 @@ export function withoutLease(cause: unknown): never {
 }
 
 /** The puts and deletes of a view. */
-export class Writes {
+export class KeyWriter {
   readonly #connection: Connection;
   readonly #entries: Entries;
 

@@ -4,10 +4,10 @@ import { type Comparison, type Operation, prefixRange } from "@quorate/store";
 import { callFields, checkFields, invalid } from "../front/checks.ts";
 import { CallScope, type Connection } from "../front/connection.ts";
 import { jsonOf } from "../locks/json.ts";
+import { predatesGroup } from "./group-start.ts";
 import { historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
 import { isSameSchedule } from "./moves.ts";
-import { isBeforeOrigin } from "./origins.ts";
 import {
   jobKey,
   type JobRecords,
@@ -92,7 +92,7 @@ export class JobControls {
 
   async forget(): Promise<void> {
     const range = prefixRange(jobKey(this.#name));
-    for (let count = 0; ; await this.#rest(++count)) {
+    for (let count = 0; ; await this.#backOff(++count)) {
       const { records, revision } = await this.#read();
       const [living] = this.#reader.livingIn(records);
       if (living !== undefined) {
@@ -130,14 +130,14 @@ export class JobControls {
 
   async #change(change: Change): Promise<JobStatus> {
     const key = jobKey(this.#name);
-    for (let count = 0; ; await this.#rest(++count)) {
+    for (let count = 0; ; await this.#backOff(++count)) {
       const { records, revision: current } = await this.#read();
       const { state, problem, revision: written } = records;
       if (problem) throw this.#refusal("precondition_failed", `is damaged: ${problem.reason}`);
       assert(state !== undefined, "a job that is known, and not damaged, has a state");
       const time = Math.floor(this.#connection.platform.clock.wall());
       // After a write, schedulers could no longer tell what the group before this one may have run.
-      const isOld = (slot: number): boolean => isBeforeOrigin(slot, { written, current }, time);
+      const isOld = (slot: number): boolean => predatesGroup(slot, { written, current }, time);
       const known = state.requested?.some(isOld) ? { ...state, requested: undefined } : state;
       const changed = change(known, this.#reader.livingIn(records), time);
       if (changed === known) return this.#reader.statusOf(this.#name, records);
@@ -164,7 +164,7 @@ export class JobControls {
   }
 
   /** Waits after so many attempts that others have overtaken. */
-  async #rest(count: number): Promise<void> {
+  async #backOff(count: number): Promise<void> {
     const connection = this.#connection;
     const { random } = connection.platform;
     const ms = (backoffMs(count - 1, backoff) * random.uint32()) / 2 ** 32;

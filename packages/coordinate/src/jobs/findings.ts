@@ -81,10 +81,10 @@ export interface JobFacts {
   readonly slotAfter: SlotAfter;
 }
 
-type Job = Omit<JobStatus, "findings">;
+type BareStatus = Omit<JobStatus, "findings">;
 
 /** What is wrong with a job, the most serious first. What users have written is quoted. */
-export function findingsOf(job: Job, facts: JobFacts): Finding[] {
+export function findingsOf(job: BareStatus, facts: JobFacts): Finding[] {
   const findings: Finding[] = [];
   const add = (code: JobFindingCode, what: string | undefined): void => {
     if (what === undefined) return;
@@ -115,7 +115,7 @@ export function findingsOf(job: Job, facts: JobFacts): Finding[] {
   return findings;
 }
 
-function stuckRun({ running, recent }: Job, { time, timeoutMs, slotAfter }: JobFacts) {
+function stuckRun({ running, recent }: BareStatus, { time, timeoutMs, slotAfter }: JobFacts) {
   const successes = recent.filter(({ outcome }) => outcome === "succeeded");
   const usualMs = Math.max(0, ...successes.map(({ durationMs = 0 }) => durationMs));
   const stuck = running.find(({ slot, startedAt }) => {
@@ -127,7 +127,7 @@ function stuckRun({ running, recent }: Job, { time, timeoutMs, slotAfter }: JobF
   return stuck && `has not ended ${runText(stuck)}, which began at ${timeText(stuck.startedAt)}`;
 }
 
-function lateSlot(job: Job, { time, missedSlot }: JobFacts): string | undefined {
+function lateSlot(job: BareStatus, { time, missedSlot }: JobFacts): string | undefined {
   const due = Math.min(job.nextSlot ?? Infinity, ...job.requested);
   if (time - due > overdueMs) return `has yet to start its slot of ${timeText(due)}`;
   // A clock that was ahead may have skipped a slot to which the job has been turned back since.

@@ -1,6 +1,6 @@
 import { shortened } from "@quorate/core";
 import type { JobAttempt } from "./job.ts";
-import { type Claim, type JobState, type PastAttempt, recordedLengthMax } from "./records.ts";
+import { type SlotClaim, type JobState, type PastAttempt, recordedLengthMax } from "./records.ts";
 
 /** How many attempts are kept: each write of a state carries them. */
 const attemptCountMax = 10;
@@ -13,7 +13,7 @@ export const errorLengthMax = 160;
  */
 export function historyWith(
   { history = [], last }: JobState,
-  ended?: Claim,
+  ended?: SlotClaim,
 ): readonly PastAttempt[] {
   let all = history;
   for (const claim of [last, ended]) {
@@ -57,7 +57,7 @@ function isShort(result: unknown): boolean {
   }
 }
 
-function pastOf(claim: Claim): PastAttempt {
+function pastOf(claim: SlotClaim): PastAttempt {
   const { slot, attempt, process, startedAt, outcome, durationMs, error, isManual } =
     attemptOf(claim);
   const rest = { durationMs, error: error && shortened(error, errorLengthMax), isManual };

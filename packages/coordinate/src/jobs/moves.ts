@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
 import { historyWith } from "./history.ts";
-import { type Claim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
+import { type SlotClaim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 import { agreedTime, freeSlotAfter, newestSlot, spend } from "./slots.ts";
@@ -32,11 +32,11 @@ export interface SchedulerView {
   readonly living: ReadonlySet<LeaseId>;
   readonly votes: Votes;
   /** The failed attempts whose delay is over. */
-  readonly rested: readonly Claim[];
+  readonly retriable: readonly SlotClaim[];
 }
 
 /** A change of a job's state, and what the process that makes it reports. */
-export interface Move {
+export interface JobMove {
   readonly state: JobState;
   readonly trouble?: Trouble | undefined;
   /** Whether it undoes what others have decided, who may undo it in turn. */
@@ -44,7 +44,7 @@ export interface Move {
 }
 
 /** Names an attempt. */
-export function idOf({ slot, attempt, lease }: Claim): string {
+export function idOf({ slot, attempt, lease }: SlotClaim): string {
   return `${slot}/${attempt}/${lease}`;
 }
 
@@ -59,7 +59,7 @@ export function firstState({ cron, timezone, slotAfter }: JobSettings, time: num
 }
 
 /** Records how an attempt has ended, also if it was taken for lost; undefined if that is no news. */
-export function ending(job: JobSettings, state: JobState, ended: Claim): JobState | undefined {
+export function ending(job: JobSettings, state: JobState, ended: SlotClaim): JobState | undefined {
   const known = [...state.open, state.last].find((claim) => claim && idOf(claim) === idOf(ended));
   if (known?.outcome !== "running" && known?.outcome !== "lost") return undefined;
   const open = state.open.filter((claim) => claim !== known);
@@ -69,7 +69,7 @@ export function ending(job: JobSettings, state: JobState, ended: Claim): JobStat
 }
 
 /** What to do next, if anything. */
-export function nextMove(state: JobState, here: SchedulerView): Move | undefined {
+export function nextMove(state: JobState, here: SchedulerView): JobMove | undefined {
   const recovery = recover(state, here) ?? startRequested(state, here);
   if (recovery !== undefined) return recovery;
   if (!isSameSchedule(state, here.job)) return takeOver(state, here);
@@ -96,7 +96,7 @@ function alike(heartbeats: readonly Heartbeat[], schedule: Schedule): readonly H
   return heartbeats.filter((one) => isSameSchedule(one, schedule));
 }
 
-function recover(state: JobState, here: SchedulerView): Move | undefined {
+function recover(state: JobState, here: SchedulerView): JobMove | undefined {
   const lost = state.open.find((one) => one.outcome === "running" && !here.living.has(one.lease));
   if (lost !== undefined) {
     const remedy = here.job.retries > 0 ? "" : ": with the option retries, it would start again";
@@ -107,18 +107,18 @@ function recover(state: JobState, here: SchedulerView): Move | undefined {
       trouble: { kind: "lost", error, slot: lost.slot },
     };
   }
-  const [failed] = here.rested;
+  const [failed] = here.retriable;
   if (failed === undefined) return undefined;
   const again = { ...claimOf(here, failed.slot, failed.attempt + 1), isManual: failed.isManual };
   return { state: { ...state, open: state.open.map((one) => (one === failed ? again : one)) } };
 }
 
 /** A run that was asked for takes its turn among the slots, but spends none, and is never late or skipped. */
-function startRequested(state: JobState, here: SchedulerView): Move | undefined {
+function startRequested(state: JobState, here: SchedulerView): JobMove | undefined {
   const [slot, ...rest] = state.requested ?? [];
   if (slot === undefined || !hasRoom(state, here.job)) return undefined;
   if (state.nextSlot <= Math.min(slot, here.time)) return undefined;
-  const claim: Claim = { ...claimOf(here, slot, 1), isManual: true };
+  const claim: SlotClaim = { ...claimOf(here, slot, 1), isManual: true };
   const requested = rest.length > 0 ? rest : undefined;
   return { state: { ...state, requested, open: [...state.open, claim] } };
 }
@@ -127,7 +127,7 @@ function hasRoom({ open }: JobState, { overlap }: JobSettings): boolean {
   return open.length < (overlap === "allow" ? openCountMax : 1);
 }
 
-function takeOver(state: JobState, { job, votes, since }: SchedulerView): Move | undefined {
+function takeOver(state: JobState, { job, votes, since }: SchedulerView): JobMove | undefined {
   const against = alike(votes.present, state).length + alike(votes.awaited, state).length;
   if (1 + alike(votes.present, job).length <= against) return undefined;
   const { cron, timezone, slotAfter } = job;
@@ -136,7 +136,7 @@ function takeOver(state: JobState, { job, votes, since }: SchedulerView): Move |
 }
 
 /** A clock that was ahead may have left the job in the future. */
-function turnBack(state: JobState, here: SchedulerView): Move | undefined {
+function turnBack(state: JobState, here: SchedulerView): JobMove | undefined {
   const slot = state.nextSlot;
   const time = Math.max(jobTime(state, here, slot), here.time);
   const nextSlot = time < slot ? freeSlotAfter(here.job.slotAfter, state.spent, time) : slot;
@@ -144,7 +144,7 @@ function turnBack(state: JobState, here: SchedulerView): Move | undefined {
 }
 
 /** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */
-function advance(state: JobState, here: SchedulerView): Move | undefined {
+function advance(state: JobState, here: SchedulerView): JobMove | undefined {
   const slot = state.nextSlot;
   const reached = Math.min(jobTime(state, here, slot - promptMs), here.time);
   if (!isMissed(here.job, slot, reached)) return start(state, here, reached);
@@ -153,7 +153,7 @@ function advance(state: JobState, here: SchedulerView): Move | undefined {
   return { ...missed, state: start(missed.state, here, reached)?.state ?? missed.state };
 }
 
-function start(state: JobState, here: SchedulerView, reached: number): Move | undefined {
+function start(state: JobState, here: SchedulerView, reached: number): JobMove | undefined {
   const { slotAfter, overlap } = here.job;
   const slot = state.nextSlot;
   if (reached < slot || isMissed(here.job, slot, here.time)) return undefined;
@@ -168,13 +168,14 @@ function start(state: JobState, here: SchedulerView, reached: number): Move | un
 
 const overlapping = "an earlier run has not ended: see the options overlap and timeoutMs";
 
-function miss(state: JobState, job: JobSettings, time: number): Move {
+function miss(state: JobState, job: JobSettings, time: number): JobMove {
   const { slotAfter, lateMsMax } = job;
   const kept = job.catchUp ? newestSlot(slotAfter, state.nextSlot, time) : never;
   const nextSlot = freeSlotAfter(slotAfter, state.spent, Math.min(time - lateMsMax, kept - 1));
   const { open, last } = state;
   // A run that is shorter than the time to the next slot holds up nothing, however late it began.
-  const outlasts = ({ slot }: Claim, ms: number): boolean => slot + ms > (slotAfter(slot) ?? never);
+  const outlasts = ({ slot }: SlotClaim, ms: number): boolean =>
+    slot + ms > (slotAfter(slot) ?? never);
   const wasRunning =
     last !== undefined &&
     last.startedAt + (last.durationMs ?? 0) > state.nextSlot &&
@@ -190,6 +191,6 @@ function miss(state: JobState, job: JobSettings, time: number): Move {
   };
 }
 
-function claimOf({ job, lease, time }: SchedulerView, slot: number, attempt: number): Claim {
+function claimOf({ job, lease, time }: SchedulerView, slot: number, attempt: number): SlotClaim {
   return { slot, attempt, process: job.process, lease, startedAt: time, outcome: "running" };
 }

@@ -3,14 +3,15 @@ import type { Timer } from "@quorate/runtime";
 import type { ByteString, Revision } from "@quorate/store";
 import { type Lease, partingMs } from "../front/lease.ts";
 import type { StorePlatform } from "../front/platform.ts";
+import type { JobCache } from "./cache.ts";
+import type { JobCaches } from "./caches.ts";
+import { Decider } from "./decider.ts";
+import { skipToGroupStart } from "./group-start.ts";
 import { isOutdated } from "./heartbeats.ts";
 import type { JobLease } from "./lease.ts";
-import type { Mirror } from "./mirror.ts";
-import type { Mirrors } from "./mirrors.ts";
-import { ending, firstState, idOf, isSameSchedule, type Move } from "./moves.ts";
-import { skipToOrigin } from "./origins.ts";
+import { ending, firstState, idOf, isSameSchedule, type JobMove } from "./moves.ts";
 import {
-  type Claim,
+  type SlotClaim,
   type Heartbeat,
   jobKey,
   type JobRecords,
@@ -18,14 +19,13 @@ import {
   never,
   type SeenHeartbeat,
 } from "./records.ts";
-import { isLasting } from "./retries.ts";
 import { refusal, type Reports, type Trouble } from "./reports.ts";
+import { isLasting } from "./retries.ts";
 import { isAsked } from "./roll-call.ts";
-import { Runs } from "./runs.ts";
+import { LocalRuns } from "./runs.ts";
 import type { JobSettings } from "./settings.ts";
-import { Voter } from "./voter.ts";
 import { WriteCycle } from "./write-cycle.ts";
-import type { Done, JobWrite } from "./writes.ts";
+import type { WriteExtent, JobWrite } from "./writes.ts";
 
 /** How long `stop` tries to record the last runs, unless the lease is shorter. */
 const recordMsMax = 10_000;
@@ -33,22 +33,22 @@ const recordMsMax = 10_000;
 const troubleMs = 60_000;
 
 /** What the jobs of a store share. */
-export interface Host {
+export interface ParticipantDeps {
   readonly platform: StorePlatform;
-  readonly mirrors: Mirrors;
+  readonly caches: JobCaches;
   readonly reports: Reports;
   /** How long its calls take, in whole milliseconds. */
   readonly callMs: number;
   isGone(heartbeat: SeenHeartbeat): boolean;
   /** Calls `step` soon. */
-  wake(participant: Participant): void;
+  wake(participant: JobParticipant): void;
   /** Nobody waits for it any longer. It may still have to remove its heartbeat. */
-  onStopped(participant: Participant): void;
+  onStopped(participant: JobParticipant): void;
   /** Nothing of it is left in the store. */
-  onLeft(participant: Participant): void;
+  onLeft(participant: JobParticipant): void;
 }
 
-interface Plan extends JobWrite, Pick<Move, "overrules"> {
+interface Plan extends JobWrite, Pick<JobMove, "overrules"> {
   /** What to report once it is done. */
   readonly trouble?: Trouble | undefined;
   /** Whether it removes the heartbeat of this process. */
@@ -92,7 +92,7 @@ interface Situation {
  * It acts only on what the cache shows, so a write with an unknown outcome needs no special care: if
  * a claim was applied, the participant finds it in the cache, and only then starts the run.
  */
-export class Participant {
+export class JobParticipant {
   readonly key: ByteString;
   readonly lease: JobLease;
   /** When to call `step` at the latest: by the monotonic clock, and by the time of day. */
@@ -100,12 +100,12 @@ export class Participant {
   wakeTime: number = Infinity;
   /** The processes whose end would change what it does. */
   watched: readonly SeenHeartbeat[] = [];
-  readonly #host: Host;
+  readonly #deps: ParticipantDeps;
   readonly #job: JobSettings;
-  readonly #runs: Runs;
+  readonly #runs: LocalRuns;
   readonly #writes: WriteCycle<Plan>;
   #phase: Phase = "new";
-  #voter: Voter | undefined;
+  #decider: Decider | undefined;
   /** The revision of the state that a claim would replace, which may still go through. */
   #claimedOn: Revision | undefined;
   #isEndChecked = false;
@@ -117,15 +117,15 @@ export class Participant {
   #endWork: (() => void) | undefined;
   #stopTimer: Timer | undefined;
 
-  constructor(host: Host, job: JobSettings, lease: JobLease) {
+  constructor(deps: ParticipantDeps, job: JobSettings, lease: JobLease) {
     this.key = jobKey(job.name);
     this.lease = lease;
-    this.#host = host;
+    this.#deps = deps;
     this.#job = job;
-    this.#writes = new WriteCycle(host.platform.clock, job.ttlMs / 10);
-    this.#runs = new Runs(host.platform, job, this.#report, () => {
+    this.#writes = new WriteCycle(deps.platform.clock, job.ttlMs / 10);
+    this.#runs = new LocalRuns(deps.platform, job, this.#report, () => {
       this.#awaitStop();
-      host.wake(this);
+      deps.wake(this);
     });
   }
 
@@ -135,7 +135,7 @@ export class Participant {
     if (this.#phase !== "active") return;
     this.#phase = "draining";
     this.#awaitStop();
-    this.#host.wake(this);
+    this.#deps.wake(this);
   }
 
   abortRuns(reason: unknown): void {
@@ -148,12 +148,12 @@ export class Participant {
     this.#phase = "abandoned";
     this.#stopTimer?.cancel();
     this.#holdWhileWorking();
-    this.#host.onStopped(this);
+    this.#deps.onStopped(this);
   }
 
   /** The keys were read anew, or the time of day was set: what it has concluded may no longer hold. */
   reset(): void {
-    this.#voter = undefined;
+    this.#decider = undefined;
   }
 
   /** A call that all jobs need has failed. */
@@ -163,24 +163,24 @@ export class Participant {
 
   /** Does what is due. After a write is returned, `onWritten` or `onUnwritten` must follow. */
   step(): JobWrite | undefined {
-    const mirror = this.#mirror;
-    const now = this.#host.platform.clock.now();
+    const cache = this.#cache;
+    const now = this.#deps.platform.clock.now();
     [this.wakeAt, this.wakeTime] = [Infinity, Infinity];
-    const records = mirror.recordsOf(this.key);
+    const records = cache.recordsOf(this.key);
     if (records === undefined) return undefined;
     const { problem } = records;
     let plan: Plan | undefined;
     if (problem === undefined) {
       this.#follow(records);
       this.#checkEnd(records);
-      if (this.#writes.poll(mirror, now)) plan = this.#plan(records, now);
+      if (this.#writes.poll(cache, now)) plan = this.#plan(records, now);
       else this.wakeAt = this.#writes.wakeAt;
     } else {
       this.onFailure({ kind: "malformed", error: problem });
       this.wakeAt = now + troubleMs;
     }
     if (plan !== undefined) {
-      this.#writes.onSent(plan, mirror.revision);
+      this.#writes.onSent(plan, cache.revision);
       if (this.#phase === "new") this.#phase = "active";
     }
     this.#holdWhileWorking();
@@ -188,12 +188,12 @@ export class Participant {
   }
 
   /** The group has answered, at `revision`. */
-  onWritten(done: Done, revision: Revision): void {
-    const plan = this.#writes.onAnswered(done, revision);
-    if (done === "all") {
+  onWritten(extent: WriteExtent, revision: Revision): void {
+    const plan = this.#writes.onAnswered(extent, revision);
+    if (extent === "all") {
       this.#reportMove(plan.trouble, true);
       // Whoever disagrees has spoken since these votes, so they must not overrule it a second time.
-      if (plan.overrules === true) this.#voter?.rollCall.forget();
+      if (plan.overrules === true) this.#decider?.rollCall.forget();
       if (plan.isLast === true) this.#leave();
     } else {
       this.#claimedOn = undefined;
@@ -217,11 +217,11 @@ export class Participant {
     return this.#phase === "abandoned" || this.#phase === "left";
   }
 
-  get #mirror(): Mirror {
-    return this.#host.mirrors.of(this.key);
+  get #cache(): JobCache {
+    return this.#deps.caches.of(this.key);
   }
 
-  readonly #report = (trouble: Trouble): void => this.#host.reports.tell(this.#job, trouble);
+  readonly #report = (trouble: Trouble): void => this.#deps.reports.report(this.#job, trouble);
 
   /** A move with an unknown outcome is reported, and may be made again. */
   #reportMove(trouble: Trouble | undefined, isSure: boolean): void {
@@ -237,7 +237,7 @@ export class Participant {
     const { outcome, slot } = state?.last ?? {};
     if (outcome === "succeeded" && slot !== this.#succeededSlot) {
       this.#succeededSlot = slot;
-      this.#host.reports.onSuccess(this.#job);
+      this.#deps.reports.onSuccess(this.#job);
     }
     if (this.#claimedOn !== revision || !this.lease.held) this.#claimedOn = undefined;
   }
@@ -248,11 +248,11 @@ export class Participant {
     if (this.#isEndChecked || state?.nextSlot !== never || !this.#isScheduled) return;
     if (state.paused !== undefined || !isSameSchedule(state, job)) return;
     // A clock that was ahead may have left the job without a slot, and this process will turn it back.
-    if (job.slotAfter(this.#host.platform.clock.wall()) !== undefined) return;
+    if (job.slotAfter(this.#deps.platform.clock.wall()) !== undefined) return;
     this.#isEndChecked = true;
     const handled = [...state.spent.map(([, last]) => last), state.missedSlot ?? []].flat();
     if (handled.some((slot) => job.slotAfter(slot - 1) === slot)) return;
-    this.#host.reports.onNoSlot(job);
+    this.#deps.reports.onNoSlot(job);
   }
 
   #plan(records: JobRecords, now: number): Plan | undefined {
@@ -270,9 +270,9 @@ export class Participant {
     const { revision } = records;
     const own = lease && records.heartbeats.get(lease.id);
     const living = [...records.heartbeats.values()].filter(
-      (one) => one === own || !this.#host.isGone(one),
+      (one) => one === own || !this.#deps.isGone(one),
     );
-    const time = Math.floor(this.#host.platform.clock.wall());
+    const time = Math.floor(this.#deps.platform.clock.wall());
     // Every write of the state must include this skip. Afterwards, the state's revision no longer
     // shows that it comes from an earlier group.
     const skip = records.state && this.#skip(records.state, revision, time);
@@ -296,7 +296,7 @@ export class Participant {
   }
 
   /** Combines the heartbeat, the recording and `move` in one write, if any of them is needed. */
-  #planWrite(situation: Situation, lease: Lease, move?: Move): Plan | undefined {
+  #planWrite(situation: Situation, lease: Lease, move?: JobMove): Plan | undefined {
     const { state, revision, recording, own, others, time } = situation;
     this.#wakeFor(situation);
     const fresh = this.#heartbeat(time);
@@ -320,25 +320,25 @@ export class Participant {
   #planEviction({ state, revision, others }: Situation): Plan | undefined {
     const removed = others.find(
       (one) =>
-        this.#voter?.rollCall.isSilent(one) &&
+        this.#decider?.rollCall.isSilent(one) &&
         !state?.open.some((claim) => isClaimedBy(claim, { id: one.lease })),
     );
     // While the move was decided, a report may have run an `onError` that stopped the job.
     return removed && this.#isScheduled ? { key: this.key, revision, removed } : undefined;
   }
 
-  #nextMove(situation: Situation): Move | undefined {
+  #nextMove(situation: Situation): JobMove | undefined {
     const { state, revision, own, time } = situation;
-    this.#voter ??= new Voter(this.#mirror.revision, time, this.#report);
+    this.#decider ??= new Decider(this.#cache.revision, time, this.#report);
     if (state === undefined) return { state: firstState(this.#job, time) };
-    const move = own && this.#decide(this.#voter, state, own, situation);
+    const move = own && this.#decide(this.#decider, state, own, situation);
     return move?.overrules === true ? { ...move, ...this.#skip(move.state, revision, time) } : move;
   }
 
-  #skip(state: JobState, written: Revision, time: number): Move | undefined {
-    const isInstance = this.#host.platform.instance !== undefined;
-    const lineage = { written, current: this.#mirror.revision, isInstance };
-    return skipToOrigin(this.#job, state, lineage, time);
+  #skip(state: JobState, written: Revision, time: number): JobMove | undefined {
+    const isInstance = this.#deps.platform.instance !== undefined;
+    const lineage = { written, current: this.#cache.revision, isInstance };
+    return skipToGroupStart(this.#job, state, lineage, time);
   }
 
   #withEndings(
@@ -350,30 +350,30 @@ export class Participant {
   }
 
   #decide(
-    voter: Voter,
+    decider: Decider,
     state: JobState,
     own: SeenHeartbeat,
     { others, now, time }: Situation,
-  ): Move | undefined {
+  ): JobMove | undefined {
     const job = this.#job;
     const failed = state.open.filter(({ outcome }) => outcome !== "running");
-    const since = (claim: Claim): number => this.#failedAt?.get(idOf(claim)) ?? now;
-    const dueAt = (claim: Claim): number => since(claim) + job.retryDelayMs;
+    const since = (claim: SlotClaim): number => this.#failedAt?.get(idOf(claim)) ?? now;
+    const dueAt = (claim: SlotClaim): number => since(claim) + job.retryDelayMs;
     this.#failedAt =
       failed.length > 0 ? new Map(failed.map((one) => [idOf(one), since(one)])) : undefined;
-    const move = voter.decide({
+    const move = decider.decide({
       job,
       state,
       own,
       lease: own.lease,
       others: others.filter(({ isLeaving }) => isLeaving !== true),
       living: new Set([own, ...others].map(({ lease }) => lease)),
-      rested: failed.filter((claim) => dueAt(claim) <= now),
-      revision: this.#mirror.revision,
+      retriable: failed.filter((claim) => dueAt(claim) <= now),
+      revision: this.#cache.revision,
       now,
       time,
     });
-    this.wakeAt = Math.min(voter.wakeAt, ...failed.map(dueAt).filter((at) => at > now));
+    this.wakeAt = Math.min(decider.wakeAt, ...failed.map(dueAt).filter((at) => at > now));
     return move;
   }
 
@@ -394,11 +394,11 @@ export class Participant {
       timezone,
       process,
       time,
-      asks: this.#voter?.rollCall.asks ?? 0,
-      callMs: this.#host.callMs,
+      asks: this.#decider?.rollCall.asks ?? 0,
+      callMs: this.#deps.callMs,
       timeoutMs,
       skips: overlap === "skip" || undefined,
-      self: this.#host.platform.processes?.self,
+      self: this.#deps.platform.processes?.self,
       isLeaving: this.#isScheduled ? undefined : true,
       ended: ended.length > 0 ? ended : undefined,
     };
@@ -406,7 +406,7 @@ export class Participant {
 
   #holdWhileWorking(): void {
     const isWorking = !this.#isStopped && this.#hasDuty;
-    if (isWorking) this.#endWork ??= this.#host.platform.hold?.("working");
+    if (isWorking) this.#endWork ??= this.#deps.platform.hold?.("working");
     else {
       const end = this.#endWork;
       this.#endWork = undefined;
@@ -423,7 +423,7 @@ export class Participant {
     if (this.#phase !== "draining") return;
     this.#stopTimer?.cancel();
     const waitMs = this.#hasDuty ? Math.min(this.#job.ttlMs, recordMsMax) : 0;
-    this.#stopTimer = this.#host.platform.clock.setTimer(Math.max(waitMs, partingMs), () => {
+    this.#stopTimer = this.#deps.platform.clock.setTimer(Math.max(waitMs, partingMs), () => {
       if (this.#runs.all.every(({ ended }) => ended !== undefined)) this.giveUp();
     });
   }
@@ -432,10 +432,10 @@ export class Participant {
     this.#claimedOn = undefined;
     this.giveUp();
     this.#phase = "left";
-    this.#host.onLeft(this);
+    this.#deps.onLeft(this);
   }
 }
 
-function isClaimedBy({ outcome, lease }: Claim, { id }: Pick<Lease, "id">): boolean {
+function isClaimedBy({ outcome, lease }: SlotClaim, { id }: Pick<Lease, "id">): boolean {
   return outcome === "running" && lease === id;
 }

@@ -23,7 +23,7 @@ export interface Schedule {
 }
 
 /** An attempt, with the lease of its process. */
-export interface Claim extends JobAttempt {
+export interface SlotClaim extends JobAttempt {
   readonly lease: LeaseId;
 }
 
@@ -49,8 +49,8 @@ export interface JobState extends Schedule {
   /** No slot in these is claimed again. In order, and apart. */
   readonly spent: readonly Span[];
   /** The attempts that run, or have failed and wait for the next. */
-  readonly open: readonly Claim[];
-  readonly last?: Claim | undefined;
+  readonly open: readonly SlotClaim[];
+  readonly last?: SlotClaim | undefined;
   /** The newest first. */
   readonly history?: readonly PastAttempt[] | undefined;
   /** The first of the slots that were missed last. */
@@ -81,7 +81,7 @@ export interface Heartbeat extends Schedule {
   /** It only finishes its runs, and has no say. */
   readonly isLeaving?: boolean | undefined;
   /** Attempts whose end it could not record, since others were faster. Anybody may. */
-  readonly ended?: readonly Claim[] | undefined;
+  readonly ended?: readonly SlotClaim[] | undefined;
 }
 
 /** A heartbeat as it was read. */
@@ -97,7 +97,7 @@ export interface SeenHeartbeat extends Heartbeat {
 const outcome = oneOf("running", "succeeded", "failed", "lost");
 const spans = listOf(tupleWith<Span>(integer, integer));
 
-const claimShape = objectWith<Claim>({
+const claimShape = objectWith<SlotClaim>({
   slot: integer,
   attempt: integer,
   process: text,

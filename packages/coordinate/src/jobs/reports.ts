@@ -90,7 +90,7 @@ export class Reports {
    * Call this whenever a trouble shows. It is reported if none of its kind has shown for ten minutes, or for
    * one minute if it was over in between. Never throws.
    */
-  tell(job: JobSettings, { kind, error, slot, isSilence = false }: Trouble): void {
+  report(job: JobSettings, { kind, error, slot, isSilence = false }: Trouble): void {
     if (kind === "result") return this.#warnOfResult(job, error);
     const now = this.#platform.clock.now();
     if (isSilence && !job.hasOnError && now - (this.#silentSince ??= now) < silenceMs) return;

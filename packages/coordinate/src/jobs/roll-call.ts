@@ -18,8 +18,8 @@ const validMs = 2000;
 
 interface Round {
   readonly revision: Revision;
-  /** `asking` until the question is in the store. A round that another process began is `overheard`. */
-  stage: "asking" | "open" | "closed" | "overheard";
+  /** `asking` until the question is in the store. A round that another process began is `lastQuestion`. */
+  stage: "asking" | "open" | "closed" | "joined";
   /** When the stage ends. While `asking`, when it began. */
   at: number;
   /** How long the question took. */
@@ -36,14 +36,14 @@ export class RollCall {
   isOutvoted = false;
   /** Heartbeats up to here were asked for twice in vain. They count again once they are written. */
   #silentUpTo: Revision = 0;
-  #overheard: Revision;
+  #lastQuestion: Revision;
   /** When the first question of the last round was written. */
   #writtenAt: Revision = 0;
   #round: Round | undefined;
 
   /** Questions up to `revision` may be old. */
   constructor(revision: Revision) {
-    this.#overheard = revision - 1;
+    this.#lastQuestion = revision - 1;
   }
 
   /** That of the round whose answers count now, if any. */
@@ -88,7 +88,7 @@ export class RollCall {
     revision: Revision,
     now: number,
   ): Votes {
-    this.#overhear(own, others, now);
+    this.#joinRound(own, others, now);
     const round = this.#round;
     const { awaited } = this.#votes(others, now);
     if (round?.stage === "asking" && own.asks === round.revision) {
@@ -112,16 +112,16 @@ export class RollCall {
   }
 
   /** Ends a round that is too old, and takes up the question of another process if it has none. */
-  #overhear(own: SeenHeartbeat, others: readonly SeenHeartbeat[], now: number): void {
+  #joinRound(own: SeenHeartbeat, others: readonly SeenHeartbeat[], now: number): void {
     const { stage, at = Infinity } = this.#round ?? {};
-    if ((stage === "closed" || stage === "overheard") && now >= at) this.#round = undefined;
+    if ((stage === "closed" || stage === "joined") && now >= at) this.#round = undefined;
     for (const other of others) {
       const revision = questionOf(other);
-      if (revision <= this.#overheard) continue;
-      this.#overheard = revision;
+      if (revision <= this.#lastQuestion) continue;
+      this.#lastQuestion = revision;
       const endsAt = other.seenAt + answerMs;
       if (revision < own.createRevision || now >= endsAt) continue;
-      this.#round ??= { revision, stage: "overheard", at: endsAt, callMs: 0 };
+      this.#round ??= { revision, stage: "joined", at: endsAt, callMs: 0 };
     }
   }
 

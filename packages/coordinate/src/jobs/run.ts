@@ -3,22 +3,22 @@ import { whenAborted } from "@quorate/runtime";
 import { jsonLossIn } from "../front/json-loss.ts";
 import type { Lease } from "../front/lease.ts";
 import type { Aborter, StorePlatform } from "../front/platform.ts";
-import { type Claim, recordedLengthMax } from "./records.ts";
+import { type SlotClaim, recordedLengthMax } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 
 /** One call of a job's work, in this process. */
-export class Run {
+export class LocalRun {
   /** What to record, once the work has returned or its time is up. */
-  ended: Claim | undefined;
+  ended: SlotClaim | undefined;
   /** Whether an attempt to record that has lost against another write. */
   isOvertaken = false;
   readonly aborter: Aborter;
-  readonly #claim: Claim;
+  readonly #claim: SlotClaim;
   readonly #platform: StorePlatform;
   readonly #lease: Lease;
 
-  constructor(platform: StorePlatform, lease: Lease, claim: Claim) {
+  constructor(platform: StorePlatform, lease: Lease, claim: SlotClaim) {
     this.#claim = claim;
     this.#platform = platform;
     this.#lease = lease;
@@ -38,7 +38,7 @@ export class Run {
     const endings = [whenAborted(held, () => this.aborter.abort(held.reason))];
     if (held.aborted) this.aborter.abort(held.reason);
     const startMs = clock.now();
-    let how: Pick<Claim, "outcome" | "result" | "error">;
+    let how: Pick<SlotClaim, "outcome" | "result" | "error">;
     try {
       const result = await new Promise((resolve, reject) => {
         if (timeoutMs !== undefined) {

@@ -1,17 +1,17 @@
 import type { SharedLease } from "../front/lease-pool.ts";
 import type { StorePlatform } from "../front/platform.ts";
 import { ending, idOf } from "./moves.ts";
-import type { Claim, JobState } from "./records.ts";
+import type { SlotClaim, JobState } from "./records.ts";
 import type { Trouble } from "./reports.ts";
-import { Run } from "./run.ts";
+import { LocalRun } from "./run.ts";
 import type { JobSettings } from "./settings.ts";
 
 /** The runs of a job in this process, from their claim until their end is known to be recorded. */
-export class Runs {
+export class LocalRuns {
   readonly #platform: StorePlatform;
   readonly #job: JobSettings;
-  readonly #runs = new Map<string, { readonly run: Run; readonly release: () => void }>();
-  readonly #claimed: Run[] = [];
+  readonly #runs = new Map<string, { readonly run: LocalRun; readonly release: () => void }>();
+  readonly #claimed: LocalRun[] = [];
   #onClaimed: (() => void) | undefined;
 
   constructor(
@@ -29,7 +29,7 @@ export class Runs {
     return this.#runs.size;
   }
 
-  get all(): readonly Run[] {
+  get all(): readonly LocalRun[] {
     return [...this.#runs.values()].map(({ run }) => run);
   }
 
@@ -40,7 +40,7 @@ export class Runs {
     for (const claim of state?.open ?? []) {
       if (claim.outcome !== "running" || claim.lease !== lease.id) continue;
       if (this.#runs.has(idOf(claim))) continue;
-      const run = new Run(this.#platform, lease, claim);
+      const run = new LocalRun(this.#platform, lease, claim);
       this.#runs.set(idOf(claim), { run, release: shared.use(run) });
       this.#claimed.push(run);
       this.#onClaimed?.();
@@ -59,7 +59,7 @@ export class Runs {
   }
 
   /** What there is to record of those that fit. */
-  ended(fits: (run: Run) => boolean = () => true): readonly Claim[] {
+  ended(fits: (run: LocalRun) => boolean = () => true): readonly SlotClaim[] {
     return this.all.filter(fits).flatMap(({ ended }) => ended ?? []);
   }
 

@@ -6,20 +6,20 @@ import type { Connection } from "../front/connection.ts";
 import { LeasePool, SharedLease } from "../front/lease-pool.ts";
 import { partingMs, relinquish } from "../front/lease.ts";
 import { disposable, type StorePlatform } from "../front/platform.ts";
+import { JobCaches } from "./caches.ts";
 import type { Job } from "./job.ts";
 import { JobLease, type JobLeaseDeps } from "./lease.ts";
-import { Mirrors } from "./mirrors.ts";
-import { type Host, Participant } from "./participant.ts";
+import { type ParticipantDeps, JobParticipant } from "./participant.ts";
 import { jobKey, type SeenHeartbeat } from "./records.ts";
 import { refusal, Reports } from "./reports.ts";
 import { type JobDefinition, type JobSettings, jobSettingsOf } from "./settings.ts";
-import { doneOf, type JobWrite, operationOf, transaction } from "./writes.ts";
+import { extentOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 
 /** How many jobs, or bytes, share one turn of the event loop and one transaction. */
 const batchCountMax = 64;
 const batchBytesMax = 256 * 1024;
 /** How many transactions may be on their way. */
-const flyingCountMax = 8;
+const inFlightCountMax = 8;
 /** How often the time of day and the life of other processes are looked at, which takes no call. */
 const tickMs = 1000;
 /** A time of day that jumps by more has been set. */
@@ -27,47 +27,47 @@ const stepMsMin = 250;
 const revokedCountMax = 1024;
 
 /** The jobs that have one lease. */
-interface Group {
+interface Cohort {
   readonly name: string;
   readonly lease: JobLease;
-  readonly participants: Set<Participant>;
+  readonly participants: Set<JobParticipant>;
   /** What to call when each has stopped. With the last, the group ends. */
-  readonly endings: Map<Participant, (over: Promise<void> | undefined) => void>;
+  readonly endings: Map<JobParticipant, (over: Promise<void> | undefined) => void>;
 }
 
 interface Planned {
-  readonly participant: Participant;
+  readonly participant: JobParticipant;
   readonly write: JobWrite;
   readonly operation: Operation;
 }
 
 /** All jobs of a store. They share a watch, a timer, their transactions, and a lease for each `ttlMs`. */
-export class Scheduler implements Host {
+export class Scheduler implements ParticipantDeps {
   readonly platform: StorePlatform;
-  readonly mirrors: Mirrors;
+  readonly caches: JobCaches;
   readonly reports: Reports;
   callMs = 0;
   readonly #connection: Connection;
   readonly #leases: LeasePool;
   readonly #names = new Set<string>();
-  readonly #groups = new Map<string, Group>();
+  readonly #cohorts = new Map<string, Cohort>();
   /** A job has several while one that was stopped still leaves. */
-  readonly #byKey = new Map<ByteString, readonly Participant[]>();
-  readonly #groupOf = new Map<Participant, Group>();
-  readonly #woken = new Set<Participant>();
+  readonly #byKey = new Map<ByteString, readonly JobParticipant[]>();
+  readonly #cohortOf = new Map<JobParticipant, Cohort>();
+  readonly #woken = new Set<JobParticipant>();
   /** Whether the processes of leases are gone, as found in this turn of the event loop. */
   readonly #gone = new Map<LeaseId, boolean>();
   /** The leases of such processes, which the mirror may show for a moment longer. */
   readonly #revoked = new Set<LeaseId>();
   #isDeferred = false;
-  #flyingCount = 0;
+  #inFlightCount = 0;
   #lastCallMs = Infinity;
   #timer: { readonly at: number; readonly timer: Timer } | undefined;
   /** How far the time of day was ahead of the monotonic clock. */
   #wallAheadMs: number | undefined;
   readonly #routine: Routine = {
     until: () =>
-      [...this.#groupOf.keys()].reduce((at, one) => Math.min(at, this.#wakeAtOf(one)), Infinity),
+      [...this.#cohortOf.keys()].reduce((at, one) => Math.min(at, this.#wakeAtOf(one)), Infinity),
   };
 
   constructor(connection: Connection) {
@@ -76,13 +76,13 @@ export class Scheduler implements Host {
     this.#leases = new LeasePool(connection, (lease) => new SharedLease(platform.clock, lease, 0));
     this.platform = platform;
     this.reports = new Reports(platform);
-    this.mirrors = new Mirrors(this.#connection, {
+    this.caches = new JobCaches(this.#connection, {
       onLoaded: (callMs, key) => {
         this.#noteCall(callMs);
         this.#reset(key);
       },
       onChanged: (key) => this.#wakeAll(this.#participantsOf(key)),
-      onFailure: (error, key) => tellAll(this.#participantsOf(key), error),
+      onFailure: (error, key) => reportToAll(this.#participantsOf(key), error),
     });
   }
 
@@ -101,9 +101,9 @@ export class Scheduler implements Host {
     const unlisten = this.#connection.onClose(() => close());
     for (const warning of job.warnings) this.reports.warn(job, warning);
     const endWait = this.platform.hold?.("waiting");
-    const group = this.#groupFor(job);
-    const participant = new Participant(this, job, group.lease);
-    const over = new Promise<void>((resolve) => void group.endings.set(participant, resolve)).then(
+    const cohort = this.#cohortFor(job);
+    const participant = new JobParticipant(this, job, cohort.lease);
+    const over = new Promise<void>((resolve) => void cohort.endings.set(participant, resolve)).then(
       () => {
         unlisten();
         endWait?.();
@@ -127,10 +127,10 @@ export class Scheduler implements Host {
     };
     const { key } = participant;
     this.#names.add(name);
-    group.participants.add(participant);
-    this.#groupOf.set(participant, group);
+    cohort.participants.add(participant);
+    this.#cohortOf.set(participant, cohort);
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), participant]);
-    this.mirrors.of(key);
+    this.caches.of(key);
     this.wake(participant);
     // A slot that it claimed then would be lost with it.
     void over.finally(this.platform.instance?.onEnding(stop));
@@ -146,54 +146,54 @@ export class Scheduler implements Host {
     return isGone;
   }
 
-  wake(participant: Participant): void {
-    if (this.#groupOf.has(participant)) this.#woken.add(participant);
+  wake(participant: JobParticipant): void {
+    if (this.#cohortOf.has(participant)) this.#woken.add(participant);
     this.#defer();
   }
 
-  onStopped(participant: Participant): void {
-    const group = this.#groupOf.get(participant);
-    const end = group?.endings.get(participant);
-    if (group === undefined || end === undefined) return;
-    group.endings.delete(participant);
-    if (group.endings.size > 0) return end(undefined);
-    this.#groups.delete(group.name);
-    for (const other of group.participants) this.onLeft(other);
-    if (this.#groups.size === 0) {
+  onStopped(participant: JobParticipant): void {
+    const cohort = this.#cohortOf.get(participant);
+    const end = cohort?.endings.get(participant);
+    if (cohort === undefined || end === undefined) return;
+    cohort.endings.delete(participant);
+    if (cohort.endings.size > 0) return end(undefined);
+    this.#cohorts.delete(cohort.name);
+    for (const other of cohort.participants) this.onLeft(other);
+    if (this.#cohorts.size === 0) {
       this.#timer?.timer.cancel();
       this.#timer = undefined;
     }
-    end(group.lease.end());
+    end(cohort.lease.end());
   }
 
-  onLeft(participant: Participant): void {
-    this.#groupOf.get(participant)?.participants.delete(participant);
-    this.#groupOf.delete(participant);
+  onLeft(participant: JobParticipant): void {
+    this.#cohortOf.get(participant)?.participants.delete(participant);
+    this.#cohortOf.delete(participant);
     this.#woken.delete(participant);
     const rest = this.#byKey.get(participant.key)?.filter((one) => one !== participant) ?? [];
     if (rest.length > 0) return void this.#byKey.set(participant.key, rest);
     this.#byKey.delete(participant.key);
-    this.mirrors.drop(participant.key);
+    this.caches.drop(participant.key);
   }
 
   /** A lease names a participant, so a job that is scheduled again while it leaves needs another. */
-  #groupFor({ name: job, ttlMs }: JobSettings): Group {
-    const taken = this.#byKey.get(jobKey(job))?.map((one) => this.#groupOf.get(one)?.name);
+  #cohortFor({ name: job, ttlMs }: JobSettings): Cohort {
+    const taken = this.#byKey.get(jobKey(job))?.map((one) => this.#cohortOf.get(one)?.name);
     let name = String(ttlMs);
     while (taken?.includes(name)) name += "+";
-    let group = this.#groups.get(name);
-    if (group === undefined) {
-      const participants = new Set<Participant>();
+    let cohort = this.#cohorts.get(name);
+    if (cohort === undefined) {
+      const participants = new Set<JobParticipant>();
       const deps: JobLeaseDeps = {
         platform: this.platform,
         pool: this.#leases,
         onGranted: () => this.#wakeAll(participants),
-        onFailure: (error) => tellAll(participants, error),
+        onFailure: (error) => reportToAll(participants, error),
       };
       const lease = new JobLease(deps, ttlMs);
-      this.#groups.set(name, (group = { name, lease, participants, endings: new Map() }));
+      this.#cohorts.set(name, (cohort = { name, lease, participants, endings: new Map() }));
     }
-    return group;
+    return cohort;
   }
 
   /** Then it is gone for processes on other machines too. If this fails, it runs out. */
@@ -210,13 +210,13 @@ export class Scheduler implements Host {
     this.reports.onAnswer();
   }
 
-  #wakeAll(participants: Iterable<Participant>): void {
+  #wakeAll(participants: Iterable<JobParticipant>): void {
     for (const participant of participants) this.wake(participant);
   }
 
   /** Those of the job with `key`; without one, all. */
-  #participantsOf(key?: ByteString): Iterable<Participant> {
-    return key === undefined ? this.#groupOf.keys() : (this.#byKey.get(key) ?? []);
+  #participantsOf(key?: ByteString): Iterable<JobParticipant> {
+    return key === undefined ? this.#cohortOf.keys() : (this.#byKey.get(key) ?? []);
   }
 
   #reset(key?: ByteString): void {
@@ -227,7 +227,9 @@ export class Scheduler implements Host {
   }
 
   #defer(): void {
-    if (this.#isDeferred || this.#woken.size === 0 || this.#flyingCount >= flyingCountMax) return;
+    if (this.#isDeferred || this.#woken.size === 0 || this.#inFlightCount >= inFlightCountMax) {
+      return;
+    }
     this.#isDeferred = true;
     this.platform.clock.defer(() => {
       this.#isDeferred = false;
@@ -241,7 +243,7 @@ export class Scheduler implements Host {
     // A lease that has ended fails a whole transaction.
     const batches = new Map<JobLease, Planned[]>();
     // So does a key that the user may not write.
-    const countMax = this.mirrors.isShared ? batchCountMax : 1;
+    const countMax = this.caches.isShared ? batchCountMax : 1;
     let [count, batchBytes] = [0, 0];
     this.#gone.clear();
     for (const participant of this.#woken) {
@@ -263,17 +265,17 @@ export class Scheduler implements Host {
     const { clock } = this.platform;
     const startMs = clock.now();
     const whole = { ...transaction(), success: batch.map(({ operation }) => operation) };
-    this.#flyingCount += 1;
+    this.#inFlightCount += 1;
     const write = async () => this.#connection.raw.write(whole, { signal });
     const outcome = await write().catch((error: unknown) => ({ error }));
-    this.#flyingCount -= 1;
+    this.#inFlightCount -= 1;
     if ("error" in outcome) {
       // Its next renewal would find that out too, but perhaps in minutes.
       const used = batch.find((one) => one.write.own !== undefined)?.write.own?.lease;
       if (hasCode(outcome.error, "lease_not_found")) void relinquish(used);
       let { error } = outcome;
       if (hasCode(error, "permission_denied") && batch.length > 1) {
-        this.mirrors.separate();
+        this.caches.separate();
         error = new RaftError("superseded", "each job tries alone", { outcome: "not-applied" });
       }
       for (const { participant } of batch) participant.onUnwritten(error);
@@ -281,13 +283,13 @@ export class Scheduler implements Host {
       this.#noteCall(clock.now() - startMs);
       const results = outcome.result.kind === "transaction" ? outcome.result.results : [];
       for (const [place, one] of batch.entries()) {
-        one.participant.onWritten(doneOf(one.write, results[place]), outcome.revision);
+        one.participant.onWritten(extentOf(one.write, results[place]), outcome.revision);
       }
     }
     for (const { participant } of batch) this.wake(participant);
   }
 
-  #wakeAtOf({ wakeAt, wakeTime }: Participant): number {
+  #wakeAtOf({ wakeAt, wakeTime }: JobParticipant): number {
     const { clock } = this.platform;
     return Math.min(wakeAt, clock.now() + wakeTime - clock.wall());
   }
@@ -296,7 +298,7 @@ export class Scheduler implements Host {
     const { clock } = this.platform;
     const now = clock.now();
     const at = Math.min(latest, now + tickMs);
-    if (this.#groups.size === 0 || (this.#timer !== undefined && this.#timer.at <= at)) return;
+    if (this.#cohorts.size === 0 || (this.#timer !== undefined && this.#timer.at <= at)) return;
     this.#wallAheadMs ??= clock.wall() - now;
     this.#timer?.timer.cancel();
     this.#timer = { at, timer: clock.setTimer(Math.max(at - now, 1), () => this.#tick()) };
@@ -311,7 +313,7 @@ export class Scheduler implements Host {
     this.#timer = undefined;
     this.#gone.clear();
     let leftMsMin = Infinity;
-    for (const participant of this.#groupOf.keys()) {
+    for (const participant of this.#cohortOf.keys()) {
       const leftMs = Math.min(participant.wakeAt - now, participant.wakeTime - time);
       const isDue = leftMs <= 0 || participant.watched.some((one) => this.isGone(one));
       if (isDue) this.wake(participant);
@@ -321,7 +323,7 @@ export class Scheduler implements Host {
   }
 }
 
-function tellAll(participants: Iterable<Participant>, error: unknown): void {
+function reportToAll(participants: Iterable<JobParticipant>, error: unknown): void {
   const trouble = refusal(error);
   for (const participant of participants) participant.onFailure(trouble);
 }

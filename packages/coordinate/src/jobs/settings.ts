@@ -64,8 +64,8 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
   if (typeof onError !== "function") throw invalid("onError must be a function");
   const report = async (error: unknown, slot?: number): Promise<void> => {
     try {
-      const heard: unknown = onError(error, { name, slot });
-      await heard;
+      const handling: unknown = onError(error, { name, slot });
+      await handling;
     } catch (failure) {
       platform.print(failure, { name, slot });
     }

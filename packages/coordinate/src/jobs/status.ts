@@ -15,7 +15,7 @@ import { findingsOf } from "./findings.ts";
 import { attemptOf, attemptOfPast, historyWith } from "./history.ts";
 import type { JobStatus } from "./job.ts";
 import {
-  type Claim,
+  type SlotClaim,
   jobKey,
   JobRecords,
   jobsPrefix,
@@ -83,11 +83,11 @@ export class JobReader {
     const { platform } = this.#connection;
     const { state = blank, foreignKey } = records;
     const living = this.livingIn(records);
-    const lives = (claim: Claim): boolean => living.some(({ lease }) => lease === claim.lease);
+    const lives = (claim: SlotClaim): boolean => living.some(({ lease }) => lease === claim.lease);
     const running = state.open.filter(({ outcome }) => outcome === "running");
     // If no process is left, nobody has recorded this.
     const left = running.findLast((claim) => !lives(claim));
-    const lost: Claim | undefined = left && { ...left, outcome: "lost" };
+    const lost: SlotClaim | undefined = left && { ...left, outcome: "lost" };
     const ended = lost ?? state.last;
     const last = ended && attemptOf(ended);
     const earlier = historyWith(state, lost).slice(1).map(attemptOfPast);

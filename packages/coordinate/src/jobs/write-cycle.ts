@@ -1,9 +1,9 @@
 import { assert } from "@quorate/core";
 import { backoffMs, type Clock } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
-import type { Mirror } from "./mirror.ts";
+import type { JobCache } from "./cache.ts";
 import { backoff } from "./retries.ts";
-import type { Done } from "./writes.ts";
+import type { WriteExtent } from "./writes.ts";
 
 /** How long the cache may take to show a write before its watch counts as broken, in milliseconds. */
 const catchUpMs = 5000;
@@ -41,14 +41,14 @@ export class WriteCycle<Plan> {
     return "until" in this.#state ? this.#state.until : Infinity;
   }
 
-  /** Returns whether a write may be planned from what `mirror` shows. */
-  poll(mirror: Mirror, now: number): boolean {
+  /** Returns whether a write may be planned from what `cache` shows. */
+  poll(cache: JobCache, now: number): boolean {
     const state = this.#state;
     if (state.kind === "ready" || state.kind === "sent") return state.kind === "ready";
-    const isBehind = state.kind === "catching-up" && mirror.revision < state.revision;
+    const isBehind = state.kind === "catching-up" && cache.revision < state.revision;
     if ((isBehind || state.kind === "backing-off") && now < state.until) return false;
     this.#state = { kind: "ready" };
-    if (isBehind) mirror.reload();
+    if (isBehind) cache.reload();
     return !isBehind;
   }
 
@@ -58,12 +58,12 @@ export class WriteCycle<Plan> {
   }
 
   /** Takes the group's answer, which came at `revision`, and returns the plan that it is for. */
-  onAnswered(done: Done, revision: Revision): Plan {
+  onAnswered(extent: WriteExtent, revision: Revision): Plan {
     assert(this.#state.kind === "sent", "only a write that was sent is answered");
     const { plan, plannedAt } = this.#state;
     this.#failureCount = 0;
     // A write that has changed nothing never shows in the cache, but the change that defeated it will.
-    const awaited = done === "nothing" ? plannedAt + 1 : revision;
+    const awaited = extent === "nothing" ? plannedAt + 1 : revision;
     this.#state = { kind: "catching-up", revision: awaited, until: this.#clock.now() + catchUpMs };
     return plan;
   }

@@ -27,32 +27,35 @@ export interface JobWrite {
 }
 
 /** How much of a write was done. `all` and `heartbeat` have changed a key. */
-export type Done = "all" | "heartbeat" | "nothing";
+export type WriteExtent = "all" | "heartbeat" | "nothing";
 
 /** The transaction for `write`, and about how many bytes it has. */
 export function operationOf(write: JobWrite): { operation: Operation; bytes: number } {
   const { key, own, heartbeat, revision, state, removed } = write;
   const [outer, inner] = [transaction(), transaction()];
-  const [said, stated] = [heartbeat && jsonOf(heartbeat), state && jsonOf(state)];
+  const [heartbeatJson, stateJson] = [heartbeat && jsonOf(heartbeat), state && jsonOf(state)];
   outer.success.push(inner);
   if (own !== undefined) {
     const lease = own.lease.id;
     outer.comparisons.push(isAt(key + lease, "createRevision", own.createRevision));
-    if (said !== undefined) {
-      outer.success.push({ kind: "put", key: key + lease, value: said, lease });
+    if (heartbeatJson !== undefined) {
+      outer.success.push({ kind: "put", key: key + lease, value: heartbeatJson, lease });
     }
   }
   if (revision !== undefined) inner.comparisons.push(isAt(key, "modRevision", revision));
-  if (stated !== undefined) inner.success.push({ kind: "put", key, value: stated });
+  if (stateJson !== undefined) inner.success.push({ kind: "put", key, value: stateJson });
   if (removed !== undefined) {
     inner.comparisons.push(isAt(key + removed.lease, "modRevision", removed.modRevision));
     inner.success.push({ kind: "delete", key: key + removed.lease });
   }
-  return { operation: outer, bytes: 4 * key.length + (said?.length ?? 0) + (stated?.length ?? 0) };
+  return {
+    operation: outer,
+    bytes: 4 * key.length + (heartbeatJson?.length ?? 0) + (stateJson?.length ?? 0),
+  };
 }
 
 /** What the `result` of the transaction for `write` means. */
-export function doneOf(write: JobWrite, result: OperationResult | undefined): Done {
+export function extentOf(write: JobWrite, result: OperationResult | undefined): WriteExtent {
   if (result?.kind !== "transaction" || !result.succeeded) return "nothing";
   const [inner] = result.results;
   if (inner?.kind === "transaction" && inner.succeeded) return "all";

@@ -10,7 +10,7 @@ import { ClaimLease } from "./claim-lease.ts";
 import { Claim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
 import { backoff, checkSignal, onAbort } from "./waits.ts";
-import { type Progress, Warnings } from "./warnings.ts";
+import { type ClaimProgress, Warnings } from "./warnings.ts";
 
 const nameBytesMax = 256;
 const ttlMsMin = 100;
@@ -24,7 +24,7 @@ const lookUpMsMin = 50;
 const lookUpMsMax = 500;
 
 /** How to make a claim. */
-export interface Attempt {
+export interface ClaimRequest {
   /** What is claimed, for people: `the lock "x"`. */
   readonly subject: string;
   readonly ttlMs: number;
@@ -109,25 +109,28 @@ export class Claims {
   }
 
   /** Makes a claim; again with a new one if it is lost on the way. Without a timeout, there is none. */
-  async make(attempt: Attempt, { signal, timeoutMs }: CallOptions): Promise<Claim | undefined> {
+  async make(
+    request: ClaimRequest,
+    { signal, timeoutMs }: CallOptions,
+  ): Promise<Claim | undefined> {
     const { platform } = this.connection;
     const limitMs = timeoutMs === Infinity ? undefined : timeoutMs;
     const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
     if (refusal !== undefined) throw refusal;
-    checkInteger("ttlMs", attempt.ttlMs, ttlMsMin);
+    checkInteger("ttlMs", request.ttlMs, ttlMsMin);
     if (this.#waitingCount >= waitingCountMax) {
       throw new RaftError("busy", `${waitingCountMax} calls wait for locks: try again later`);
     }
     const wait = platform.newAbortController();
-    const progress: Progress = { claim: undefined, failure: undefined };
+    const progress: ClaimProgress = { claim: undefined, failure: undefined };
     let timedOut: (() => Promise<RaftError>) | undefined;
     const giveUp = (code: "unavailable" | "aborted", how: string, cause: unknown): void => {
       if (wait.signal.aborted) return;
       const { claim, failure } = progress;
       const isFull = isDiskFull(failure) && (claim?.revision ?? 0) === 0;
-      const obstacle = isFull ? { text: `: ${failure.reason}` } : attempt.obstacle();
+      const obstacle = isFull ? { text: `: ${failure.reason}` } : request.obstacle();
       const errorWith = (text: string): RaftError =>
-        new RaftError(code, `${how} for ${attempt.subject}${text}`, {
+        new RaftError(code, `${how} for ${request.subject}${text}`, {
           outcome: "not-applied",
           cause,
         });
@@ -140,14 +143,14 @@ export class Claims {
       giveUp("unavailable", `waited ${shown(limitMs)} ms`, progress.failure);
     const timer =
       limitMs === undefined
-        ? this.warnings.unlessPlaced(attempt.subject, progress)
+        ? this.warnings.unlessPlaced(request.subject, progress)
         : platform.clock.setTimer(limitMs, expire);
     const endHold = platform.hold?.("waiting");
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
     const leave = onAbort(this.closing, (reason) => wait.abort(reason));
     this.#waitingCount += 1;
     const tryOnce = (): Promise<Claim | undefined> =>
-      this.#try(attempt, wait.signal, progress).catch((error: unknown) => {
+      this.#try(request, wait.signal, progress).catch((error: unknown) => {
         progress.failure = error;
         throw error;
       });
@@ -172,23 +175,23 @@ export class Claims {
   }
 
   async #try(
-    attempt: Attempt,
+    request: ClaimRequest,
     signal: PlatformSignal,
-    progress: Progress,
+    progress: ClaimProgress,
   ): Promise<Claim | undefined> {
     checkSignal(this.closing);
     const scope = this.connection.scope(signal);
-    const shared = await scope.wait("a lease", this.#leases.get(attempt.ttlMs, this.closing));
+    const shared = await scope.wait("a lease", this.#leases.get(request.ttlMs, this.closing));
     const claim = new Claim(
       this.connection,
       shared,
-      attempt.keyFor(shared.lease.id),
-      attempt.subject,
+      request.keyFor(shared.lease.id),
+      request.subject,
     );
     progress.claim = claim;
     const unlisten = claim.endWith(signal);
     try {
-      if (!(await attempt.establish(claim))) {
+      if (!(await request.establish(claim))) {
         await claim.release();
         return undefined;
       }

@@ -69,7 +69,7 @@ export class Leaders {
     const { clock } = connection.platform;
     const { signal, scope } = claim;
     const queue = prefixRange(request.prefix);
-    const look = async (): Promise<{ waitMs: number; from: Revision }> => {
+    const read = async (): Promise<{ waitMs: number; from: Revision }> => {
       const page = await scope.retry(() => connection.raw.range(queue, { signal }), backoff);
       // They would hold up a successor who cannot see that they are gone.
       reaper.reap(page.entries, signal).catch(() => {});
@@ -81,9 +81,9 @@ export class Leaders {
       }
       return { waitMs, from: page.revision + 1 };
     };
-    const first = await look();
+    const first = await read();
     const watch = async (): Promise<never> => {
-      for (let { waitMs, from } = first; ; { waitMs, from } = await look()) {
+      for (let { waitMs, from } = first; ; { waitMs, from } = await read()) {
         await (waitMs === Infinity
           ? changed(connection, signal, { ...queue, from }, ({ entry }) =>
               challengers.includes(entry),

@@ -13,7 +13,7 @@ import { CallScope } from "../front/connection.ts";
 import { Entries, withError } from "../front/entries.ts";
 import { disposable } from "../front/platform.ts";
 import type { Claim } from "./claim.ts";
-import type { Attempt, Claims } from "./claims.ts";
+import type { ClaimRequest, Claims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
@@ -41,7 +41,7 @@ export class Presences {
     const bytes = this.#entries.encode(key, value);
     // A time to live that was asked for outlasts the process.
     const process = options.ttlMs === undefined ? claims.reaper.self : undefined;
-    const attempt: Attempt = {
+    const request: ClaimRequest = {
       subject: `a place in ${shown(name)}`,
       ttlMs,
       keyFor: () => key,
@@ -60,7 +60,7 @@ export class Presences {
     };
     const leaving = platform.newAbortController();
     const stay = async (first: Claim | undefined): Promise<never> => {
-      for (let claim = first; ; claim = await claims.make(attempt, { signal: leaving.signal })) {
+      for (let claim = first; ; claim = await claims.make(request, { signal: leaving.signal })) {
         assert(claim !== undefined, "nobody is turned away");
         const lost = claim.signal;
         claim.endWith(leaving.signal);
@@ -71,10 +71,10 @@ export class Presences {
       }
     };
     // It ends by leaving, or with a store that can no longer be used.
-    const staying = stay(await claims.make(attempt, { signal, timeoutMs })).catch(
+    const staying = stay(await claims.make(request, { signal, timeoutMs })).catch(
       (error: unknown) => {
         if (!leaving.signal.aborted && !hasCode(error, "closed")) {
-          claims.warnings.onGivenUp(attempt.subject, error);
+          claims.warnings.onGivenUp(request.subject, error);
         }
       },
     );
@@ -88,7 +88,7 @@ export class Presences {
   members(name: string, options: CallOptions): Participants {
     const list = async (): Promise<Participant[]> => {
       const range = this.#rangeOf(name, options);
-      return this.#listOf(range, (await this.#look(range, options)).entries);
+      return this.#listOf(range, (await this.#read(range, options)).entries);
     };
     const listing = list();
     const watch = (): AsyncIterable<Participant[]> => {
@@ -106,13 +106,13 @@ export class Presences {
       onAbort(one, (why) => ending.abort(why)),
     );
     try {
-      for (let told: string | undefined; ;) {
+      for (let yielded: string | undefined; ;) {
         const { entries, processes, revision } = await connection
           .scope(signal)
-          .retry(() => this.#look(range, { ...options, signal }), backoff);
+          .retry(() => this.#read(range, { ...options, signal }), backoff);
         const state = entries.map(({ modRevision }) => modRevision).join();
-        if (state !== told) yield this.#listOf(range, entries);
-        told = state;
+        if (state !== yielded) yield this.#listOf(range, entries);
+        yielded = state;
         const change = changed(connection, signal, { ...range, from: revision + 1 });
         await reaper.during(change, () => Promise.resolve(processes));
       }
@@ -129,7 +129,7 @@ export class Presences {
   }
 
   /** Those in `range` that are not proved to be gone, and the keys that name the processes of all. */
-  async #look(
+  async #read(
     range: KeyRange,
     options: CallOptions,
   ): Promise<{ entries: KeyValue[]; processes: KeyValue[]; revision: Revision }> {

@@ -12,7 +12,7 @@ const checkMs = 5000;
 const missCountMax = 3;
 
 /** How far a call has come: its latest claim, and why the one before failed. */
-export interface Progress {
+export interface ClaimProgress {
   claim: { readonly revision: Revision; readonly signal: PlatformSignal } | undefined;
   failure: unknown;
 }
@@ -51,10 +51,10 @@ export class Warnings {
   }
 
   /** Warns if a call stays without a key in the store, until the timer is cancelled. All calls share one alert. */
-  unlessPlaced(subject: string, progress: Progress): Timer {
+  unlessPlaced(subject: string, progress: ClaimProgress): Timer {
     const { clock } = this.#platform;
     let missCount = 0;
-    const isPlaced = ({ claim }: Progress): boolean =>
+    const isPlaced = ({ claim }: ClaimProgress): boolean =>
       claim !== undefined && claim.revision > 0 && !claim.signal.aborted;
     const until = (): number =>
       isPlaced(progress) || missCount >= missCountMax ? Infinity : clock.now();

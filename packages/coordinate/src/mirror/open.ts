@@ -6,11 +6,11 @@ import type { Connection } from "../front/connection.ts";
 import type { Entries } from "../front/entries.ts";
 import { rangeOf } from "../front/keys.ts";
 import { disposable } from "../front/platform.ts";
-import { Copy } from "./copy.ts";
-import { Tracker } from "./tracker.ts";
+import { MirrorContents } from "./contents.ts";
+import { Freshness } from "./freshness.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Rounds } from "./rounds.ts";
-import { Standing } from "./standing.ts";
+import { Tracker } from "./tracker.ts";
 
 /** Options of `mirror`. */
 export interface MirrorOptions extends CallOptions {
@@ -33,9 +33,9 @@ export async function openMirror(
   checkFields("the options of mirror", options, mirrorFields);
   const { bytesMax = 16 * 1024 * 1024, ...call } = options;
   const { platform } = connection;
-  const copy = new Copy(entries, prefix, bytesMax);
-  const standing = new Standing(platform, prefix);
-  const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), copy, standing);
+  const contents = new MirrorContents(entries, prefix, bytesMax);
+  const freshness = new Freshness(platform, prefix);
+  const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), contents, freshness);
   const close = rounds.add(tracker);
   try {
     await tracker.begin(call);
@@ -44,53 +44,53 @@ export async function openMirror(
     close();
     throw error;
   }
-  return disposable(new LocalMirror(copy, standing, tracker, close), async () => close());
+  return disposable(new LocalMirror(contents, freshness, tracker, close), async () => close());
 }
 
 /** What readers get: a map without the methods that change it. */
 class LocalMirror implements ReadonlyMap<string, unknown> {
-  readonly #copy: Copy;
-  readonly #standing: Standing;
+  readonly #contents: MirrorContents;
+  readonly #freshness: Freshness;
   readonly #tracker: Tracker;
   readonly #close: () => void;
 
-  constructor(copy: Copy, standing: Standing, tracker: Tracker, close: () => void) {
-    this.#copy = copy;
-    this.#standing = standing;
+  constructor(contents: MirrorContents, freshness: Freshness, tracker: Tracker, close: () => void) {
+    this.#contents = contents;
+    this.#freshness = freshness;
     this.#tracker = tracker;
     this.#close = close;
   }
 
   get size(): number {
-    return this.#copy.values.size;
+    return this.#contents.values.size;
   }
 
   get revision(): Revision {
-    return this.#copy.revision;
+    return this.#contents.revision;
   }
 
   get isCurrent(): boolean {
-    return !this.#tracker.isClosed && this.#standing.isCurrent;
+    return !this.#tracker.isClosed && this.#freshness.isCurrent;
   }
 
   get(key: string): unknown {
-    return this.#copy.values.get(key);
+    return this.#contents.values.get(key);
   }
 
   has(key: string): boolean {
-    return this.#copy.values.has(key);
+    return this.#contents.values.has(key);
   }
 
   keys(): MapIterator<string> {
-    return this.#copy.sorted.keys();
+    return this.#contents.sorted.keys();
   }
 
   values(): MapIterator<unknown> {
-    return this.#copy.sorted.values();
+    return this.#contents.sorted.values();
   }
 
   entries(): MapIterator<[string, unknown]> {
-    return this.#copy.sorted.entries();
+    return this.#contents.sorted.entries();
   }
 
   [Symbol.iterator](): MapIterator<[string, unknown]> {

@@ -19,8 +19,8 @@ export class Rounds {
   #timer: Timer | undefined;
   readonly #routine: Routine = {
     asks: true,
-    until: () => ([...this.#trackers].every(({ standing }) => standing.isCurrent) ? Infinity : 0),
-    onSkipped: (ms) => this.#trackers.forEach(({ standing }) => standing.onSkipped(ms)),
+    until: () => ([...this.#trackers].every(({ freshness }) => freshness.isCurrent) ? Infinity : 0),
+    onSkipped: (ms) => this.#trackers.forEach(({ freshness }) => freshness.onSkipped(ms)),
   };
 
   constructor(connection: Connection) {
@@ -37,14 +37,14 @@ export class Rounds {
     const close = (): void => {
       unlisten();
       tracker.close();
-      connection.copies.delete(tracker);
+      connection.mirrors.delete(tracker);
       this.#trackers.delete(tracker);
       if (this.#trackers.size > 0) return;
       this.#timer?.cancel();
       this.#timer = undefined;
     };
     const unlisten = connection.onClose(close);
-    connection.copies.add(tracker);
+    connection.mirrors.add(tracker);
     this.#trackers.add(tracker);
     if (this.#timer === undefined) this.#plan();
     return close;

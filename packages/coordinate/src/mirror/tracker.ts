@@ -1,11 +1,11 @@
 import { hasCode } from "@quorate/core";
 import { type CallOptions, Scope, WaitQueue } from "@quorate/runtime";
 import type { KeyRange, Revision, WatchBatch } from "@quorate/store";
-import type { Connection, LocalCopy } from "../front/connection.ts";
+import type { Connection, OpenMirror } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
 import { RangeFollower } from "../front/range-follower.ts";
-import { bytesOf, type Changes, type Copy } from "./copy.ts";
-import type { Standing } from "./standing.ts";
+import { bytesOf, type Changes, type MirrorContents } from "./contents.ts";
+import type { Freshness } from "./freshness.ts";
 
 /** How long a call in the background may take, and a write may wait for the copy, in milliseconds. */
 const attemptMs = 5000;
@@ -17,12 +17,12 @@ const renewalCountMax = 3;
  * cut off as when nothing changes, so a *check* compares the copy with a linearizable read, and reads all
  * keys anew if the watch does not make up the difference.
  */
-export class Tracker implements LocalCopy {
+export class Tracker implements OpenMirror {
   readonly range: KeyRange;
-  readonly standing: Standing;
+  readonly freshness: Freshness;
   readonly listeners: Set<(names: readonly string[]) => unknown> = new Set();
   readonly #connection: Connection;
-  readonly #copy: Copy;
+  readonly #contents: MirrorContents;
   readonly #closing: Aborter;
   /** They look whenever the copy has a new revision, and when the watch has ended. */
   readonly #waiters = new WaitQueue();
@@ -30,12 +30,17 @@ export class Tracker implements LocalCopy {
   #checking: Promise<void> | undefined;
   #renewalCount = 0;
 
-  constructor(connection: Connection, range: KeyRange, copy: Copy, standing: Standing) {
+  constructor(
+    connection: Connection,
+    range: KeyRange,
+    contents: MirrorContents,
+    freshness: Freshness,
+  ) {
     this.range = range;
     this.#connection = connection;
-    this.#copy = copy;
+    this.#contents = contents;
     this.#follower = new RangeFollower(connection.raw, { isBackground: true });
-    this.standing = standing;
+    this.freshness = freshness;
     this.#closing = connection.platform.newAbortController();
   }
 
@@ -46,7 +51,7 @@ export class Tracker implements LocalCopy {
   /** Fills the copy for the first time. Rejects as a read does, and with `too_large`. */
   begin(options: CallOptions): Promise<void> {
     const startMs = this.#connection.platform.clock.now();
-    const loading = this.#load(options).then(() => this.standing.onConfirmed(startMs));
+    const loading = this.#load(options).then(() => this.freshness.onConfirmed(startMs));
     void this.#asCheck(loading.catch(() => this.close()));
     return loading;
   }
@@ -58,16 +63,16 @@ export class Tracker implements LocalCopy {
   }
 
   async show(revision: Revision, { signal, timeoutMs = attemptMs }: CallOptions): Promise<void> {
-    const isOver = (): boolean => this.#copy.revision >= revision || this.isClosed;
+    const isOver = (): boolean => this.#contents.revision >= revision || this.isClosed;
     if (isOver()) return;
-    if (!this.standing.isResting && signal?.aborted !== true && timeoutMs >= 1) {
+    if (!this.freshness.isResting && signal?.aborted !== true && timeoutMs >= 1) {
       const { clock } = this.#connection.platform;
       const scope = new Scope(clock, signal, Math.min(timeoutMs, attemptMs));
       // The watch is silent about a write that has changed nothing. The first check may be older than it.
       void this.#check().then(() => (isOver() ? undefined : this.#check()));
-      await this.#until(scope, () => isOver() || this.standing.isResting);
+      await this.#until(scope, () => isOver() || this.freshness.isResting);
     }
-    if (!isOver()) this.standing.onBehind();
+    if (!isOver()) this.freshness.onBehind();
   }
 
   close(): void {
@@ -79,7 +84,7 @@ export class Tracker implements LocalCopy {
 
   /** Begins a check, unless one is under way. Never rejects. */
   #check(): Promise<void> {
-    if (this.isClosed || this.standing.isResting) return Promise.resolve();
+    if (this.isClosed || this.freshness.isResting) return Promise.resolve();
     return this.#checking ?? this.#asCheck(this.#catchUp());
   }
 
@@ -92,9 +97,9 @@ export class Tracker implements LocalCopy {
     const options = { signal: this.#closing.signal, timeoutMs: attemptMs };
     try {
       if (!(await this.#confirm(options))) await this.#load(options);
-      this.standing.onConfirmed(startMs);
+      this.freshness.onConfirmed(startMs);
     } catch (error) {
-      if (!this.isClosed) this.standing.onFailure(error);
+      if (!this.isClosed) this.freshness.onFailure(error);
       this.#waiters.notify();
     }
   }
@@ -102,11 +107,11 @@ export class Tracker implements LocalCopy {
   /** Whether the copy has all that was written before the call, or gets it from the watch in time. */
   async #confirm(options: CallOptions): Promise<boolean> {
     const { raw, platform } = this.#connection;
-    const copy = this.#copy;
+    const contents = this.#contents;
     let scope: Scope | undefined;
     for (let target = Infinity; this.#follower.isWatching;) {
-      if (copy.revision >= target) return true;
-      const { revision, newest, count } = copy;
+      if (contents.revision >= target) return true;
+      const { revision, newest, count } = contents;
       const latest = { sortBy: "modRevision", descending: true, limit: 1, keysOnly: true } as const;
       const request = { ...this.range, ...latest, modRevisionMin: newest, count: "also" } as const;
       const page = await raw.range(request, options);
@@ -115,9 +120,9 @@ export class Tracker implements LocalCopy {
       const isSame = page.count === count && (page.entries[0]?.modRevision ?? 0) === newest;
       // Another store has taken the place of this one, and counts its revisions anew.
       if (page.revision < revision || (page.revision === revision && !isSame)) return false;
-      if (isSame && copy.revision === revision) this.#commit(new Map(), page.revision);
+      if (isSame && contents.revision === revision) this.#commit(new Map(), page.revision);
       scope ??= Scope.ofCall(platform.clock, options);
-      const hasMoved = (): boolean => copy.revision > revision || copy.revision >= target;
+      const hasMoved = (): boolean => contents.revision > revision || contents.revision >= target;
       await this.#until(scope, () => hasMoved() || !this.#follower.isWatching);
       if (!hasMoved()) return false;
     }
@@ -127,14 +132,14 @@ export class Tracker implements LocalCopy {
   /** Reads all keys, and watches from their revision. Readers see the former ones until then. */
   async #load(options: CallOptions): Promise<void> {
     if (this.isClosed) return;
-    const copy = this.#copy;
-    const changes = copy.clearing();
+    const contents = this.#contents;
+    const changes = contents.clearing();
     let bytes = 0;
     await this.#follower.load(this.range, options, {
       onPage: (entries) => {
         for (const entry of entries) {
-          const decoded = copy.decode(entry);
-          copy.checkSize((bytes += bytesOf(entry.key, decoded)));
+          const decoded = contents.decode(entry);
+          contents.checkSize((bytes += bytesOf(entry.key, decoded)));
           changes.set(entry.key, decoded);
         }
       },
@@ -147,7 +152,7 @@ export class Tracker implements LocalCopy {
     const end = await this.#follower.follow((batch) => this.#apply(batch));
     if (end === undefined) return;
     // If any other cause lasts, the next read reports it.
-    if (hasCode(end.error, "too_large")) this.standing.onFailure(end.error);
+    if (hasCode(end.error, "too_large")) this.freshness.onFailure(end.error);
     this.#waiters.notify();
     // The watch has already tried for some seconds. A pause until the next round lets the process end.
     if (hasCode(end.error, "unavailable")) return;
@@ -156,25 +161,25 @@ export class Tracker implements LocalCopy {
   }
 
   #apply(batch: WatchBatch): void {
-    const copy = this.#copy;
+    const contents = this.#contents;
     const changes: Changes = new Map();
     for (const { kind, entry } of batch.changes) {
       // A check may have found that these changes cancel out.
-      if (entry.modRevision <= copy.revision) continue;
-      changes.set(entry.key, kind === "put" ? copy.decode(entry) : undefined);
+      if (entry.modRevision <= contents.revision) continue;
+      changes.set(entry.key, kind === "put" ? contents.decode(entry) : undefined);
     }
-    if (batch.revision > copy.revision) this.#commit(changes, batch.revision);
+    if (batch.revision > contents.revision) this.#commit(changes, batch.revision);
   }
 
   /** Throws `too_large`. */
   #commit(changes: Changes, revision: Revision): void {
-    const names = Object.freeze(this.#copy.apply(changes, revision));
+    const names = Object.freeze(this.#contents.apply(changes, revision));
     this.#waiters.notify();
-    this.standing.onKeys(this.#copy.errors);
+    this.freshness.onKeys(this.#contents.errors);
     if (names.length === 0) return;
     for (const listener of Array.from(this.listeners)) {
-      const tell = async (): Promise<unknown> => this.listeners.has(listener) && listener(names);
-      tell().catch((error: unknown) => this.standing.onListenerFailure(error));
+      const notify = async (): Promise<unknown> => this.listeners.has(listener) && listener(names);
+      notify().catch((error: unknown) => this.freshness.onListenerFailure(error));
     }
   }
 

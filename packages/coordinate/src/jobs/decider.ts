@@ -1,6 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import type { Revision } from "@quorate/store";
-import { isSameSchedule, jobTime, type Move, nextMove, type SchedulerView } from "./moves.ts";
+import { isSameSchedule, jobTime, type JobMove, nextMove, type SchedulerView } from "./moves.ts";
 import { type JobState, never, type Schedule, type SeenHeartbeat } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import { RollCall } from "./roll-call.ts";
@@ -16,7 +16,7 @@ const gapMsMax = 30_000;
 const readyMs = 1000;
 
 /** What a process has read of a job, and when. */
-export interface Ballot extends Omit<SchedulerView, "votes" | "since"> {
+export interface Observation extends Omit<SchedulerView, "votes" | "since"> {
   readonly state: JobState;
   readonly own: SeenHeartbeat;
   /** The heartbeats of the other processes, unless they are gone or leave. */
@@ -27,22 +27,22 @@ export interface Ballot extends Omit<SchedulerView, "votes" | "since"> {
 }
 
 /** A move that this process would make if it were alone. */
-interface Wish {
+interface BlockedMove {
   /** When to ask again: by the monotonic clock, at a slot, or when other processes take part. */
   askAt: number;
   readonly slot: number;
-  readonly voters: string;
+  readonly peers: string;
   readonly gapMs: number;
 }
 
 /** Makes the moves of one process in one job, and asks the others when it needs their votes. */
-export class Voter {
+export class Decider {
   readonly rollCall: RollCall;
   /** When to call `decide` again, by the monotonic clock. */
   wakeAt: number = Infinity;
   readonly #report: (trouble: Trouble) => void;
   readonly #firstTime: number;
-  #wish: Wish | undefined;
+  #blocked: BlockedMove | undefined;
   /** When it last began to ask. */
   #asked: { readonly now: number; readonly time: number } | undefined;
   /** Since when its expression has been outvoted. */
@@ -55,10 +55,10 @@ export class Voter {
   }
 
   /** The next move that the votes allow. Afterwards, `rollCall` may have a question. */
-  decide(ballot: Ballot): Move | undefined {
+  decide(observation: Observation): JobMove | undefined {
     const { rollCall } = this;
-    const { state, own, others, revision, now, time } = ballot;
-    if (this.#outvotedAt !== undefined && isSameSchedule(state, ballot.job)) {
+    const { state, own, others, revision, now, time } = observation;
+    if (this.#outvotedAt !== undefined && isSameSchedule(state, observation.job)) {
       [this.#outvotedAt, rollCall.isOutvoted] = [undefined, false];
     }
     const votes = rollCall.count(own, others, revision, now);
@@ -66,42 +66,46 @@ export class Voter {
       rollCall.stage === "closed" || rollCall.stage === "open"
         ? now - (this.#asked?.now ?? now)
         : 0;
-    const here = { ...ballot, votes, since: Math.max(this.#firstTime, time - askedMs - readyMs) };
+    const here = {
+      ...observation,
+      votes,
+      since: Math.max(this.#firstTime, time - askedMs - readyMs),
+    };
     const move = nextMove(state, here);
     const isRefused =
       move === undefined &&
       others.length > 0 &&
       nextMove(state, { ...here, votes: noVotes }) !== undefined;
-    if (!isRefused) this.#wish = undefined;
-    else if (rollCall.stage === undefined && votes.awaited.length > 0) this.#ask(ballot);
-    if (votes.awaited.length === 0) this.#compare(ballot, here, isRefused);
+    if (!isRefused) this.#blocked = undefined;
+    else if (rollCall.stage === undefined && votes.awaited.length > 0) this.#ask(observation);
+    if (votes.awaited.length === 0) this.#compare(observation, here, isRefused);
     this.wakeAt = Infinity;
     if (rollCall.stage === "open" || isRefused) this.wakeAt = rollCall.wakeAt;
-    if (isRefused && this.#wish !== undefined && this.#wish.askAt > now) {
-      this.wakeAt = Math.min(this.wakeAt, this.#wish.askAt);
+    if (isRefused && this.#blocked !== undefined && this.#blocked.askAt > now) {
+      this.wakeAt = Math.min(this.wakeAt, this.#blocked.askAt);
     }
     // The vote of a process that does not answer changes with time alone.
-    if (isRefused && others.some(isMute)) this.wakeAt = Math.min(this.wakeAt, now + readyMs);
+    if (isRefused && others.some(isLegacy)) this.wakeAt = Math.min(this.wakeAt, now + readyMs);
     return move;
   }
 
-  #ask({ job, others, revision, now, time }: Ballot): void {
-    const wish = this.#wish;
-    const voters = others
+  #ask({ job, others, revision, now, time }: Observation): void {
+    const blocked = this.#blocked;
+    const peers = others
       .map(({ lease }) => lease)
       .toSorted()
       .join();
-    const isRepeated = wish?.voters === voters;
-    if (isRepeated && now < wish.askAt && time < wish.slot) return;
-    const gapMs = isRepeated ? Math.min(2 * wish.gapMs, gapMsMax) : gapMsMin;
-    this.#wish = { askAt: now + gapMs, slot: job.slotAfter(time) ?? never, voters, gapMs };
+    const isRepeated = blocked?.peers === peers;
+    if (isRepeated && now < blocked.askAt && time < blocked.slot) return;
+    const gapMs = isRepeated ? Math.min(2 * blocked.gapMs, gapMsMax) : gapMsMin;
+    this.#blocked = { askAt: now + gapMs, slot: job.slotAfter(time) ?? never, peers, gapMs };
     this.#asked = { now, time };
     this.rollCall.ask(revision, now);
   }
 
   /** Compares this process with the living, once all have spoken. */
   #compare(
-    { state, job, others, now, time }: Ballot,
+    { state, job, others, now, time }: Observation,
     here: SchedulerView,
     isRefused: boolean,
   ): void {
@@ -112,10 +116,10 @@ export class Voter {
       this.#outvotedAt ??= now;
       if (now - this.#outvotedAt >= outvotedMsMax) this.#report(otherExpression(job, state));
       rollCall.isOutvoted = true;
-    } else if (stage !== undefined || others.every(isMute)) {
+    } else if (stage !== undefined || others.every(isLegacy)) {
       const agreed = jobTime(state, here, time);
       // The times of others are old. Only those that this process has asked for can prove it ahead.
-      const isFresh = rollCall.isFresh(others) && !others.some(isMute);
+      const isFresh = rollCall.isFresh(others) && !others.some(isLegacy);
       const askedTime = this.#asked?.time ?? time;
       const isOff = agreed - time > skewMsMax || (isFresh && askedTime - agreed > skewMsMax);
       if (isOff) this.#report(otherClock(time - agreed, state.nextSlot));
@@ -124,13 +128,13 @@ export class Voter {
     // Otherwise it would win if those who have answered were replaced just now.
     if (!rollCall.isOutvoted || stage !== "closed" || !isRefused) return;
     rollCall.forget();
-    if (this.#wish !== undefined) this.#wish.askAt = now + this.#wish.gapMs;
+    if (this.#blocked !== undefined) this.#blocked.askAt = now + this.#blocked.gapMs;
   }
 }
 
 const noVotes = { present: [], awaited: [] };
 
-function isMute({ asks }: SeenHeartbeat): boolean {
+function isLegacy({ asks }: SeenHeartbeat): boolean {
   return asks === undefined;
 }
 

@@ -31,7 +31,7 @@ export function bytesOf(key: ByteString, decoded: Decoded | undefined): number {
 }
 
 /** The keys of a mirror. They go from one revision to another in a single step, which runs no user's code. */
-export class Copy {
+export class MirrorContents {
   revision: Revision = 0;
   /** What readers see. */
   readonly values: Map<string, unknown> = new Map();

@@ -7,7 +7,7 @@ import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
 import { backoff, retryAll } from "./retries.ts";
 
 /** Hears what a mirror learns. */
-export interface MirrorListener {
+export interface CacheListener {
   /** All keys were read anew, and anything may have changed. The last call took `callMs`. */
   onLoaded(callMs: number): void;
   onChanged(job: ByteString): void;
@@ -16,11 +16,11 @@ export interface MirrorListener {
 }
 
 /** A copy of the keys of jobs, as they were at one revision. One read and one watch keep it current. */
-export class Mirror {
+export class JobCache {
   /** It never goes back, unless the store's does. */
   revision: Revision = 0;
   readonly #connection: Connection;
-  readonly #listener: MirrorListener;
+  readonly #listener: CacheListener;
   readonly #follower: RangeFollower;
   /** What the keys of all jobs here begin with. */
   #prefix: ByteString | undefined;
@@ -28,7 +28,7 @@ export class Mirror {
   #records: Map<ByteString, JobRecords> | undefined;
   #following: Aborter | undefined;
 
-  constructor(connection: Connection, listener: MirrorListener) {
+  constructor(connection: Connection, listener: CacheListener) {
     this.#connection = connection;
     this.#listener = listener;
     this.#follower = new RangeFollower(connection.raw);

@@ -18,7 +18,7 @@ const lastingCodes: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Knows whether a mirror is current, and warns when it falls behind or leaves out keys. */
-export class Standing {
+export class Freshness {
   readonly #platform: StorePlatform;
   readonly #subject: string;
   /** When the last check began that succeeded. */

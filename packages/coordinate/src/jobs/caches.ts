@@ -1,10 +1,10 @@
 import { hasCode } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
-import { Mirror } from "./mirror.ts";
+import { JobCache } from "./cache.ts";
 
 /** Hears what the mirrors learn: about `job`, or without one about all. */
-export interface MirrorsListener {
+export interface CachesListener {
   /** The keys were read anew, and anything may have changed. The last call took `callMs`. */
   onLoaded(callMs: number, job?: ByteString): void;
   onChanged(job: ByteString): void;
@@ -16,16 +16,16 @@ export interface MirrorsListener {
  * The mirrors of a store: one for all jobs, until that is denied. A user may have rights to the keys of each
  * job, or of some, but not to what lies between them. Then each job gets its own.
  */
-export class Mirrors {
+export class JobCaches {
   readonly #connection: Connection;
-  readonly #listener: MirrorsListener;
-  readonly #byJob = new Map<ByteString, Mirror>();
-  #shared: Mirror | undefined;
+  readonly #listener: CachesListener;
+  readonly #byJob = new Map<ByteString, JobCache>();
+  #shared: JobCache | undefined;
 
-  constructor(connection: Connection, listener: MirrorsListener) {
+  constructor(connection: Connection, listener: CachesListener) {
     this.#connection = connection;
     this.#listener = listener;
-    this.#shared = this.#newMirror();
+    this.#shared = this.#newCache();
   }
 
   get isShared(): boolean {
@@ -33,19 +33,19 @@ export class Mirrors {
   }
 
   /** The mirror of `job`, which has its keys from now on, until `drop`. */
-  of(job: ByteString): Mirror {
-    let mirror = this.#byJob.get(job);
-    if (mirror === undefined) {
-      this.#byJob.set(job, (mirror = this.#shared ?? this.#newMirror(job)));
-      mirror.cover(job);
+  of(job: ByteString): JobCache {
+    let cache = this.#byJob.get(job);
+    if (cache === undefined) {
+      this.#byJob.set(job, (cache = this.#shared ?? this.#newCache(job)));
+      cache.cover(job);
     }
-    return mirror;
+    return cache;
   }
 
   drop(job: ByteString): void {
-    const mirror = this.#byJob.get(job);
+    const cache = this.#byJob.get(job);
     this.#byJob.delete(job);
-    if (!this.isShared || this.#byJob.size === 0) mirror?.stop();
+    if (!this.isShared || this.#byJob.size === 0) cache?.stop();
   }
 
   /** Gives each job a mirror of its own, for good. */
@@ -58,9 +58,9 @@ export class Mirrors {
     for (const job of jobs) this.of(job);
   }
 
-  #newMirror(job?: ByteString): Mirror {
+  #newCache(job?: ByteString): JobCache {
     const listener = this.#listener;
-    return new Mirror(this.#connection, {
+    return new JobCache(this.#connection, {
       onLoaded: (callMs) => listener.onLoaded(callMs, job),
       onChanged: (changed) => listener.onChanged(changed),
       onFailure: (error) => {

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { Revision } from "@quorate/store";
-import { isSameSchedule, type Move } from "./moves.ts";
+import { isSameSchedule, type JobMove } from "./moves.ts";
 import type { JobState } from "./records.ts";
 import type { JobSettings } from "./settings.ts";
 import { freeSlotAfter } from "./slots.ts";
@@ -22,12 +22,12 @@ export interface Lineage {
 }
 
 /** Whether `slot` came after the state of its job was written, and before this group began. */
-export function isBeforeOrigin(
+export function predatesGroup(
   slot: number,
   { written, current }: Omit<Lineage, "isInstance">,
   time: number,
 ): boolean {
-  return slot > written / 1000 && slot <= originOf(current, time);
+  return slot > written / 1000 && slot <= groupStartOf(current, time);
 }
 
 /**
@@ -35,17 +35,17 @@ export function isBeforeOrigin(
  * if there are none, and after the first restore of fixed members, where the options of the job decide. Runs
  * that were asked for before are given up in any case.
  */
-export function skipToOrigin(
+export function skipToGroupStart(
   job: JobSettings,
   state: JobState,
   lineage: Lineage,
   time: number,
-): Move | undefined {
+): JobMove | undefined {
   const { written, current, isInstance } = lineage;
   const slot = state.nextSlot;
   const isTimed = isInstance || written >= timedRevisionMin;
-  const skips = isBeforeOrigin(slot, lineage, time) && isTimed && isSameSchedule(state, job);
-  const request = state.requested?.find((one) => isBeforeOrigin(one, lineage, time));
+  const skips = predatesGroup(slot, lineage, time) && isTimed && isSameSchedule(state, job);
+  const request = state.requested?.find((one) => predatesGroup(one, lineage, time));
   if (!skips && request === undefined) return undefined;
   const error = new RaftError(
     "unavailable",
@@ -53,7 +53,7 @@ export function skipToOrigin(
       "restored, recovered or replaced by another group since, and they may have run before that",
   );
   const nextSlot = skips
-    ? freeSlotAfter(job.slotAfter, state.spent, originOf(current, time))
+    ? freeSlotAfter(job.slotAfter, state.spent, groupStartOf(current, time))
     : slot;
   return {
     state: { ...state, nextSlot, requested: undefined },
@@ -61,6 +61,6 @@ export function skipToOrigin(
   };
 }
 
-function originOf(current: Revision, time: number): number {
+function groupStartOf(current: Revision, time: number): number {
   return Math.min(Math.floor(current / 1000), time);
 }
