@@ -35,10 +35,10 @@ export interface StoreWriteOptions extends CallOptions {
   readonly idempotencyKey?: string | Uint8Array | undefined;
 }
 
-/** Keys that this process reads without asking the store. */
+/** A mirror, as the writes of its store see it. */
 export interface OpenMirror {
   readonly range: KeyRange;
-  /** Waits until it has `revision`, or says that it is not current. Never rejects. */
+  /** Waits until the mirror shows `revision`, or else marks it as not current. Never rejects. */
   show(revision: Revision, options: CallOptions): Promise<void>;
 }
 
@@ -46,9 +46,9 @@ export interface OpenMirror {
 export class Connection {
   readonly raw: RawStore;
   readonly platform: StorePlatform;
-  /** For the leases of keys with `ttlMs`. */
+  /** The source of ids for the leases of keys that are put with `ttlMs`. */
   readonly leaseIds: LeaseIds;
-  /** Its open mirrors. */
+  /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
@@ -88,7 +88,10 @@ export class Connection {
     return this.#submit(effect, options, (left) => this.raw.increment(increment, left));
   }
 
-  /** Sends a write after the watches that are beginning, and lets the copies that it may change show it. */
+  /**
+   * Sends a write once earlier watches have begun, and then waits until the mirrors that it may
+   * affect show it.
+   */
   #submit<Written extends { readonly revision: Revision }>(
     effect: Operation,
     options: RawWriteOptions,

@@ -6,25 +6,38 @@ import { RangeFollower, type RangeLoader } from "../front/range-follower.ts";
 import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
 import { backoff, retryAll } from "./retries.ts";
 
-/** Hears what a mirror learns. */
+/** Receives the events of a `JobCache`. */
 export interface CacheListener {
-  /** All keys were read anew, and anything may have changed. The last call took `callMs`. */
+  /**
+   * Called when all keys have been loaded anew, so that anything may have changed. `callMs` is how
+   * long it took to open the watch, which is a sample of the latency of calls.
+   */
   onLoaded(callMs: number): void;
   onChanged(job: ByteString): void;
-  /** It tries again. */
+  /** Called when a load has failed for a lasting reason. The cache keeps trying. */
   onFailure(error: unknown): void;
 }
 
-/** A copy of the keys of jobs, as they were at one revision. One read and one watch keep it current. */
+/**
+ * The decoded keys of some jobs, as they were at one revision.
+ *
+ * - *stopped*: the cache covers no job. `cover` leads to loading.
+ * - *loading*: `recordsOf` returns nothing, so no participant acts on outdated keys. Failures are
+ *   retried, and success leads to following.
+ * - *following*: a watch keeps the records current. The end of the watch, `reload`, or a `cover`
+ *   that widens the prefix leads back to loading.
+ *
+ * `stop` leads to stopped from any state.
+ */
 export class JobCache {
-  /** It never goes back, unless the store's does. */
+  /** The revision that the records show. It decreases only if the store's revision does. */
   revision: Revision = 0;
   readonly #connection: Connection;
   readonly #listener: CacheListener;
   readonly #follower: RangeFollower;
-  /** What the keys of all jobs here begin with. */
+  /** The longest prefix that the keys of all covered jobs have in common. */
   #prefix: ByteString | undefined;
-  /** Undefined while they are being read. */
+  /** The records by the key of their job. They are defined only while the cache is following. */
   #records: Map<ByteString, JobRecords> | undefined;
   #following: Aborter | undefined;
 
@@ -34,7 +47,7 @@ export class JobCache {
     this.#follower = new RangeFollower(connection.raw);
   }
 
-  /** Undefined while the keys are being read. */
+  /** Returns the records of `job`, or undefined while the keys are being loaded. */
   recordsOf(job: ByteString): JobRecords | undefined {
     return this.#records && recordsIn(this.#records, job);
   }
@@ -56,7 +69,7 @@ export class JobCache {
     this.#prefix = prefix;
     const { platform } = this.#connection;
     const { signal } = (this.#following = platform.newAbortController());
-    // Jobs that are scheduled together share the read.
+    // The load is deferred, so that jobs which are scheduled in the same turn share it.
     platform.clock.defer(() => void this.#follow(prefix, signal));
   }
 

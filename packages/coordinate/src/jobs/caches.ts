@@ -3,18 +3,19 @@ import type { ByteString } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { JobCache } from "./cache.ts";
 
-/** Hears what the mirrors learn: about `job`, or without one about all. */
+/** Receives the events of all caches. An event without a `job` concerns every job. */
 export interface CachesListener {
-  /** The keys were read anew, and anything may have changed. The last call took `callMs`. */
+  /** Called when keys have been loaded anew. `CacheListener` explains `callMs`. */
   onLoaded(callMs: number, job?: ByteString): void;
   onChanged(job: ByteString): void;
-  /** It is tried again. */
+  /** Called when a load has failed for a lasting reason. The cache keeps trying. */
   onFailure(error: unknown, job?: ByteString): void;
 }
 
 /**
- * The mirrors of a store: one for all jobs, until that is denied. A user may have rights to the keys of each
- * job, or of some, but not to what lies between them. Then each job gets its own.
+ * The caches of a store's jobs. At first, one cache is *shared* by all jobs. But a user may have
+ * permission for the keys of some jobs and not for the range between them. So the first
+ * `permission_denied` makes the caches *separate*, one for each job, and they stay so.
  */
 export class JobCaches {
   readonly #connection: Connection;
@@ -32,7 +33,7 @@ export class JobCaches {
     return this.#shared !== undefined;
   }
 
-  /** The mirror of `job`, which has its keys from now on, until `drop`. */
+  /** Returns the cache of `job`, which covers that job from now until `drop`. */
   of(job: ByteString): JobCache {
     let cache = this.#byJob.get(job);
     if (cache === undefined) {
@@ -48,7 +49,7 @@ export class JobCaches {
     if (!this.isShared || this.#byJob.size === 0) cache?.stop();
   }
 
-  /** Gives each job a mirror of its own, for good. */
+  /** Gives each job a cache of its own, permanently. */
   separate(): void {
     if (this.#shared === undefined) return;
     this.#shared.stop();

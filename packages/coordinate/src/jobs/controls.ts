@@ -20,14 +20,15 @@ import { backoff } from "./retries.ts";
 import { agreedTime, freeSlotAfter } from "./slots.ts";
 import { JobReader, slotsOf } from "./status.ts";
 
-/** Later than every slot, and yet a date: the parser of expressions throws at `never`. */
+/** A time after every slot that is still a valid date. The cron parser would throw at `never`. */
 const endOfTime = 1e15;
 
-/** Makes the next state of a job from what has been read; the same if there is nothing to do. */
+/** Computes the next state of a job. It returns `state` itself if there is nothing to change. */
 type Change = (state: JobState, living: readonly SeenHeartbeat[], time: number) => JobState;
 
 /**
- * What can be done to a job from any process. Each changes its state by compare and set, as schedulers do.
+ * Reads, runs, pauses, resumes or forgets a job, from any process. Like a scheduler, it changes the
+ * job's state only by compare-and-set, and starts over if another process has written first.
  */
 export class JobControls {
   readonly #connection: Connection;
@@ -35,7 +36,7 @@ export class JobControls {
   readonly #name: string;
   readonly #scope: CallScope;
 
-  /** For one call. Throws `invalid_argument`. */
+  /** An instance serves one call, whose timeout begins here. Throws `invalid_argument`. */
   constructor(connection: Connection, name: string, options: CallOptions) {
     if (typeof name !== "string" || !/^\P{Surrogate}+$/u.test(name)) {
       throw invalid(`give the name of a job: got ${shown(name)}`);
@@ -56,7 +57,8 @@ export class JobControls {
     const job = await this.#change((state, living, time) => {
       const { open, requested = [] } = state;
       this.#checkRunners(state, living);
-      // Slots are whole seconds, and work may use its slot as a key.
+      // The work may use its slot as an idempotency key, so a manual run needs a slot that no other
+      // run has. Scheduled slots are always whole seconds.
       const taken = new Set([
         ...requested,
         ...open.map(({ slot }) => slot),
@@ -69,7 +71,10 @@ export class JobControls {
     return { slot: at(job.requested, job.requested.length - 1), job };
   }
 
-  /** Every slot counts as spent, so that processes of 0.2.0, which know no pause, start none either. */
+  /**
+   * Pauses the job by marking every slot as spent. That also stops processes of version 0.2.0,
+   * which do not know the field `paused`.
+   */
   pause(): Promise<JobStatus> {
     return this.#change((state, _, time) => {
       if (state.paused !== undefined) return state;
@@ -82,7 +87,8 @@ export class JobControls {
     return this.#change((state, living, time) => {
       if (state.paused === undefined) return state;
       const { spent } = state.paused;
-      // Processes tell their time at each slot. If this clock is ahead instead, they turn the job back.
+      // The job's processes publish their time at each slot, which corrects this clock if it is
+      // behind. If it is ahead, they will move the next slot back themselves.
       const times = living.filter((one) => isSameSchedule(one, state)).map((one) => one.time);
       const since = Math.max(time, agreedTime(times, time));
       const nextSlot = freeSlotAfter(slotsOf(this.#connection.platform, state), spent, since);
@@ -136,7 +142,9 @@ export class JobControls {
       if (problem) throw this.#refusal("precondition_failed", `is damaged: ${problem.reason}`);
       assert(state !== undefined, "a job that is known, and not damaged, has a state");
       const time = Math.floor(this.#connection.platform.clock.wall());
-      // After a write, schedulers could no longer tell what the group before this one may have run.
+      // Once the state is rewritten, its revision no longer shows which slots an earlier group may
+      // have run. So such requests are dropped here, and for such a slot the call waits until a
+      // scheduler has dealt with it.
       const isOld = (slot: number): boolean => predatesGroup(slot, { written, current }, time);
       const known = state.requested?.some(isOld) ? { ...state, requested: undefined } : state;
       const changed = change(known, this.#reader.livingIn(records), time);
@@ -163,7 +171,10 @@ export class JobControls {
     return result.kind === "transaction" && result.succeeded;
   }
 
-  /** Waits after so many attempts that others have overtaken. */
+  /**
+   * Waits for a random time after `count` attempts have lost to other writers, or until the store
+   * closes. Throws `unavailable` if the call has too little time left.
+   */
   async #backOff(count: number): Promise<void> {
     const connection = this.#connection;
     const { random } = connection.platform;

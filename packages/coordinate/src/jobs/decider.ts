@@ -5,37 +5,49 @@ import { type JobState, never, type Schedule, type SeenHeartbeat } from "./recor
 import type { Trouble } from "./reports.ts";
 import { RollCall } from "./roll-call.ts";
 
-/** A clock that is further from the time of its job is reported. */
+/** A process whose clock differs from the job's agreed time by more than this is warned. */
 const skewMsMax = 10_000;
-/** An expression is reported when it has been outvoted for so long; during a deploy it is for a moment. */
+/**
+ * How long a process's cron expression may be outvoted without a warning. Every deploy that changes
+ * the expression outvotes some process for a moment.
+ */
 const outvotedMsMax = 10_000;
-/** The first and the longest wait before a process asks again what was refused. */
+/** The first and the longest interval between roll calls for a move that stays blocked. */
 const gapMsMin = 1000;
 const gapMsMax = 30_000;
-/** A process is ready for its slot this long after it at the latest, unless it is in trouble. */
+/** How long after a slot a healthy process is ready to run it, at the latest. */
 const readyMs = 1000;
 
-/** What a process has read of a job, and when. */
+/** What a process has read about a job, and when it did. */
 export interface Observation extends Omit<SchedulerView, "votes" | "since"> {
   readonly state: JobState;
   readonly own: SeenHeartbeat;
-  /** The heartbeats of the other processes, unless they are gone or leave. */
+  /** The heartbeats of the other processes, except those that have ended or are draining. */
   readonly others: readonly SeenHeartbeat[];
   readonly revision: Revision;
-  /** The monotonic clock. */
+  /** The time of the monotonic clock. */
   readonly now: number;
 }
 
-/** A move that this process would make if it were alone. */
+/** The record of a move that this process would make alone, but that the votes do not allow. */
 interface BlockedMove {
-  /** When to ask again: by the monotonic clock, at a slot, or when other processes take part. */
+  /**
+   * The roll call is repeated when the monotonic clock reaches `askAt`, when the wall clock reaches
+   * `slot`, or when the leases of the other processes differ from `peers`.
+   */
   askAt: number;
   readonly slot: number;
   readonly peers: string;
   readonly gapMs: number;
 }
 
-/** Makes the moves of one process in one job, and asks the others when it needs their votes. */
+/**
+ * Decides the moves of one process in one job. The processes of a job may disagree about the time
+ * and about the cron expression, so a move that depends on either needs the votes of those that are
+ * alive. These votes are heartbeats in the store, and are unrelated to Raft's.
+ *
+ * If votes are missing, the decider starts a roll call. It also warns a process that is outvoted.
+ */
 export class Decider {
   readonly rollCall: RollCall;
   /** When to call `decide` again, by the monotonic clock. */
@@ -43,9 +55,9 @@ export class Decider {
   readonly #report: (trouble: Trouble) => void;
   readonly #firstTime: number;
   #blocked: BlockedMove | undefined;
-  /** When it last began to ask. */
+  /** When this process last started a roll call, by the monotonic clock and by the wall clock. */
   #asked: { readonly now: number; readonly time: number } | undefined;
-  /** Since when its expression has been outvoted. */
+  /** Since when the cron expression of this process has been outvoted, by the monotonic clock. */
   #outvotedAt: number | undefined;
 
   constructor(revision: Revision, time: number, report: (trouble: Trouble) => void) {
@@ -54,7 +66,10 @@ export class Decider {
     this.#report = report;
   }
 
-  /** The next move that the votes allow. Afterwards, `rollCall` may have a question. */
+  /**
+   * Returns the next move that the votes allow. The call may start a roll call, in which case the
+   * caller must publish `rollCall.asks` in its heartbeat.
+   */
   decide(observation: Observation): JobMove | undefined {
     const { rollCall } = this;
     const { state, own, others, revision, now, time } = observation;
@@ -84,7 +99,8 @@ export class Decider {
     if (isRefused && this.#blocked !== undefined && this.#blocked.askAt > now) {
       this.wakeAt = Math.min(this.wakeAt, this.#blocked.askAt);
     }
-    // The vote of a process that does not answer changes with time alone.
+    // A process of version 0.2.0 answers no roll call. Its time is extrapolated, so its vote can
+    // change without any write.
     if (isRefused && others.some(isLegacy)) this.wakeAt = Math.min(this.wakeAt, now + readyMs);
     return move;
   }
@@ -103,7 +119,7 @@ export class Decider {
     this.rollCall.ask(revision, now);
   }
 
-  /** Compares this process with the living, once all have spoken. */
+  /** Warns if the expression or the clock of this process is outvoted. All votes must be in. */
   #compare(
     { state, job, others, now, time }: Observation,
     here: SchedulerView,
@@ -118,14 +134,16 @@ export class Decider {
       rollCall.isOutvoted = true;
     } else if (stage !== undefined || others.every(isLegacy)) {
       const agreed = jobTime(state, here, time);
-      // The times of others are old. Only those that this process has asked for can prove it ahead.
+      // The times in heartbeats lag behind their clocks. Only the answers to this process's own
+      // roll call are recent enough to prove that its clock is ahead.
       const isFresh = rollCall.isFresh(others) && !others.some(isLegacy);
       const askedTime = this.#asked?.time ?? time;
       const isOff = agreed - time > skewMsMax || (isFresh && askedTime - agreed > skewMsMax);
       if (isOff) this.#report(otherClock(time - agreed, state.nextSlot));
       if (isOff || Math.abs(time - agreed) <= skewMsMax) rollCall.isOutvoted = isOff;
     }
-    // Otherwise it would win if those who have answered were replaced just now.
+    // An outvoted process discards the round that it has lost. If it kept the round, and those who
+    // answered were replaced by new processes, it would find itself unopposed.
     if (!rollCall.isOutvoted || stage !== "closed" || !isRefused) return;
     rollCall.forget();
     if (this.#blocked !== undefined) this.#blocked.askAt = now + this.#blocked.gapMs;

@@ -2,13 +2,13 @@ import { shown } from "@quorate/core";
 import { invalid } from "../front/checks.ts";
 import type { JobOptions } from "./job.ts";
 
-/** A field of an expression. */
+/** A field of a cron expression. */
 export interface CronField {
   readonly name: string;
   readonly least: number;
-  /** How many values it has. */
+  /** How many values the field can take. */
   readonly count: number;
-  /** The names of its values, in order. */
+  /** The names of the field's values, in order. */
   readonly names?: readonly string[];
 }
 
@@ -27,7 +27,10 @@ export const cronFields: readonly CronField[] = [
   { name: "weekday", least: 0, count: 7, names: ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] },
 ];
 
-/** In characters. An expression that lists every value of every field and 200 years has under 2000. */
+/**
+ * The most characters that an expression may have. One that lists every value of every field, and
+ * 200 years, has fewer than 2000.
+ */
 const cronLengthMax = 4096;
 
 /** Throws `invalid_argument` if `cron` is too long to be parsed, and to be stored with every heartbeat. */
@@ -39,23 +42,29 @@ export function checkCronLength(cron: string): void {
   );
 }
 
-/** What `cron` has in each of `cronFields`, and in the year; undefined unless it has five to seven parts. */
+/**
+ * Splits `cron` into one part for each of `cronFields`, followed by the year if it has one. Returns
+ * undefined unless the expression has five to seven parts.
+ */
 export function partsOf(cron: string): string[] | undefined {
   const parts = cron.trim().split(/\s+/);
   if (parts.length === 5) return ["0", ...parts];
   return parts.length === 6 || parts.length === 7 ? parts : undefined;
 }
 
-/** Whether a day of the month that `parts` name is enough, and so is a weekday. */
+/**
+ * Whether `parts` restrict both the day of the month and the weekday, and a day needs to match only
+ * one of the two.
+ */
 export function runsOnEither(parts: readonly string[]): boolean {
   const [, , , day = "*", , weekday = "*"] = parts;
   return !/^[*?](,|$)/.test(day) && !/^(\+|[*?](,|$))/.test(weekday);
 }
 
 /**
- * `cron` with the option `days` in it: "both" is a `+` before the weekday. So the expression and the zone say
- * all about the times of a job, and processes that lack the option see that theirs differ. Throws
- * `invalid_argument`.
+ * Returns `cron` with the option `days` written into it: "both" becomes a `+` before the weekday.
+ * The expression and the time zone then determine the slots completely, so a process that lacks the
+ * option can see that its schedule differs. Throws `invalid_argument`.
  */
 export function withDays(cron: string, days: JobOptions["days"]): string {
   const parts = partsOf(cron) ?? [];
@@ -66,7 +75,10 @@ export function withDays(cron: string, days: JobOptions["days"]): string {
   return cron.replace(parts.length === 7 ? /\S+\s+\S+\s*$/ : /\S+\s*$/, "+$&");
 }
 
-/** The warning for an expression that other schedulers read differently, unless `days` chooses. */
+/**
+ * Returns a warning if other schedulers read `cron` differently and `days` does not settle its
+ * meaning.
+ */
 export function daysWarning(cron: string, days: JobOptions["days"]): string | undefined {
   const parts = partsOf(cron) ?? [];
   if (days !== undefined || !runsOnEither(parts)) return undefined;
@@ -78,7 +90,10 @@ export function daysWarning(cron: string, days: JobOptions["days"]): string | un
   );
 }
 
-/** The warning for a step that is longer than its field, and so does not do what it seems to say. */
+/**
+ * Returns a warning if a step is larger than its field, as with every 90 minutes. Such a step
+ * matches only its first value.
+ */
 export function stepWarning(cron: string): string | undefined {
   const parts = partsOf(cron) ?? [];
   for (const [at, { name, count }] of cronFields.entries()) {

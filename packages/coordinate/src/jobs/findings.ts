@@ -7,23 +7,30 @@ import type { JobAttempt, JobStatus } from "./job.ts";
 
 const minuteMs = 60_000;
 /**
- * A slot that has waited for so long is overdue: longer than any deploy, election or lost lease holds it up.
+ * How long a slot may wait before it is overdue. No ordinary deploy, election or lost lease delays
+ * it for this long.
  */
 const overdueMs = 2 * minuteMs;
-/** A run may take so many times as long as the longest recent one that succeeded. */
+/**
+ * A run is not considered stuck until it takes this many times as long as the longest recent
+ * success.
+ */
 const slowdownMax = 5;
-/** So many attempts at a slot may fail before that counts, if another follows. */
+/** How many attempts at a slot may fail without a finding, as long as a retry follows. */
 const failureCountMax = 2;
 
 /** The code of a finding about a job. */
 export type JobFindingCode = Extract<FindingCode, `job_${string}`>;
 
-/** All of them. */
+/** The codes of all findings about jobs. */
 export const jobFindingCodes: readonly JobFindingCode[] = findingCodes.filter(
   (code): code is JobFindingCode => code.startsWith("job_"),
 );
 
-/** What all findings with one code share: also what such jobs `have`, for a message that names none. */
+/**
+ * The severity and the remedy of each code. `have` completes "3 jobs have …", for a message that
+ * names no job.
+ */
 export const jobFindingTexts: Readonly<
   Record<JobFindingCode, Pick<Finding, "severity" | "remedy"> & { readonly have: string }>
 > = {
@@ -72,7 +79,7 @@ export const jobFindingTexts: Readonly<
 /** What is known of a job besides its status. */
 export interface JobFacts {
   readonly time: number;
-  /** A key that has a foreign value. */
+  /** A key under the job's prefix whose value no scheduler has written. */
   readonly foreignKey: string | undefined;
   /** The slots that run, or wait for another attempt. */
   readonly openSlots: readonly number[];
@@ -83,7 +90,7 @@ export interface JobFacts {
 
 type BareStatus = Omit<JobStatus, "findings">;
 
-/** What is wrong with a job, the most serious first. What users have written is quoted. */
+/** Returns what is wrong with a job, the most serious finding first. Text from users is quoted. */
 export function findingsOf(job: BareStatus, facts: JobFacts): Finding[] {
   const findings: Finding[] = [];
   const add = (code: JobFindingCode, what: string | undefined): void => {
@@ -130,7 +137,8 @@ function stuckRun({ running, recent }: BareStatus, { time, timeoutMs, slotAfter 
 function lateSlot(job: BareStatus, { time, missedSlot }: JobFacts): string | undefined {
   const due = Math.min(job.nextSlot ?? Infinity, ...job.requested);
   if (time - due > overdueMs) return `has yet to start its slot of ${timeText(due)}`;
-  // A clock that was ahead may have skipped a slot to which the job has been turned back since.
+  // A clock that was ahead may have marked a future slot as missed. That no longer counts once the
+  // next slot has been moved back.
   if (missedSlot === undefined || missedSlot >= (job.nextSlot ?? Infinity)) return undefined;
   const hasRunSince = [...job.running, ...job.recent].some(({ slot }) => slot >= missedSlot);
   return hasRunSince

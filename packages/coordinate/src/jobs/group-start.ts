@@ -5,19 +5,26 @@ import type { JobState } from "./records.ts";
 import type { JobSettings } from "./settings.ts";
 import { freeSlotAfter } from "./slots.ts";
 
-// A group that takes the place of another begins its revisions at the time of day in microseconds, and they
-// never get ahead of it. So a slot is from before that moment if the revision has passed it since the job's
-// state was written. A client can tell that as well as a member, and it takes no call.
+// After a restore or a recovery, the store may have forgotten runs that the earlier group had
+// started. This file finds the slots for which that is possible.
+//
+// A group that replaces another starts its revisions at the wall time in microseconds, and they
+// never overtake that clock. A revision divided by 1000 therefore approximates the group's start. A
+// slot predates the group if it lies between that value for the revision of the job's state and
+// that value for the current revision. Clients can compute this as well as members, without a call.
 
-/** Only a revision that began at a time of day gets this far. */
+/** Revisions reach this value only if they were started at a wall time. */
 const timedRevisionMin = 1e15;
 
 /** What a process knows about the history of a job's state. */
 export interface Lineage {
-  /** The revision of the state, and that of the store. */
+  /** The revision at which the job's state was written, and the current revision of the store. */
   readonly written: Revision;
   readonly current: Revision;
-  /** Whether the group is known to form itself. Those that have founded themselves show it by `written`. */
+  /**
+   * Whether this process is an instance of a group that forms itself. A client recognizes such a
+   * group by the size of `written`, if the group has also founded itself.
+   */
   readonly isInstance: boolean;
 }
 
@@ -31,9 +38,10 @@ export function predatesGroup(
 }
 
 /**
- * Gives up the slots that were due before this group began, since the one before may have run them. Undefined
- * if there are none, and after the first restore of fixed members, where the options of the job decide. Runs
- * that were asked for before are given up in any case.
+ * Returns the move that forfeits the slots which were due before this group began, since the
+ * earlier group may have run them, or undefined if there is nothing to forfeit. After the first
+ * restore of a group with fixed members, the slots are kept, and the job's options decide about
+ * them. Requests for manual runs from before the start are always dropped.
  */
 export function skipToGroupStart(
   job: JobSettings,

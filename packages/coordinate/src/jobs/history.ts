@@ -2,14 +2,18 @@ import { shortened } from "@quorate/core";
 import type { JobAttempt } from "./job.ts";
 import { type SlotClaim, type JobState, type PastAttempt, recordedLengthMax } from "./records.ts";
 
-/** How many attempts are kept: each write of a state carries them. */
+/**
+ * How many attempts the history keeps. The number is small because every write of the state
+ * includes them.
+ */
 const attemptCountMax = 10;
 /** How many characters of the error of an earlier attempt are kept. */
 export const errorLengthMax = 160;
 
 /**
- * The attempts of `state` that have ended, the newest first, once `ended` has too. A process of 0.2.0 keeps
- * the history as it finds it, and replaces only `last`.
+ * Returns the history of `state` with `ended` added, the newest attempt first. `last` is merged in
+ * as well, because a process of version 0.2.0 updates only that field and leaves the history as it
+ * is.
  */
 export function historyWith(
   { history = [], last }: JobState,
@@ -26,13 +30,16 @@ export function historyWith(
   return all.slice(0, attemptCountMax);
 }
 
-/** An attempt of a history, for users. */
+/** Converts an entry of the history to the form that users see. */
 export function attemptOfPast(past: PastAttempt): JobAttempt {
   const [slot, attempt, process, lateMs, outcome, rest = {}] = past;
   return attemptOf({ ...rest, slot, attempt, process, startedAt: slot + lateMs, outcome });
 }
 
-/** Only the fields that users are promised, with their types and sizes, whoever has written `claim`. */
+/**
+ * Copies the documented fields of `claim`, and enforces their types and sizes, since any client may
+ * have written the stored value.
+ */
 export function attemptOf(claim: JobAttempt): JobAttempt {
   const { slot, attempt, process, startedAt, outcome, durationMs, result, error, isManual } = claim;
   return {
@@ -52,7 +59,7 @@ function isShort(result: unknown): boolean {
   try {
     return JSON.stringify(result).length <= recordedLengthMax;
   } catch {
-    // JSON can be read from a greater depth than it can be written.
+    // `JSON.parse` accepts deeper nesting than `JSON.stringify` can write.
     return false;
   }
 }

@@ -6,17 +6,27 @@ import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 import { agreedTime, freeSlotAfter, newestSlot, spend } from "./slots.ts";
 
-/** How many slots may run at once with `overlap: "allow"`. Further ones wait. */
+/** How many slots may run at once with `overlap: "allow"`. Further slots wait. */
 const openCountMax = 64;
-/** A slot that is no older than this does not wait for a clock that could only be nearer to it. */
+/**
+ * A process that has not answered is assumed to show this many milliseconds before the slot. So a
+ * process whose clock is less than this past the slot wins a tie with it, and need not wait for the
+ * answer.
+ */
 const promptMs = 1000;
-/** A clock that is no further ahead of the agreed time is right: that time is old when it is known. */
+/**
+ * A clock that is at most this far ahead of the agreed time is trusted. The agreed time comes from
+ * heartbeats, so it always lags.
+ */
 const lagMsMax = 5000;
 
-/** The other processes that have a say. */
+/** The heartbeats of the other processes that have a vote. Those in `present` count as alive. */
 export interface Votes {
   readonly present: readonly Heartbeat[];
-  /** These may be dead, or have any time. A move must be right in each case. */
+  /**
+   * The processes that have not answered yet. Each may be dead, or alive with any time on its
+   * clock, and a move must be right in either case.
+   */
   readonly awaited: readonly Heartbeat[];
 }
 
@@ -24,14 +34,14 @@ export interface Votes {
 export interface SchedulerView {
   readonly job: JobSettings;
   readonly lease: LeaseId;
-  /** Its wall clock. */
+  /** The time of this process's wall clock. */
   readonly time: number;
-  /** If its expression takes over, it runs the slots after this time. */
+  /** If the expression of this process takes over, its slots after this time are run. */
   readonly since: number;
   /** The leases of the processes that are not known to be lost. */
   readonly living: ReadonlySet<LeaseId>;
   readonly votes: Votes;
-  /** The failed attempts whose delay is over. */
+  /** The failed attempts whose `retryDelayMs` has passed. */
   readonly retriable: readonly SlotClaim[];
 }
 
@@ -39,26 +49,29 @@ export interface SchedulerView {
 export interface JobMove {
   readonly state: JobState;
   readonly trouble?: Trouble | undefined;
-  /** Whether it undoes what others have decided, who may undo it in turn. */
+  /** Whether the move reverses a decision of other processes, which may reverse it in turn. */
   readonly overrules?: boolean;
 }
 
-/** Names an attempt. */
+/** Returns a string that identifies an attempt within its job. */
 export function idOf({ slot, attempt, lease }: SlotClaim): string {
   return `${slot}/${attempt}/${lease}`;
 }
 
-/** Whether two run at the same times. */
+/** Whether two schedules have the same expression and time zone. */
 export function isSameSchedule(one: Schedule, other: Schedule): boolean {
   return one.cron === other.cron && one.timezone === other.timezone;
 }
 
-/** The state of a job that is new at `time`. */
+/** Returns the state of a job that is first scheduled at `time`. */
 export function firstState({ cron, timezone, slotAfter }: JobSettings, time: number): JobState {
   return { cron, timezone, nextSlot: slotAfter(time) ?? never, spent: [], open: [] };
 }
 
-/** Records how an attempt has ended, also if it was taken for lost; undefined if that is no news. */
+/**
+ * Returns `state` with the outcome of `ended` recorded, even if that attempt was presumed lost.
+ * Returns undefined if the state already has an outcome for it, or no longer knows the attempt.
+ */
 export function ending(job: JobSettings, state: JobState, ended: SlotClaim): JobState | undefined {
   const known = [...state.open, state.last].find((claim) => claim && idOf(claim) === idOf(ended));
   if (known?.outcome !== "running" && known?.outcome !== "lost") return undefined;
@@ -68,7 +81,10 @@ export function ending(job: JobSettings, state: JobState, ended: SlotClaim): Job
   return { ...state, open, last: ended, history: historyWith(state, ended) };
 }
 
-/** What to do next, if anything. */
+/**
+ * Returns the next change to a job's state, if one is due. Lost runs, retries and manual runs come
+ * first, then a change of the expression, and then the next slot.
+ */
 export function nextMove(state: JobState, here: SchedulerView): JobMove | undefined {
   const recovery = recover(state, here) ?? startRequested(state, here);
   if (recovery !== undefined) return recovery;
@@ -76,7 +92,10 @@ export function nextMove(state: JobState, here: SchedulerView): JobMove | undefi
   return here.time < state.nextSlot ? turnBack(state, here) : advance(state, here);
 }
 
-/** The time of the job, if the clocks that are awaited show `assumed`. */
+/**
+ * Returns the time that the job's processes agree on, if those that have not answered show
+ * `assumed`.
+ */
 export function jobTime(
   { nextSlot }: JobState,
   { job, time, votes }: SchedulerView,
@@ -113,7 +132,10 @@ function recover(state: JobState, here: SchedulerView): JobMove | undefined {
   return { state: { ...state, open: state.open.map((one) => (one === failed ? again : one)) } };
 }
 
-/** A run that was asked for takes its turn among the slots, but spends none, and is never late or skipped. */
+/**
+ * Claims the oldest manual run. It takes its turn among the scheduled slots, but spends none of
+ * them, and is never missed or skipped.
+ */
 function startRequested(state: JobState, here: SchedulerView): JobMove | undefined {
   const [slot, ...rest] = state.requested ?? [];
   if (slot === undefined || !hasRoom(state, here.job)) return undefined;
@@ -135,7 +157,7 @@ function takeOver(state: JobState, { job, votes, since }: SchedulerView): JobMov
   return { state: { ...state, cron, timezone, nextSlot }, overrules: true };
 }
 
-/** A clock that was ahead may have left the job in the future. */
+/** Moves the next slot back to the present, if a clock that was ahead has left it in the future. */
 function turnBack(state: JobState, here: SchedulerView): JobMove | undefined {
   const slot = state.nextSlot;
   const time = Math.max(jobTime(state, here, slot), here.time);
@@ -143,12 +165,16 @@ function turnBack(state: JobState, here: SchedulerView): JobMove | undefined {
   return nextSlot < slot ? { state: { ...state, nextSlot }, overrules: true } : undefined;
 }
 
-/** Each step needs both this process's clock, which may be wrong, and the agreed time, which may be old. */
+/**
+ * Starts the next slot, or records it as missed. Both the local clock and the agreed time must
+ * allow that, since the first may be wrong and the second may be outdated.
+ */
 function advance(state: JobState, here: SchedulerView): JobMove | undefined {
   const slot = state.nextSlot;
   const reached = Math.min(jobTime(state, here, slot - promptMs), here.time);
   if (!isMissed(here.job, slot, reached)) return start(state, here, reached);
-  // The oldest slot that is left is about to be missed too: a second write would come too late for it.
+  // The oldest remaining slot is about to be missed too, so it is claimed in the same write. A
+  // second write would come too late.
   const missed = miss(state, here.job, here.time - reached <= lagMsMax ? here.time : reached);
   return { ...missed, state: start(missed.state, here, reached)?.state ?? missed.state };
 }

@@ -27,31 +27,34 @@ import type { JobSettings } from "./settings.ts";
 import { WriteCycle } from "./write-cycle.ts";
 import type { WriteExtent, JobWrite } from "./writes.ts";
 
-/** How long `stop` tries to record the last runs, unless the lease is shorter. */
+/** How long `stop` tries to record the last runs, in milliseconds, unless the lease is shorter. */
 const recordMsMax = 10_000;
-/** How often a lasting trouble is looked at, so that it does not become news again. */
+/**
+ * How often a malformed key is noted again, so that `Reports` sees one lasting trouble and does not
+ * warn anew.
+ */
 const troubleMs = 60_000;
 
-/** What the jobs of a store share. */
+/** What a participant needs from its scheduler. */
 export interface ParticipantDeps {
   readonly platform: StorePlatform;
   readonly caches: JobCaches;
   readonly reports: Reports;
-  /** How long its calls take, in whole milliseconds. */
+  /** How long calls to the group currently take, in whole milliseconds. */
   readonly callMs: number;
   isGone(heartbeat: SeenHeartbeat): boolean;
-  /** Calls `step` soon. */
+  /** Arranges for the participant's `step` to be called soon. */
   wake(participant: JobParticipant): void;
-  /** Nobody waits for it any longer. It may still have to remove its heartbeat. */
+  /** Called when `stop` may resolve. The participant may still have to remove its heartbeat. */
   onStopped(participant: JobParticipant): void;
-  /** Nothing of it is left in the store. */
+  /** Called when the participant has nothing left to do in the store. */
   onLeft(participant: JobParticipant): void;
 }
 
 interface Plan extends JobWrite, Pick<JobMove, "overrules"> {
-  /** What to report once it is done. */
+  /** The trouble to report once the write is applied. */
   readonly trouble?: Trouble | undefined;
-  /** Whether it removes the heartbeat of this process. */
+  /** Whether the write removes the heartbeat of this process. */
   readonly isLast?: boolean;
 }
 
@@ -95,10 +98,13 @@ interface Situation {
 export class JobParticipant {
   readonly key: ByteString;
   readonly lease: JobLease;
-  /** When to call `step` at the latest: by the monotonic clock, and by the time of day. */
+  /**
+   * When to call `step` at the latest: `wakeAt` by the monotonic clock, and `wakeTime` by the wall
+   * clock.
+   */
   wakeAt: number = Infinity;
   wakeTime: number = Infinity;
-  /** The processes whose end would change what it does. */
+  /** The processes whose end would change the participant's next move. The scheduler polls them. */
   watched: readonly SeenHeartbeat[] = [];
   readonly #deps: ParticipantDeps;
   readonly #job: JobSettings;
@@ -106,7 +112,7 @@ export class JobParticipant {
   readonly #writes: WriteCycle<Plan>;
   #phase: Phase = "new";
   #decider: Decider | undefined;
-  /** The revision of the state that a claim would replace, which may still go through. */
+  /** While a claim may still be applied, the revision of the state that it would replace. */
   #claimedOn: Revision | undefined;
   #isEndChecked = false;
   /** The trouble last reported for a write whose outcome is unknown. */
@@ -129,7 +135,7 @@ export class JobParticipant {
     });
   }
 
-  /** Claims no more, and leaves once its runs are recorded. */
+  /** Stops claiming slots. The participant leaves once its runs are recorded. */
   stop(): void {
     if (this.#phase === "new") return this.#leave();
     if (this.#phase !== "active") return;
@@ -142,7 +148,7 @@ export class JobParticipant {
     for (const run of this.#runs.all) run.aborter.abort(reason);
   }
 
-  /** Waits no longer for what `stop` has begun. */
+  /** Lets `stop` resolve, even if runs are unrecorded or the heartbeat remains. */
   giveUp(): void {
     if (this.#isStopped) return;
     this.#phase = "abandoned";
@@ -151,17 +157,23 @@ export class JobParticipant {
     this.#deps.onStopped(this);
   }
 
-  /** The keys were read anew, or the time of day was set: what it has concluded may no longer hold. */
+  /**
+   * Discards all votes. Call this when the keys were reloaded or the wall clock was set, since they
+   * may be outdated then.
+   */
   reset(): void {
     this.#decider = undefined;
   }
 
-  /** A call that all jobs need has failed. */
+  /** Reports a failure that keeps the job from running, unless the job has been stopped. */
   onFailure(trouble: Trouble): void {
     if (this.#isScheduled) this.#report(trouble);
   }
 
-  /** Does what is due. After a write is returned, `onWritten` or `onUnwritten` must follow. */
+  /**
+   * Starts the runs that this process has claimed, and plans the next write. If it returns one, the
+   * caller must send it, and then call `onWritten` or `onUnwritten`.
+   */
   step(): JobWrite | undefined {
     const cache = this.#cache;
     const now = this.#deps.platform.clock.now();
@@ -187,12 +199,13 @@ export class JobParticipant {
     return plan;
   }
 
-  /** The group has answered, at `revision`. */
+  /** Call this when the group has answered the write, at `revision`. */
   onWritten(extent: WriteExtent, revision: Revision): void {
     const plan = this.#writes.onAnswered(extent, revision);
     if (extent === "all") {
       this.#reportMove(plan.trouble, true);
-      // Whoever disagrees has spoken since these votes, so they must not overrule it a second time.
+      // Votes may overrule only once. If the move is reversed, a process that disagrees has shown
+      // itself alive since they were counted.
       if (plan.overrules === true) this.#decider?.rollCall.forget();
       if (plan.isLast === true) this.#leave();
     } else {
@@ -201,7 +214,7 @@ export class JobParticipant {
     }
   }
 
-  /** The write has failed, or nobody knows. */
+  /** Call this when the write has failed, or its outcome is unknown. */
   onUnwritten(error: unknown): void {
     const { plan, failureCount } = this.#writes.onFailed();
     const isRefused = error instanceof RaftError && error.outcome === "not-applied";
@@ -223,7 +236,10 @@ export class JobParticipant {
 
   readonly #report = (trouble: Trouble): void => this.#deps.reports.report(this.#job, trouble);
 
-  /** A move with an unknown outcome is reported, and may be made again. */
+  /**
+   * Reports the trouble of a move. A move with an unknown outcome is reported as well, but not a
+   * second time when it is repeated.
+   */
   #reportMove(trouble: Trouble | undefined, isSure: boolean): void {
     if (trouble === undefined) return;
     const { kind, slot } = this.#unsure ?? {};
@@ -242,7 +258,10 @@ export class JobParticipant {
     if (this.#claimedOn !== revision || !this.lease.held) this.#claimedOn = undefined;
   }
 
-  /** Says once if the expression has no slot left, unless it has had one: then the job is simply done. */
+  /**
+   * Warns once if the expression has no slot left and the job has never handled one. A job that has
+   * handled one is simply finished.
+   */
   #checkEnd({ state }: JobRecords): void {
     const job = this.#job;
     if (this.#isEndChecked || state?.nextSlot !== never || !this.#isScheduled) return;
@@ -418,7 +437,10 @@ export class JobParticipant {
     return this.#runs.count > 0 || this.#claimedOn !== undefined;
   }
 
-  /** `stop` waits for work as long as that takes, but not for the group. */
+  /**
+   * Limits how long `stop` waits for the group. There is no limit while the user's work runs, so
+   * the timer starts anew whenever a run ends.
+   */
   #awaitStop(): void {
     if (this.#phase !== "draining") return;
     this.#stopTimer?.cancel();

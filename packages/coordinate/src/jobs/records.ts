@@ -4,25 +4,25 @@ import { integer, listOf, objectWith, oneOf, optional, text, tupleWith } from "@
 import { parsed } from "../locks/json.ts";
 import type { JobAttempt } from "./job.ts";
 
-/** With this, the keys of all jobs begin. */
+/** The prefix of the keys of all jobs. */
 export const jobsPrefix = "_quorate/jobs/";
 
-/** Later than every slot. JSON has no infinity. */
+/** A time after every slot. It stands in for infinity, which JSON cannot hold. */
 export const never: number = Number.MAX_SAFE_INTEGER;
 
 /** How many characters of a result, as JSON, or of an error are recorded. */
 export const recordedLengthMax = 1024;
 
-/** How many runs may have been asked for, and wait. */
+/** How many requests for manual runs may wait. */
 export const requestCountMax = 16;
 
-/** When a job runs. */
+/** A cron expression and its time zone, which together determine the slots of a job. */
 export interface Schedule {
   readonly cron: string;
   readonly timezone: string;
 }
 
-/** An attempt, with the lease of its process. */
+/** An attempt at a slot, with the lease of the process that has claimed it. */
 export interface SlotClaim extends JobAttempt {
   readonly lease: LeaseId;
 }
@@ -30,7 +30,7 @@ export interface SlotClaim extends JobAttempt {
 /** The times from one slot to another, including both. */
 export type Span = readonly [from: number, to: number];
 
-/** An attempt that has ended, in few bytes. It started `lateMs` after its slot. */
+/** The compact form of an attempt that has ended. The attempt started `lateMs` after its slot. */
 export type PastAttempt = readonly [
   slot: number,
   attempt: number,
@@ -41,55 +41,66 @@ export type PastAttempt = readonly [
 ];
 
 /**
- * The value of the key of a job. It changes only by compare and set. A process of 0.2.0 knows nothing after
- * `last`, but keeps it; any other key below the job's would stop such a process.
+ * The value of a job's main key, which changes only by compare-and-set. Version 0.2.0 does not know
+ * the fields after `last`, but preserves them. They cannot have keys of their own, because that
+ * version stops at any unknown key under the job's prefix.
  */
 export interface JobState extends Schedule {
   readonly nextSlot: number;
-  /** No slot in these is claimed again. In order, and apart. */
+  /** The spans in which no slot may be claimed again. They are sorted and do not overlap. */
   readonly spent: readonly Span[];
-  /** The attempts that run, or have failed and wait for the next. */
+  /** The attempts that are running, or have failed and wait for a retry. */
   readonly open: readonly SlotClaim[];
   readonly last?: SlotClaim | undefined;
-  /** The newest first. */
+  /** The most recent attempts that have ended, the newest first. */
   readonly history?: readonly PastAttempt[] | undefined;
-  /** The first of the slots that were missed last. */
+  /** The first slot of the most recent series of missed slots. */
   readonly missedSlot?: number | undefined;
-  /** The slots of runs that were asked for. Whoever claims one removes it here. */
+  /** The slots of the manual runs that wait. The write that claims one removes it from this list. */
   readonly requested?: readonly number[] | undefined;
-  /** Present during a pause, with what was spent before it. */
+  /** Set while the job is paused. It keeps the value that `spent` had before the pause. */
   readonly paused?: { readonly at: number; readonly spent: readonly Span[] } | undefined;
 }
 
-/** What a process says under the key of the job followed by its lease, for as long as that lasts. */
+/**
+ * What a process publishes about itself. The key is the job's key followed by the id of the
+ * process's lease, and is deleted with that lease.
+ */
 export interface Heartbeat extends Schedule {
   readonly process: string;
-  /** A time that its clock has shown. */
+  /** The time of the process's wall clock when it planned the write. */
   readonly time: number;
   /**
-   * Asks all whose heartbeat is no newer than this revision to write it again. A process of 0.2.0 lacks this
-   * and what follows, and does not answer.
+   * Asks every process whose heartbeat is no newer than this revision to write it again: see
+   * `RollCall`. A process of version 0.2.0 lacks this field and the following ones, and never
+   * answers.
    */
   readonly asks?: Revision | undefined;
-  /** How long its calls take, and so its answers. */
+  /** How long the process's calls take, so that others know how long to wait for its answers. */
   readonly callMs?: number | undefined;
-  /** Its option, and whether its `overlap` is "skip": for those who look at the job, or ask for a run. */
+  /**
+   * The process's option `timeoutMs`, and whether its `overlap` is "skip". Findings and requests
+   * for manual runs need them.
+   */
   readonly timeoutMs?: number | undefined;
   readonly skips?: boolean | undefined;
-  /** Its name for `isGone`. */
+  /** The identity of the process, for `Processes.isGone`. */
   readonly self?: string | undefined;
-  /** It only finishes its runs, and has no say. */
+  /** Whether the process is draining: it finishes its runs, and has no vote. */
   readonly isLeaving?: boolean | undefined;
-  /** Attempts whose end it could not record, since others were faster. Anybody may. */
+  /**
+   * The attempts whose outcome the process could not record, because others changed the state
+   * first. Any process may record them.
+   */
   readonly ended?: readonly SlotClaim[] | undefined;
 }
 
-/** A heartbeat as it was read. */
+/** A heartbeat that was read from the store, with the metadata of its key. */
 export interface SeenHeartbeat extends Heartbeat {
   readonly lease: LeaseId;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
-  /** When it was read, by the monotonic clock of the reader. */
+  /** When the heartbeat was read, by the reader's monotonic clock. */
   readonly seenAt: number;
 }
 
@@ -131,10 +142,10 @@ const heartbeatShape = objectWith<Heartbeat>({
   ended: optional(listOf(claimShape)),
 });
 
-/** What the keys of one job say. */
+/** The decoded keys of one job: its state, and the heartbeats of its processes. */
 export class JobRecords {
   state: JobState | undefined;
-  /** That of `state`, or 0. */
+  /** The revision at which `state` was written, or 0 if there is no state. */
   revision: Revision = 0;
   readonly heartbeats: Map<LeaseId, SeenHeartbeat> = new Map();
   #malformed: readonly ByteString[] = [];
@@ -143,17 +154,17 @@ export class JobRecords {
     return this.state === undefined && this.heartbeats.size + this.#malformed.length === 0;
   }
 
-  /** Whether there is a job to speak of. */
+  /** Whether the job counts as existing. Heartbeats alone are not enough. */
   get isKnown(): boolean {
     return this.state !== undefined || this.#malformed.length > 0;
   }
 
-  /** A key that no job has written. */
+  /** The first key whose value cannot be decoded, if there is one. */
   get foreignKey(): ByteString | undefined {
     return this.#malformed[0];
   }
 
-  /** Why the rest cannot be trusted, if that is so. */
+  /** The error for `foreignKey`. While there is one, the other records cannot be trusted. */
   get problem(): RaftError | undefined {
     const key = this.foreignKey;
     if (key === undefined) return undefined;
@@ -184,12 +195,15 @@ export function jobKey(name: string): ByteString {
   return `${jobsPrefix}${encodeURIComponent(name)}/`;
 }
 
-/** The `jobKey` with which `key` begins; empty if there is none. */
+/** Returns the `jobKey` that `key` begins with, or the empty string if there is none. */
 export function jobKeyOf(key: ByteString): ByteString {
   return key.slice(0, key.indexOf("/", jobsPrefix.length) + 1);
 }
 
-/** The records of the job that `key` belongs to. They are added if `all` lacks them. */
+/**
+ * Returns the records of the job that `key` belongs to, and adds empty ones to `all` if it has
+ * none.
+ */
 export function recordsIn(all: Map<ByteString, JobRecords>, key: ByteString): JobRecords {
   const job = jobKeyOf(key);
   const records = all.get(job) ?? new JobRecords();

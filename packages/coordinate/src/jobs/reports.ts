@@ -25,7 +25,10 @@ export interface Trouble {
 }
 
 const minuteMs = 60_000;
-/** How long calls go on failing before a silence is printed: members start some seconds apart. */
+/**
+ * How long the group may be silent before that is printed. Its members often start some seconds
+ * apart.
+ */
 const silenceMs = 5000;
 
 /** The kinds that concern one slot. The `onError` of a job receives every occurrence of them. */
@@ -36,7 +39,7 @@ const ofStores: ReadonlySet<Kind> = new Set(["clock", "refused"]);
 /** The kinds that a successful run does not end. */
 const ofProcesses: ReadonlySet<Kind> = new Set(["clock", "expression"]);
 
-/** Of how many jobs one kind of trouble is printed in a minute. */
+/** For how many jobs the same kind of trouble is printed in a minute. */
 const printCountMax = 5;
 
 /** One more warning than `printCountMax` says that the others are left out. */
@@ -62,7 +65,7 @@ export class Reports {
     this.#printed = new Alerts(printAlerts, platform.clock);
   }
 
-  /** A run of `job` has succeeded, in any process. */
+  /** Call this when a run of `job` has succeeded, in any process. */
   onSuccess(job: JobSettings): void {
     this.#succeededAt.set(job, this.#platform.clock.now());
   }
@@ -73,7 +76,7 @@ export class Reports {
     this.#platform.warn?.(new RaftError("invalid_argument", `job ${shown(name)}: ${warning}`));
   }
 
-  /** All times of `job` have passed, and it has run at none of them. */
+  /** Warns that all slots of `job` have passed, and that it has run at none of them. */
   onNoSlot(job: JobSettings): void {
     const message =
       `it will never run, since all times of ${shown(job.cron)} in ${job.timezone} have passed: ` +
@@ -126,7 +129,10 @@ export class Reports {
   }
 }
 
-/** The trouble that a call to the group has failed. */
+/**
+ * Returns the trouble for a failed call to the group, and adds a remedy if the group did not
+ * answer.
+ */
 export function refusal(error: unknown): Trouble {
   const isSilence =
     error instanceof RaftError &&

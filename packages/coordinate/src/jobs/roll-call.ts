@@ -2,15 +2,23 @@ import type { Revision } from "@quorate/store";
 import type { Votes } from "./moves.ts";
 import type { SeenHeartbeat } from "./records.ts";
 
-// A heartbeat outlasts its process, so it proves no life. One that existed at a revision and was written
-// after it does: all such processes were alive together, and none is the successor of another. So a process
-// that needs a vote names a revision, and the others answer by writing their heartbeats again.
+// A heartbeat remains until its lease expires, so it does not prove that its process is alive. But
+// a process whose heartbeat existed at some revision, and was written again later, was alive at
+// that revision. All such processes were alive together, so none is a restart of another and none
+// votes twice. A process that needs votes therefore publishes a revision as its question, and the
+// others answer by writing their heartbeats again.
 
 /** How long a round waits for answers, besides the time that calls take. */
 const answerMs = 500;
-/** The same for a process that was outvoted: if it is wrong, others that merely pause must still count. */
+/**
+ * How long a process that was outvoted waits for answers. It is probably wrong, so it must not win
+ * just because the others have paused.
+ */
 const outvotedAnswerMs = 2500;
-/** The longest call that is allowed for: of this process, and by the word of one that may be dead. */
+/**
+ * The most latency that a round allows for: as this process has measured it, and as the heartbeat
+ * of another, possibly dead, process states it.
+ */
 const ownCallMsMax = 2000;
 const otherCallMsMax = 1500;
 /** How long the result of a round is used, besides the time that calls take. */
@@ -18,35 +26,49 @@ const validMs = 2000;
 
 interface Round {
   readonly revision: Revision;
-  /** `asking` until the question is in the store. A round that another process began is `lastQuestion`. */
+  /** The stages and their transitions are described at `RollCall`. */
   stage: "asking" | "open" | "closed" | "joined";
-  /** When the stage ends. While `asking`, when it began. */
+  /** When the current stage ends. For `asking`, which has no time limit, this is when it began. */
   at: number;
-  /** How long the question took. */
+  /** How long it took to write the question and see it in the cache. */
   callMs: number;
-  /** The round just before, which somebody did not answer. */
+  /** If this round repeats one that some process did not answer, the revision of that first round. */
   readonly previous?: Revision;
 }
 
-/** Finds out which processes of a job are alive. All times are of the monotonic clock. */
+/**
+ * Finds out which processes of a job are alive. All times are those of the monotonic clock. There
+ * is at most one round at a time, and `ask` starts it.
+ *
+ * - `asking`: the question is not in the store yet. Seeing it there leads to `open`.
+ * - `open`: answers are awaited, and the last one leads to `closed`. If time runs out, a first
+ *   round goes back to `asking` with a new question. A second round is `closed`, and the processes
+ *   that answered neither count as silent.
+ * - `closed`: only the processes that have answered have a vote. The round expires after `validMs`.
+ * - `joined`: another process asked while this one had no round. The answers count here too, but
+ *   nobody is presumed dead. The round expires after `answerMs`.
+ */
 export class RollCall {
-  /** What the heartbeat of this process must ask. */
+  /** The question that the heartbeat of this process must carry. */
   asks: Revision = 0;
-  /** Whether the living have decided against this process. */
+  /** Whether the live processes have outvoted the clock or the expression of this one. */
   isOutvoted = false;
-  /** Heartbeats up to here were asked for twice in vain. They count again once they are written. */
+  /**
+   * Heartbeats that were last written up to this revision have missed two rounds. They count again
+   * once they are rewritten.
+   */
   #silentUpTo: Revision = 0;
   #lastQuestion: Revision;
-  /** When the first question of the last round was written. */
+  /** The revision at which the first question of the latest roll call was written. */
   #writtenAt: Revision = 0;
   #round: Round | undefined;
 
-  /** Questions up to `revision` may be old. */
+  /** Questions about revisions before `revision` may be old, so their rounds are not joined. */
   constructor(revision: Revision) {
     this.#lastQuestion = revision - 1;
   }
 
-  /** That of the round whose answers count now, if any. */
+  /** The stage of the current round, if there is one. */
   get stage(): Round["stage"] | undefined {
     return this.#round?.stage;
   }
@@ -72,8 +94,9 @@ export class RollCall {
   }
 
   /**
-   * Whether the round is over, and all its answers came after the question. A process that was blocked names
-   * an old revision, and takes for an answer what was written long ago.
+   * Whether the round is closed, and all its answers were written after the question. That can be
+   * false if this process was blocked: it then asks about an old revision, and old writes pass for
+   * answers.
    */
   isFresh(others: readonly SeenHeartbeat[]): boolean {
     if (this.#round?.stage !== "closed") return false;
@@ -81,7 +104,7 @@ export class RollCall {
     return !others.some((one) => spans(one, previous) && one.modRevision < this.#writtenAt);
   }
 
-  /** Who of `others` has a say. May begin another round. */
+  /** Advances the round, and returns which of `others` have a vote. The call may change `asks`. */
   count(
     own: SeenHeartbeat,
     others: readonly SeenHeartbeat[],
@@ -100,7 +123,8 @@ export class RollCall {
     }
     if (round?.stage === "open" && (awaited.length === 0 || now >= round.at)) {
       if (awaited.length > 0 && round.previous === undefined) {
-        // The group may have been unable to take answers. If it takes a second question, that is over.
+        // The answers may be missing because the group could not take writes. Once it has taken a
+        // second question, that excuse no longer holds.
         this.asks = revision;
         this.#round = { revision, stage: "asking", at: now, callMs: 0, previous: round.revision };
       } else {
@@ -111,7 +135,9 @@ export class RollCall {
     return this.#votes(others, now);
   }
 
-  /** Ends a round that is too old, and takes up the question of another process if it has none. */
+  /**
+   * Ends a round that has expired. Without a round of its own, this process joins that of another.
+   */
   #joinRound(own: SeenHeartbeat, others: readonly SeenHeartbeat[], now: number): void {
     const { stage, at = Infinity } = this.#round ?? {};
     if ((stage === "closed" || stage === "joined") && now >= at) this.#round = undefined;
@@ -131,7 +157,8 @@ export class RollCall {
     const awaited = [];
     for (const other of others) {
       if (other.asks === undefined) {
-        // It answers nothing, so it counts until its lease ends. Its clock shows at least this.
+        // A process of version 0.2.0 never answers, so it counts until its lease ends. Its clock
+        // has advanced at least by the time since its heartbeat was read.
         present.push({ ...other, time: other.time + Math.floor(now - other.seenAt) });
       } else if (spans(other, revision) || (stage === "closed" && spans(other, previous))) {
         present.push(other);
@@ -148,7 +175,10 @@ export function isAsked(own: SeenHeartbeat, others: readonly SeenHeartbeat[]): b
   return others.some((other) => questionOf(other) >= own.modRevision);
 }
 
-/** A revision from the future is of a store that was restored since: no answer would do. */
+/**
+ * Returns the question in a heartbeat, or 0. A question about a future revision dates from before a
+ * restore, and is ignored because no write could answer it.
+ */
 function questionOf({ asks = 0, modRevision }: SeenHeartbeat): Revision {
   return asks < modRevision ? asks : 0;
 }

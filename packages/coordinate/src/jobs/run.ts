@@ -7,11 +7,17 @@ import { type SlotClaim, recordedLengthMax } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
 
-/** One call of a job's work, in this process. */
+/**
+ * One call of a job's work in this process. It is running until `ended` is set, and then waits to
+ * be recorded.
+ */
 export class LocalRun {
-  /** What to record, once the work has returned or its time is up. */
+  /** The outcome to record. It is set once the work has settled or timed out. */
   ended: SlotClaim | undefined;
-  /** Whether an attempt to record that has lost against another write. */
+  /**
+   * Whether a write of `ended` has lost to another process's write. The outcome is then also
+   * published in the heartbeat, so that the faster process can record it.
+   */
   isOvertaken = false;
   readonly aborter: Aborter;
   readonly #claim: SlotClaim;
@@ -22,11 +28,12 @@ export class LocalRun {
     this.#claim = claim;
     this.#platform = platform;
     this.#lease = lease;
-    // A look at the signal of a lease makes it check its time.
+    // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
+    // timer runs.
     this.aborter = platform.newAbortController(() => void lease.signal);
   }
 
-  /** Never rejects. */
+  /** Calls the work, reports what goes wrong, and sets `ended`. Never rejects. */
   async perform(
     { work, timeoutMs }: JobSettings,
     report: (trouble: Trouble) => void,
@@ -79,21 +86,25 @@ function leaseLost({ ttlMs }: Lease, cause: unknown): RaftError {
   return new RaftError("lease_not_found", message, { cause });
 }
 
-/** The work is done, so a result that JSON would alter is left out, and does not fail the run. */
+/**
+ * Returns `result` as it will be stored. A result that is too long, or that JSON would alter, is
+ * left out. That does not fail the run, since the work has been done.
+ */
 function recordable(result: unknown, report: (trouble: Trouble) => void): unknown {
   try {
     const json = JSON.stringify(result);
     if (json === undefined || json.length > recordedLengthMax) return undefined;
     const loss = jsonLossIn(result);
     if (loss === undefined) return JSON.parse(json);
-    // An arrow function returns by accident something like a Response, or what `Promise.all` gives.
+    // Arrow functions often return a Response or the result of `Promise.all` by accident, which
+    // deserves no warning.
     if ((loss.path === "" && !loss.isStructured) || loss.what === "undefined") return undefined;
     const message =
       `its result is not recorded, since JSON cannot hold ${loss.what} at result${loss.path}: ` +
       "return plain data";
     report({ kind: "result", error: new TypeError(message) });
   } catch {
-    // JSON cannot hold it at all.
+    // The result cannot be serialized at all, as with a cycle or a bigint.
   }
   return undefined;
 }

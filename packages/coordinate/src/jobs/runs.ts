@@ -33,7 +33,10 @@ export class LocalRuns {
     return [...this.#runs.values()].map(({ run }) => run);
   }
 
-  /** Starts what `state` has claimed under the lease that is held. */
+  /**
+   * Starts the runs that `state` shows as claimed under the lease `shared`, unless they have been
+   * started.
+   */
   begin(state: JobState | undefined, shared: SharedLease | undefined): void {
     if (shared === undefined) return;
     const { lease } = shared;
@@ -47,7 +50,7 @@ export class LocalRuns {
     }
   }
 
-  /** Forgets those whose end is no news to `state`. */
+  /** Forgets the ended runs that `state` no longer needs to record, and releases their leases. */
   forgetRecorded(state: JobState | undefined): void {
     for (const [id, { run, release }] of this.#runs) {
       const { ended } = run;
@@ -58,12 +61,15 @@ export class LocalRuns {
     }
   }
 
-  /** What there is to record of those that fit. */
+  /** Returns the outcomes of the ended runs for which `fits` is true. */
   ended(fits: (run: LocalRun) => boolean = () => true): readonly SlotClaim[] {
     return this.all.filter(fits).flatMap(({ ended }) => ended ?? []);
   }
 
-  /** From here, work has the asynchronous context of its own `schedule`, and not that of another job. */
+  /**
+   * Calls the work of each claimed run. This loop starts inside `schedule`, so the work inherits
+   * the asynchronous context of that call, and not that of whichever job woke the scheduler.
+   */
   async #perform(report: (trouble: Trouble) => void, onEnded: () => void): Promise<never> {
     for (;;) {
       await new Promise<void>((resolve) => void (this.#onClaimed = resolve));

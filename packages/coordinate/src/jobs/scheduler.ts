@@ -18,20 +18,29 @@ import { extentOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 /** How many jobs, or bytes, share one turn of the event loop and one transaction. */
 const batchCountMax = 64;
 const batchBytesMax = 256 * 1024;
-/** How many transactions may be on their way. */
+/** How many transactions may be in flight. */
 const inFlightCountMax = 8;
-/** How often the time of day and the life of other processes are looked at, which takes no call. */
+/**
+ * How often the scheduler polls the wall clock and whether other processes have ended. Neither
+ * needs a call to the group.
+ */
 const tickMs = 1000;
-/** A time of day that jumps by more has been set. */
+/**
+ * If the wall clock jumps by more than this against the monotonic clock, it is taken to have been
+ * set.
+ */
 const stepMsMin = 250;
 const revokedCountMax = 1024;
 
-/** The jobs that have one lease. */
+/** The participants that share a lease. */
 interface Cohort {
   readonly name: string;
   readonly lease: JobLease;
   readonly participants: Set<JobParticipant>;
-  /** What to call when each has stopped. With the last, the group ends. */
+  /**
+   * For each participant that has not stopped, the function that resolves its `stop`. The cohort
+   * ends with the last of them.
+   */
   readonly endings: Map<JobParticipant, (over: Promise<void> | undefined) => void>;
 }
 
@@ -41,7 +50,10 @@ interface Planned {
   readonly operation: Operation;
 }
 
-/** All jobs of a store. They share a watch, a timer, their transactions, and a lease for each `ttlMs`. */
+/**
+ * Drives the participants of all jobs of a store. They share a watch, a timer, their transactions,
+ * and a lease for each `ttlMs`.
+ */
 export class Scheduler implements ParticipantDeps {
   readonly platform: StorePlatform;
   readonly caches: JobCaches;
@@ -51,19 +63,28 @@ export class Scheduler implements ParticipantDeps {
   readonly #leases: LeasePool;
   readonly #names = new Set<string>();
   readonly #cohorts = new Map<string, Cohort>();
-  /** A job has several while one that was stopped still leaves. */
+  /**
+   * The participants by the key of their job. A job has several if it was scheduled again before
+   * the stopped one had left.
+   */
   readonly #byKey = new Map<ByteString, readonly JobParticipant[]>();
   readonly #cohortOf = new Map<JobParticipant, Cohort>();
   readonly #woken = new Set<JobParticipant>();
-  /** Whether the processes of leases are gone, as found in this turn of the event loop. */
+  /**
+   * Whether the process behind each lease has ended. The answers are kept for one turn of the event
+   * loop.
+   */
   readonly #gone = new Map<LeaseId, boolean>();
-  /** The leases of such processes, which the mirror may show for a moment longer. */
+  /**
+   * The leases of ended processes that have been revoked from here. The cache may show them for a
+   * moment longer.
+   */
   readonly #revoked = new Set<LeaseId>();
   #isDeferred = false;
   #inFlightCount = 0;
   #lastCallMs = Infinity;
   #timer: { readonly at: number; readonly timer: Timer } | undefined;
-  /** How far the time of day was ahead of the monotonic clock. */
+  /** How far the wall clock was ahead of the monotonic clock at the last tick. */
   #wallAheadMs: number | undefined;
   readonly #routine: Routine = {
     until: () =>
@@ -132,7 +153,8 @@ export class Scheduler implements ParticipantDeps {
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), participant]);
     this.caches.of(key);
     this.wake(participant);
-    // A slot that it claimed then would be lost with it.
+    // An instance that is about to exit stops its jobs, since a slot that it claimed then would be
+    // lost.
     void over.finally(this.platform.instance?.onEnding(stop));
     return disposable({ name, stop }, stop);
   }
@@ -176,7 +198,10 @@ export class Scheduler implements ParticipantDeps {
     this.caches.drop(participant.key);
   }
 
-  /** A lease names a participant, so a job that is scheduled again while it leaves needs another. */
+  /**
+   * Returns the cohort for a new participant. Within a job, the lease identifies the participant,
+   * so a job that is scheduled again while its former participant drains needs another lease.
+   */
   #cohortFor({ name: job, ttlMs }: JobSettings): Cohort {
     const taken = this.#byKey.get(jobKey(job))?.map((one) => this.#cohortOf.get(one)?.name);
     let name = String(ttlMs);
@@ -196,14 +221,20 @@ export class Scheduler implements ParticipantDeps {
     return cohort;
   }
 
-  /** Then it is gone for processes on other machines too. If this fails, it runs out. */
+  /**
+   * Revokes the lease of a process that has ended, so that processes on other machines learn of it
+   * too. If the call fails, the lease expires.
+   */
   async #revoke(lease: LeaseId): Promise<void> {
     if (this.#revoked.size >= revokedCountMax) this.#revoked.clear();
     this.#revoked.add(lease);
     await this.#connection.raw.revoke(lease, { timeoutMs: partingMs }).catch(() => {});
   }
 
-  /** One call that was slow may have waited for a leader. */
+  /**
+   * Estimates the latency as the faster of the last two calls, since a single slow call may have
+   * waited for an election.
+   */
   #noteCall(callMs: number): void {
     this.callMs = Math.round(Math.min(callMs, this.#lastCallMs));
     this.#lastCallMs = callMs;
@@ -214,7 +245,7 @@ export class Scheduler implements ParticipantDeps {
     for (const participant of participants) this.wake(participant);
   }
 
-  /** Those of the job with `key`; without one, all. */
+  /** Returns the participants of the job with `key`, or all participants if there is no key. */
   #participantsOf(key?: ByteString): Iterable<JobParticipant> {
     return key === undefined ? this.#cohortOf.keys() : (this.#byKey.get(key) ?? []);
   }
@@ -238,11 +269,15 @@ export class Scheduler implements ParticipantDeps {
     });
   }
 
-  /** Writes are planned only when they can be sent, so none waits in a queue and grows old. */
+  /**
+   * Steps a batch of the woken participants, and sends their writes. Writes are planned only when
+   * they can be sent at once, so none becomes outdated in a queue.
+   */
   #stepSome(): void {
-    // A lease that has ended fails a whole transaction.
+    // Each lease gets its own transaction, because one expired lease fails a whole transaction.
     const batches = new Map<JobLease, Planned[]>();
-    // So does a key that the user may not write.
+    // A key that the user may not write also fails a whole transaction, so after a denial each job
+    // writes alone.
     const countMax = this.caches.isShared ? batchCountMax : 1;
     let [count, batchBytes] = [0, 0];
     this.#gone.clear();
@@ -270,7 +305,7 @@ export class Scheduler implements ParticipantDeps {
     const outcome = await write().catch((error: unknown) => ({ error }));
     this.#inFlightCount -= 1;
     if ("error" in outcome) {
-      // Its next renewal would find that out too, but perhaps in minutes.
+      // A lease that the group no longer has is given up now. Its next renewal may be minutes away.
       const used = batch.find((one) => one.write.own !== undefined)?.write.own?.lease;
       if (hasCode(outcome.error, "lease_not_found")) void relinquish(used);
       let { error } = outcome;

@@ -13,7 +13,7 @@ export interface JobSettings {
   readonly cron: string;
   readonly timezone: string;
   readonly slotAfter: SlotAfter;
-  /** What in its expression and zone may not mean what it seems to. */
+  /** Warnings about parts of the expression or the time zone that may not mean what they seem to. */
   readonly warnings: readonly string[];
   readonly work: JobWork;
   readonly overlap: "wait" | "skip" | "allow";
@@ -25,7 +25,7 @@ export interface JobSettings {
   readonly ttlMs: number;
   /** Whether `report` goes to an `onError` of this job. */
   readonly hasOnError: boolean;
-  /** Never throws. */
+  /** Passes an error to the job's `onError`, or prints it if there is none. Never throws. */
   readonly report: (error: unknown, slot?: number) => void;
 }
 

@@ -1,8 +1,9 @@
 import type { SlotAfter } from "../front/platform.ts";
 import { never, type Span } from "./records.ts";
 
-// A single mark for "done up to here" would let one wrong clock put a job to sleep until its time has come.
-// With spans, the job can return to the present, and still no slot is claimed twice.
+// Spent slots are kept as spans. With a single high-water mark, one clock that is far ahead would
+// stop the job until that time really came. With spans, the job can return to the present, and
+// still no slot is claimed twice.
 
 const spanCountMax = 16;
 
@@ -15,7 +16,11 @@ export function freeSlotAfter(slotAfter: SlotAfter, spent: readonly Span[], time
   return slot;
 }
 
-/** Adds a free slot. To stay short, it gives up the smallest gap, but not the one that lies ahead. */
+/**
+ * Returns `spent` with the free `slot` added. If that makes too many spans, the smallest gap
+ * between two is closed, which forfeits its slots. The gap right after `slot` is never closed,
+ * since the job continues there.
+ */
 export function spend(slotAfter: SlotAfter, spent: readonly Span[], slot: number): readonly Span[] {
   const at = spent.findLastIndex(([from]) => from < slot);
   const before = spent[at];
@@ -31,7 +36,10 @@ export function spend(slotAfter: SlotAfter, spent: readonly Span[], slot: number
   return best.spans;
 }
 
-/** The last slot up to `time`, given the slot `first` which is no later than that. */
+/**
+ * Finds the last slot up to `time` by bisection. `first` must be a slot that is no later than
+ * `time`.
+ */
 export function newestSlot(slotAfter: SlotAfter, first: number, time: number): number {
   let [newest, bound] = [first, time];
   while (newest < bound) {
@@ -43,7 +51,10 @@ export function newestSlot(slotAfter: SlotAfter, first: number, time: number): n
   return newest;
 }
 
-/** The median of `times`. Of two in the middle, the one nearer to `expected` is more likely right. */
+/**
+ * Returns the median of `times`. Of two middle values it takes the one nearer to `expected`, which
+ * is more likely to be right.
+ */
 export function agreedTime(times: readonly number[], expected: number): number {
   const sorted = times.toSorted((one, other) => one - other);
   const early = sorted[(sorted.length - 1) >> 1] ?? 0;

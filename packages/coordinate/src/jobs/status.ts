@@ -26,10 +26,13 @@ import {
   type SeenHeartbeat,
 } from "./records.ts";
 
-/** What is shown of a job whose state is a foreign value. */
+/** The state that is shown for a job whose stored state cannot be decoded. */
 const blank: JobState = { cron: "", timezone: "", nextSlot: never, spent: [], open: [] };
 
-/** Makes the statuses of jobs, for one call. */
+/**
+ * Reads the statuses of jobs. An instance serves one call, since it remembers which processes are
+ * alive.
+ */
 export class JobReader {
   readonly #connection: Connection;
   readonly #gone = new Map<string, boolean>();
@@ -38,7 +41,10 @@ export class JobReader {
     this.#connection = connection;
   }
 
-  /** All jobs that were scheduled and not forgotten, in the order of their keys, some at a time. */
+  /**
+   * Yields, in batches and in the order of their keys, all jobs that were scheduled and not
+   * forgotten.
+   */
   async *all(options: StoreReadOptions): AsyncGenerator<JobStatus[], undefined> {
     let rest: readonly KeyValue[] = [];
     for await (const page of this.#connection.raw.scan(prefixRange(jobsPrefix), options)) {
@@ -48,7 +54,7 @@ export class JobReader {
     }
   }
 
-  /** A page of them. */
+  /** Reads one page of the list of jobs. */
   page(options: StatusPageOptions): Promise<StatusPage<JobStatus>> {
     const folder: Folder = {
       root: jobsPrefix,
@@ -58,7 +64,7 @@ export class JobReader {
     return pageOf(this.#connection, folder, options, (keys) => this.#statusAt(keys));
   }
 
-  /** The keys of one job, and the revision of the store. */
+  /** Reads the keys of one job, and returns them with the store's revision. */
   async read(
     name: string,
     options: CallOptions,
@@ -67,7 +73,7 @@ export class JobReader {
     return { records: recordsOf(entries), revision };
   }
 
-  /** The processes that are not proved to be gone. */
+  /** Returns the heartbeats of the processes that are not known to have ended. */
   livingIn({ heartbeats }: JobRecords): SeenHeartbeat[] {
     return [...heartbeats.values()].filter(({ self }) => {
       if (self === undefined) return true;
@@ -78,14 +84,15 @@ export class JobReader {
     });
   }
 
-  /** The status of a job that has a state, or a foreign value. */
+  /** Returns the status of a job for which `records.isKnown` is true. */
   statusOf(name: string, records: JobRecords): JobStatus {
     const { platform } = this.#connection;
     const { state = blank, foreignKey } = records;
     const living = this.livingIn(records);
     const lives = (claim: SlotClaim): boolean => living.some(({ lease }) => lease === claim.lease);
     const running = state.open.filter(({ outcome }) => outcome === "running");
-    // If no process is left, nobody has recorded this.
+    // A run whose process has ended is shown as lost, since there may be no process left to record
+    // that.
     const left = running.findLast((claim) => !lives(claim));
     const lost: SlotClaim | undefined = left && { ...left, outcome: "lost" };
     const ended = lost ?? state.last;
@@ -134,7 +141,7 @@ export class JobReader {
   }
 }
 
-/** The slots of what others have scheduled; none if that cannot be understood here. */
+/** Returns the slots of a stored schedule. A schedule that this process cannot parse has none. */
 export function slotsOf({ jobs }: StorePlatform, { cron, timezone }: Schedule): SlotAfter {
   return (time) => {
     try {
@@ -152,7 +159,7 @@ function recordsOf(entries: readonly KeyValue[]): JobRecords {
   return records;
 }
 
-/** Undefined if no job could have `key`. */
+/** Returns the name of the job whose key is `key`, or undefined if no name has that key. */
 function nameOf(key: ByteString): string | undefined {
   try {
     const name = decodeURIComponent(key.slice(jobsPrefix.length, -1));

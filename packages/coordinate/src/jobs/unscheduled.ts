@@ -7,7 +7,10 @@ import { JobReader } from "./status.ts";
 
 /** How often the jobs are read, in milliseconds. */
 const pollMs = 30_000;
-/** How long a slot must have been due: the default of `lateMsMax`, after which it no longer starts. */
+/**
+ * How long a slot must have been due for a warning. This is the default of `lateMsMax`, after which
+ * a slot no longer starts.
+ */
 const overdueMs = 60_000;
 /** How many jobs one warning names. */
 const namedCountMax = 3;
@@ -52,7 +55,7 @@ export function warnOfUnscheduledJobs(connection: Connection, isLeader: () => bo
   };
 }
 
-/** The jobs without a process whose slot is overdue. */
+/** Reads the jobs that have an overdue slot and no process. */
 async function overdueJobs(connection: Connection): Promise<JobStatus[]> {
   const latest = connection.platform.clock.wall() - overdueMs;
   const found: JobStatus[] = [];

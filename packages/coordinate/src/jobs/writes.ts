@@ -14,22 +14,26 @@ import type { Heartbeat, JobState, SeenHeartbeat } from "./records.ts";
 export interface JobWrite {
   readonly key: ByteString;
   /**
-   * Nothing is done unless the heartbeat under this lease was created at this revision, or is missing if
-   * that is 0. The lease outlasts a job that is stopped, for which a late write must claim nothing.
+   * The write has no effect unless the heartbeat under `lease` was created at `createRevision`, or
+   * is absent if that is 0. The lease is shared and outlasts a stopped job, so this keeps a delayed
+   * write from claiming a slot that nobody would run.
    */
   readonly own?: { readonly lease: Lease; readonly createRevision: Revision } | undefined;
   readonly heartbeat?: Heartbeat | undefined;
-  /** What follows is done only if the state has this revision, unless it is undefined. */
+  /**
+   * If this is set, `state` and `removed` take effect only while the stored state has this
+   * revision.
+   */
   readonly revision?: Revision | undefined;
   readonly state?: JobState | undefined;
   /** A heartbeat to delete, if it has not changed. */
   readonly removed?: SeenHeartbeat | undefined;
 }
 
-/** How much of a write was done. `all` and `heartbeat` have changed a key. */
+/** How much of a write was applied. With `all` and with `heartbeat`, at least one key has changed. */
 export type WriteExtent = "all" | "heartbeat" | "nothing";
 
-/** The transaction for `write`, and about how many bytes it has. */
+/** Returns the transaction for `write`, and its approximate size in bytes. */
 export function operationOf(write: JobWrite): { operation: Operation; bytes: number } {
   const { key, own, heartbeat, revision, state, removed } = write;
   const [outer, inner] = [transaction(), transaction()];
@@ -54,7 +58,7 @@ export function operationOf(write: JobWrite): { operation: Operation; bytes: num
   };
 }
 
-/** What the `result` of the transaction for `write` means. */
+/** Returns how much of `write` was applied, given the `result` of its transaction. */
 export function extentOf(write: JobWrite, result: OperationResult | undefined): WriteExtent {
   if (result?.kind !== "transaction" || !result.succeeded) return "nothing";
   const [inner] = result.results;
@@ -62,7 +66,7 @@ export function extentOf(write: JobWrite, result: OperationResult | undefined): 
   return write.heartbeat === undefined ? "nothing" : "heartbeat";
 }
 
-/** A transaction that does nothing yet. */
+/** Returns an empty transaction for the caller to fill. */
 export function transaction(): TransactionOperation & {
   comparisons: Comparison[];
   success: Operation[];

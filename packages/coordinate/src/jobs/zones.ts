@@ -1,6 +1,6 @@
 import { shown } from "@quorate/core";
 
-/** Abbreviations that `Intl` takes for the first of these zones, while people also mean the others. */
+/** Abbreviations with several meanings. `Intl` takes each for the first zone in its list. */
 const ambiguous = new Map([
   ["ACT", "Australia/Darwin Australia/Sydney America/Rio_Branco"],
   ["AET", "Australia/Sydney Australia/Brisbane"],
@@ -43,14 +43,14 @@ const unknown = new Map([
   ["SGT", "Asia/Singapore"],
 ]);
 
-/** What to write in place of `timezone`, which is not the name of a zone. */
+/** Returns advice on what to write in place of `timezone`, which is not the name of a zone. */
 export function zoneRemedy(timezone: string): string {
   const name = timezone.toUpperCase();
   const zones = ambiguous.get(name) ?? unknown.get(name) ?? "Europe/Berlin America/New_York";
   return `write a name such as ${choiceOf(zones.split(" "))}`;
 }
 
-/** The warning for `timezone`, if it is an abbreviation with several meanings. */
+/** Returns a warning if `timezone` is an abbreviation with several meanings. */
 export function zoneWarning(timezone: string): string | undefined {
   const [taken, ...others] = ambiguous.get(timezone.toUpperCase())?.split(" ") ?? [];
   if (taken === undefined) return undefined;

@@ -1,18 +1,19 @@
 import { byteStringOf, type KeyValue } from "@quorate/store";
 import { processOf } from "./reaper.ts";
 
-/** How long the first successor of a challenger waits, and the longest wait, in milliseconds. */
+/** The delay for a challenger after the first restart, and the longest delay, in milliseconds. */
 const delayMsMin = 1000;
 const delayMsMax = 60_000;
 /** After how long without a challenger the earlier ones are forgotten, in milliseconds. */
 const calmMs = 120_000;
 
 /**
- * When a leader gives way to a candidate with a higher priority: at once, unless such candidates keep coming
- * from new processes, as in a crash loop. Then each must stay twice as long as the one before.
+ * Decides when a leader yields to a *challenger*, which is a candidate with a higher priority. It
+ * yields at once, unless challengers keep coming from new processes, as in a crash loop. Then each
+ * must stay twice as long as the one before.
  */
 export class Challengers {
-  /** How many have taken the place of another since it was calm. */
+  /** How many times one challenger has replaced another, since there was last none for `calmMs`. */
   restartCount = 0;
   readonly #priority: number;
   #last: { readonly process: string; readonly dueMs: number } | undefined;
@@ -22,12 +23,18 @@ export class Challengers {
     this.#priority = priority;
   }
 
-  /** 0 is the priority of a value that somebody else has written. */
+  /**
+   * Whether a key belongs to a challenger. A value that `lead` has not written counts as priority
+   * 0.
+   */
   includes({ value }: KeyValue): boolean {
     return Number(/"priority":(\d+)/.exec(byteStringOf(value))?.[1] ?? 0) > this.#priority;
   }
 
-  /** How many milliseconds are left until the leader of `queue` gives way; `Infinity` if to nobody. */
+  /**
+   * Returns the milliseconds until the leader of `queue` must yield, or `Infinity` if it has no
+   * challenger.
+   */
   waitMs(queue: readonly KeyValue[], nowMs: number): number {
     const [oldest] = queue
       .filter((entry) => this.includes(entry))

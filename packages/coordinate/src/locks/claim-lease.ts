@@ -6,9 +6,9 @@ import type { Lease } from "../front/lease.ts";
 import { onAbort } from "./waits.ts";
 import type { Warnings } from "./warnings.ts";
 
-/** How long a lease that nobody uses is kept for the next one, in milliseconds. */
+/** How long an unused lease is kept for the next claim, in milliseconds. */
 const idleMs = 5000;
-/** How often in a time to live the lateness of a timer is measured. */
+/** How many times the delay of the event loop is sampled during one time to live. */
 const samplesPerTtl = 8;
 
 interface Claimant {
@@ -53,7 +53,10 @@ export class ClaimLease extends SharedLease<Claimant> {
   }
 }
 
-/** Finds out how late timers are, which tells a process that was blocked from a group that was slow. */
+/**
+ * Measures how late timers fire, so that a warning can distinguish a blocked process from a slow
+ * group.
+ */
 class StallMeter {
   readonly #clock: Clock;
   readonly #periodMs: number;
@@ -74,7 +77,7 @@ class StallMeter {
     if (this.#timer === undefined) this.#wait();
   }
 
-  /** Returns about how many milliseconds the longest recent stall took. */
+  /** Stops measuring, and returns an estimate of the longest recent stall, in milliseconds. */
   stop(): number {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -91,7 +94,7 @@ class StallMeter {
       this.#wait();
     });
     routinely(this.#timer, this.#routine);
-    // A claim that is lost may never be released.
+    // The user may never release a lost claim, so this timer must not keep the process alive.
     this.#timer.keepAlive?.(false);
   }
 }

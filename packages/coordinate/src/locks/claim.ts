@@ -16,30 +16,45 @@ import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import type { ClaimLease } from "./claim-lease.ts";
 import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
 
-/** After how many milliseconds a key is watched. Most locks are released earlier, and save the watch. */
+/**
+ * How long a claim is held before its key is watched, in milliseconds. Most locks are released
+ * sooner, and so need no watch.
+ */
 const unwatchedMs = 100;
 
 /**
- * One key on a shared lease. Since the lease lives on, a put whose outcome is unknown must not land after the
- * delete. So each put requires that the *gate*, another key on the lease, has not been written since, and
- * such a delete writes the gate.
+ * One key on a shared lease: a place in the queue of a lock or an election, or a presence.
+ *
+ * The lease outlives the claim, so a delayed put that was applied after the delete would leave the
+ * key behind indefinitely. The *gate*, another key on the lease, prevents that. Every put requires
+ * that the gate has not been written since the put was sent, and a delete that may overtake a put
+ * writes the gate.
+ *
+ * The state says what is known about the key, and so what `release` has to do:
+ *
+ * - `absent`: no put has been applied, and there is nothing to delete. This is the first state.
+ * - `present`: the latest put has succeeded. A plain delete is enough.
+ * - `unknown`: the latest put has failed with an unknown outcome. The delete also writes the gate.
+ *
+ * In every state, `signal` aborts before this process deletes the key and before the lease can
+ * expire.
  */
 export class Claim {
   readonly key: ByteString;
   /** Bounds every wait on behalf of this claim. It ends when `signal` aborts. */
   readonly scope: Scope;
-  /** When the key was put. */
+  /** The revision at which the key was put, or 0 before that. It serves as the fencing token. */
   revision: Revision = 0;
-  /** Called, perhaps repeatedly, once the key may be gone: it was released, or is lost. */
+  /** Called, possibly more than once, when the claim has been released or lost. */
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
   readonly #shared: ClaimLease;
   readonly #gate: ByteString;
   readonly #aborter: Aborter;
   readonly #unuse: () => void;
-  /** What to undo when the signal aborts. */
+  /** The cleanups to run when the signal aborts. */
   readonly #endings: (() => void)[] = [];
-  /** What a release deletes. */
+  /** The keys that `release` deletes: the claim's own, and its annotation if it has one. */
   readonly #keys: ByteString[];
   #state: "absent" | "unknown" | "present" = "absent";
   #putting: Promise<unknown> | undefined;
@@ -51,7 +66,8 @@ export class Claim {
     this.#connection = connection;
     this.#shared = shared;
     this.#gate = `_quorate/gates/${shared.lease.id}`;
-    // Asking a lease for its signal makes it look at the clock.
+    // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
+    // timer runs.
     this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
     this.scope = connection.scope(this.signal);
     this.#unuse = shared.use({ subject });
@@ -68,20 +84,23 @@ export class Claim {
     this.onGone?.();
   }
 
-  /** Aborts when `signal` does, until the returned function is called. */
+  /** Aborts the claim when `signal` aborts, until the returned function is called. */
   endWith(signal: PlatformSignal): () => void {
     const unlisten = onAbort(signal, (reason) => this.abort(reason));
     this.#endings.push(unlisten);
     return unlisten;
   }
 
-  /** Tells the platform of `activity` until the signal aborts. */
+  /** Registers `activity` with the platform until the claim's signal aborts. */
   hold(activity: Activity): void {
     const end = this.signal.aborted ? undefined : this.#connection.platform.hold?.(activity);
     if (end !== undefined) this.#endings.push(end);
   }
 
-  /** Puts the key, and returns the results of `reads` after that; undefined unless `comparisons` hold. */
+  /**
+   * Puts the key if `comparisons` hold, and returns the results of `reads`, which follow the put in
+   * the same transaction. Returns undefined if a comparison fails.
+   */
   put(
     value: Bytes,
     comparisons: readonly Comparison[] = [],
@@ -93,7 +112,10 @@ export class Claim {
     return this.scope.wait("the put", putting);
   }
 
-  /** Puts a second key, which goes with the first, unless this user may not write it. */
+  /**
+   * Puts a second key, which is deleted together with the first. It is left out if the user may not
+   * write it.
+   */
   async annotate(key: ByteString, value: Bytes): Promise<void> {
     const putting = this.#pass(
       transaction([], [{ kind: "put", key, value, lease: this.#shared.lease.id }]),
@@ -106,7 +128,10 @@ export class Claim {
     });
   }
 
-  /** Gives the key another value, unless it is released soon. Nobody waits for that, or relies on it. */
+  /**
+   * Replaces the key's value in the background, unless the claim is released soon. The new value is
+   * only informative, so a failure is ignored.
+   */
   amend(value: Bytes): void {
     if (this.signal.aborted) return;
     const { key, revision: operand } = this;
@@ -118,7 +143,7 @@ export class Claim {
     this.#endings.push(() => timer.cancel());
   }
 
-  /** From now on, aborts if somebody else deletes the key. */
+  /** Makes the claim abort if another client deletes its key. */
   guard(): void {
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
       this.#watch().catch((error: unknown) => this.abort(error));
@@ -126,11 +151,15 @@ export class Claim {
     this.#endings.push(() => timer.cancel());
   }
 
-  /** Aborts the signal, and deletes the key. Never rejects, and goes on by itself if that takes long. */
+  /**
+   * Aborts the signal, and deletes the key. If that takes longer than `partingMs`, the call
+   * resolves and the delete continues in the background. Never rejects.
+   */
   release(): Promise<void> {
     if (this.#releasing !== undefined) return this.#releasing;
     const { platform } = this.#connection;
-    // The end of the work: a majority should stay to hear of it.
+    // The release counts as work, so that members which are shutting down keep a majority until it
+    // is committed.
     const end = platform.hold?.("working");
     this.#end(new RaftError("aborted", "it was released", { outcome: "not-applied" }));
     this.#releasing ??= this.#connection
@@ -146,7 +175,10 @@ export class Claim {
     this.#aborter.abort(reason);
   }
 
-  /** Takes `operation` through the gate. It has no signal: its outcome is needed to clean up. */
+  /**
+   * Applies `operation` on condition that the gate is unchanged, and repeats it if another claim
+   * has written the gate. The write cannot be aborted, because `release` needs to know its outcome.
+   */
   async #pass(operation: Operation): Promise<OperationResult[] | undefined> {
     const shared = this.#shared;
     for (;;) {
@@ -206,17 +238,18 @@ export class Claim {
       await connection.write(operation, {});
     } catch (cause) {
       if (hasCode(cause, "permission_denied")) this.#keys.splice(1);
-      // A group without memory refuses the gate, but still deletes.
+      // A group that is short of memory refuses the put of the gate, but still accepts deletes.
       if (operation !== remove && hasCode(cause, "busy")) {
         await connection.write(remove, {}).catch(() => {});
       }
-      // Whatever the reason: while the lease is renewed, the key would keep everybody out.
+      // Every failure is made transient, so that it is retried. Otherwise the key would block all
+      // waiters for as long as the lease is renewed.
       throw new RaftError("unavailable", "the key is not deleted yet", { cause });
     }
   }
 }
 
-/** The error for a claim whose key is gone. */
+/** Returns the error for a claim whose key no longer exists. */
 export function deletedError(): RaftError {
   return new RaftError("lease_not_found", "its key was deleted, or its lease has ended");
 }

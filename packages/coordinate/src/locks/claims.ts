@@ -16,33 +16,42 @@ const nameBytesMax = 256;
 const ttlMsMin = 100;
 /** How many calls of one store may wait. */
 const waitingCountMax = 10_000;
-/** How long work may take to end once its signal has aborted, in ms. A closing store waits so long. */
+/**
+ * How long the user's work may take to end after its signal has aborted, in milliseconds. A closing
+ * store waits this long.
+ */
 const windDownMs = 5000;
 
-/** A call whose time is over spends a tenth as much on naming the holder, within these bounds, in ms. */
+/**
+ * A call that has timed out spends another tenth of its timeout on finding out who holds the lock,
+ * within these bounds in milliseconds.
+ */
 const lookUpMsMin = 50;
 const lookUpMsMax = 500;
 
-/** How to make a claim. */
+/** Describes a claim to `Claims.make`. */
 export interface ClaimRequest {
-  /** What is claimed, for people: `the lock "x"`. */
+  /** What is claimed, as messages name it: `the lock "x"`. */
   readonly subject: string;
   readonly ttlMs: number;
   keyFor(lease: LeaseId): ByteString;
-  /** Puts the key, and waits for whatever else it takes. False gives the claim up. */
+  /** Puts the key, and waits until the claim is held. If it returns false, the claim is released. */
   establish(claim: Claim): Promise<boolean>;
-  /** What is in the way when the call gives up. */
+  /** Explains why the claim is not held. It is called when the caller times out or aborts. */
   obstacle(): Obstacle;
 }
 
-/** Why a claim could not be made, in words that follow its subject. */
+/** The reason why a claim could not be made, as text that follows its subject in a message. */
 export interface Obstacle {
   readonly text: string;
-  /** Asks the group for more exact words. It is called only when the time of a call is over. */
+  /** Reads a more precise text from the group. It is called only after a timeout. */
   readonly lookUp?: () => Promise<string | undefined>;
 }
 
-/** What the locks, leaders and presences of one store share. */
+/**
+ * Makes the claims for the locks, leaders and presences of one store. When the store closes, it
+ * aborts them, waits for the user's work to end, and only then revokes their leases.
+ */
 export class Claims {
   readonly connection: Connection;
   /** Aborts when the store begins to close. */
@@ -72,7 +81,10 @@ export class Claims {
     void this.reaper.sweepEarlierRuns(closer.signal);
   }
 
-  /** What the keys of `name`, and of no other name, begin with. Throws `invalid_argument`. */
+  /**
+   * Returns the prefix of the keys of `name`, which no other name shares. Throws
+   * `invalid_argument`.
+   */
   prefixOf(kind: "locks" | "leaders" | "members", name: string): ByteString {
     const bytes = typeof name === "string" ? keyOf(this.connection.platform, name) : "";
     if (bytes.length === 0 || bytes.length > nameBytesMax) {
@@ -108,7 +120,10 @@ export class Claims {
     }
   }
 
-  /** Makes a claim; again with a new one if it is lost on the way. Without a timeout, there is none. */
+  /**
+   * Makes a claim, and starts over with a new one if it is lost before it is held. There is no
+   * default timeout. Returns undefined if `establish` declines.
+   */
   async make(
     request: ClaimRequest,
     { signal, timeoutMs }: CallOptions,
@@ -167,7 +182,10 @@ export class Claims {
     }
   }
 
-  /** The more exact words for an obstacle, if the group answers soon; otherwise those that it has. */
+  /**
+   * Returns the precise text of an obstacle if the group answers soon, and otherwise its general
+   * text.
+   */
   async #lookUp({ text, lookUp }: Obstacle, waitedMs = 0): Promise<string> {
     const limitMs = Math.min(Math.max(Math.floor(waitedMs / 10), lookUpMsMin), lookUpMsMax);
     const reading = lookUp?.().catch(() => undefined);
@@ -214,12 +232,12 @@ function isTimeout(reason: unknown): boolean {
   return isError(reason) && reason.name === "TimeoutError";
 }
 
-/** The bytes of a name, as they are in keys. */
+/** Escapes a name for use in a key, so that it contains no slash. */
 export function escapedName(bytes: ByteString): ByteString {
   return bytes.replaceAll("%", "%25").replaceAll("/", "%2F");
 }
 
-/** The reverse. */
+/** Returns the name that `escapedName` has escaped. */
 export function unescapedName(escaped: ByteString): ByteString {
   return escaped.replaceAll("%2F", "/").replaceAll("%25", "%");
 }

@@ -5,7 +5,7 @@ import { Leaders } from "./leaders.ts";
 import { Locks } from "./locks.ts";
 import { Presences } from "./presences.ts";
 
-/** The calls that all views of `connection` share. */
+/** Returns the methods for locks, leaders and presence, which all views of a store share. */
 export function coordinationOn(connection: Connection): Coordination {
   const claims = new Claims(connection);
   const locks = new Locks(claims);

@@ -2,7 +2,10 @@ import { escaped } from "@quorate/core";
 import { type Bytes, type ByteString, byteStringOf } from "@quorate/store";
 import { decodeJson, type Shape } from "@quorate/wire";
 
-/** JSON in ASCII, which is its own UTF-8. */
+/**
+ * Serializes `value` as JSON with only ASCII characters, so that the string is also its own UTF-8
+ * encoding.
+ */
 export function jsonOf(value: unknown): ByteString {
   return JSON.stringify(value).replaceAll(/[\u0080-\uffff]/g, escaped);
 }

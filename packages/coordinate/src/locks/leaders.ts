@@ -13,7 +13,12 @@ const leadFields: Fields = { priority: "whole", ttlMs: "other", signal: "other" 
 /** How many challengers in a row must have been replaced for a warning. */
 const crashLoopCount = 3;
 
-/** The campaigns of one store. The first of a queue leads, but goes to its end if another outranks it. */
+/**
+ * Runs the elections in which one store takes part. A call of `lead` is a *candidate* until its key
+ * is the oldest in the queue, and then the *leader*, which runs the work. If it loses its claim or
+ * yields to a higher priority, it waits for the work to end, and becomes a candidate again at the
+ * back of the queue.
+ */
 export class Leaders {
   readonly #claims: Claims;
   readonly #queues: Queues;
@@ -63,7 +68,10 @@ export class Leaders {
     }
   }
 
-  /** Aborts `claim` when it is a challenger's turn. Resolves after the first look at the queue. */
+  /**
+   * Aborts `claim` when it must yield to a challenger. Resolves after the first read of the queue,
+   * and keeps watching in the background.
+   */
   async #giveWay(claim: Claim, request: QueueRequest, challengers: Challengers): Promise<void> {
     const { connection, reaper, warnings } = this.#claims;
     const { clock } = connection.platform;
@@ -71,7 +79,8 @@ export class Leaders {
     const queue = prefixRange(request.prefix);
     const read = async (): Promise<{ waitMs: number; from: Revision }> => {
       const page = await scope.retry(() => connection.raw.range(queue, { signal }), backoff);
-      // They would hold up a successor who cannot see that they are gone.
+      // The keys of ended processes would delay a successor on another machine, which cannot see
+      // that they have ended.
       reaper.reap(page.entries, signal).catch(() => {});
       const alive = page.entries.filter((entry) => !reaper.isGone(entry));
       const waitMs = challengers.waitMs(alive, clock.now());

@@ -21,10 +21,10 @@ import type {
 /** How many holders, waiters or members of a name are listed. */
 const placeCountMax = 20;
 const valueBytesMax = 1024;
-/** How many calls a page makes at once. */
+/** How many calls are made at once to fill a page. */
 const callCountMax = 50;
 
-/** A page of the locks that are held, or of the names that have a leader. */
+/** Reads a page of the locks that are held, or of the names that have a leader. */
 export function listQueues(
   connection: Connection,
   kind: "locks" | "leaders",
@@ -52,7 +52,7 @@ export function listQueues(
   });
 }
 
-/** A page of the names that processes have joined. */
+/** Reads a page of the names that processes have joined. */
 export async function listPresence(
   connection: Connection,
   options: StatusPageOptions,
@@ -83,7 +83,7 @@ export async function listPresence(
   return { ...page, items: await flatMapped(page.items, statusOf) };
 }
 
-/** A page of the leases. */
+/** Reads a page of the store's leases. */
 export async function listLeases(
   { raw, platform }: Connection,
   options: StatusPageOptions,
@@ -122,7 +122,10 @@ function byAge(entries: readonly KeyValue[]): KeyValue[] {
   return entries.toSorted((one, other) => one.createRevision - other.createRevision);
 }
 
-/** The keys that name the processes of the presences with `prefix`, if this user may read them. */
+/**
+ * Reads the keys that identify the processes of the presences under `prefix`. The result is empty
+ * if the user may not read them.
+ */
 async function processesOf(
   connection: Connection,
   prefix: ByteString,

@@ -8,7 +8,7 @@ import { Queues } from "./queues.ts";
 import { checkSignal } from "./waits.ts";
 
 const holdersMax = 1000;
-/** How long a call waits behind the `withLock` that it descends from before the user is told. */
+/** How long a call from within `withLock` waits for the same lock before the user is warned. */
 const reentryMs = 2000;
 /** The warning about re-entry is given once for each name, and for no more than 16 names. */
 const reentryAlerts: AlertOptions = { keyCountMax: 16, whenFull: "ignore-new" };
@@ -68,7 +68,8 @@ export class Locks {
     if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
     }
-    // A time to live that was asked for outlasts the process.
+    // With an explicit `ttlMs`, the key names no process, so it stays for that time even if the
+    // process ends.
     const process = options.ttlMs === undefined ? this.#claims.reaper.self : undefined;
     const note = { holders, process };
     const request = { subject: subjectOf(name), prefix, holders, ttlMs, waits, note };
@@ -77,15 +78,17 @@ export class Locks {
       .take(request, { signal, timeoutMs })
       .finally(() => suspicion?.cancel());
     if (claim === undefined) return undefined;
-    // Those who wait for ever expect a holder that stays for ever, like a leader.
+    // A caller of `lock` without a time limit is likely to hold the lock indefinitely, like a
+    // leader. That does not count as work for which a shutdown waits.
     if (call !== "lock" || timeoutMs !== Infinity) claim.hold("working");
     const release = (): Promise<void> => claim.release();
     return disposable({ ...this.#queues.tenureOf(claim), release }, release);
   }
 
   /**
-   * Code that descends from a holder may be awaited by it, and then waits in vain. But it may as well have
-   * been queued, or started and left alone. Nobody can tell, so it waits like any other, with a warning.
+   * Warns if code that was started within `withLock` keeps waiting for the same lock. That is a
+   * deadlock if the holder awaits the code, but harmless if it has only queued or spawned it. The
+   * two cannot be distinguished, so the call waits like any other.
    */
   #suspectReentry(name: string): Timer | undefined {
     const holder = this.#flow?.current()?.find((call) => call.isRunning && call.name === name);

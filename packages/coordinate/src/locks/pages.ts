@@ -6,7 +6,7 @@ import { CallScope, type Connection } from "../front/connection.ts";
 import type { StatusPage, StatusPageOptions } from "./status.ts";
 
 const limitMax = 1000;
-/** How much one read returns, and how many a page may take. */
+/** The most keys and bytes that one read returns, and the most reads that one page may take. */
 const keyCountMax = 1024;
 const bytesMax = 1024 * 1024;
 const readCountMax = 16;
@@ -14,15 +14,15 @@ const readCountMax = 16;
 /** The keys of one name, which begin with `prefix`. */
 export interface NamedKeys {
   readonly prefix: ByteString;
-  /** All of them, or the oldest. */
+  /** All keys of the name, or only the oldest if there are too many. `count` includes them all. */
   readonly entries: readonly KeyValue[];
   readonly count: number;
 }
 
-/** Keys of the form `ROOT` `NAME` `/` `REST`. */
+/** A range of keys that each consist of `root`, an encoded name, a slash and a suffix. */
 export interface Folder {
   readonly root: ByteString;
-  /** A name, or the beginning of one, as it is in keys. */
+  /** Encodes a name, or the beginning of one, as it appears in keys. */
   encode(name: string): ByteString;
   /** Reads a name that has too many keys for one read. */
   readLarge(prefix: ByteString, options: CallOptions): Promise<NamedKeys>;
@@ -49,7 +49,10 @@ export function limitOf(options: StatusPageOptions): number {
   return limit;
 }
 
-/** A page of what `itemOf` makes of the names in `folder`. Keys that belong to no name are passed over. */
+/**
+ * Reads a page of the names in `folder`, and converts each with `itemOf`. Keys that belong to no
+ * name are skipped.
+ */
 export async function pageOf<Item>(
   { raw, platform }: Connection,
   folder: Folder,
@@ -80,7 +83,8 @@ export async function pageOf<Item>(
       if (items.length === limit) return cutAt(ownPrefix);
       let keys: NamedKeys = { prefix: ownPrefix, entries: own, count: own.length };
       if (more && own.at(-1) === entries.at(-1)) {
-        // The rest of its keys were not read. The next read begins with it, unless this one has.
+        // The read may have ended in the middle of this name. The next read starts with the name,
+        // unless this one already did: then the name is too large for one read.
         from = place > 0 ? ownPrefix : prefixRange(ownPrefix).end;
         if (place > 0) break;
         keys = await folder.readLarge(ownPrefix, scope.next);
@@ -92,7 +96,10 @@ export async function pageOf<Item>(
   return { items, more: false, cursor: undefined };
 }
 
-/** The oldest keys with `prefix`: more than a lock has holders. */
+/**
+ * Reads the oldest keys under `prefix`. The limit exceeds the number of holders that a lock can
+ * have.
+ */
 export async function oldestKeys(
   { raw }: Connection,
   prefix: ByteString,
@@ -111,7 +118,7 @@ export async function oldestKeys(
   return { prefix, entries, count };
 }
 
-/** `entries`, by the prefix of their names. */
+/** Groups `entries` by the prefix of the name that each belongs to. */
 export function grouped(
   root: ByteString,
   entries: readonly KeyValue[],

@@ -1,4 +1,4 @@
-// What the key of a holder or a waiter says about its process.
+// This file decodes what the key of a holder or a waiter records about its process.
 import { shortened, shown } from "@quorate/core";
 import { type ByteString, type KeyValue, noLease } from "@quorate/store";
 import { integer, lenient, objectOf, text } from "@quorate/wire";
@@ -26,14 +26,17 @@ const noteShape = objectOf<Note>({
   priority: lenient(integer),
 });
 
-/** The place that `entry` stands for, in the queue whose keys begin with `prefix`. */
+/** Returns the place that `entry` represents in the queue whose keys begin with `prefix`. */
 export function placeOf(platform: StorePlatform, prefix: ByteString, entry: KeyValue): LockPlace {
   const { by, since = askedAtOf(entry.key.slice(prefix.length)) } = noteOf(entry);
   const key = platform.decodeText(entry.key);
   return { process: by, since, fence: entry.createRevision, key, lease: entry.lease };
 }
 
-/** Names the first of `holders`, of whom there are `count`, to follow "is held by". */
+/**
+ * Returns the text that follows "is held by". It names the first few `holders`, out of `count` in
+ * all.
+ */
 export function holdersText(holders: readonly LockPlace[], count: number): string {
   const named = holders.slice(0, namedCountMax).map(holderText);
   const more = count > named.length ? `, and ${count - named.length} more` : "";
@@ -44,7 +47,7 @@ function holderText({ process, since, key, lease }: LockPlace): string {
   if (since === undefined || lease === noLease) {
     return `the key ${shown(key)}, which no lock has written`;
   }
-  // A process of 0.2.0 does not give its name.
+  // A process of version 0.2.0 does not record its name.
   const who = process === undefined ? `an unnamed process with the lease ${lease}` : shown(process);
   return `${who} since ${timeText(since)}`;
 }
@@ -54,7 +57,10 @@ export function noteOf(entry: KeyValue | undefined): Note {
   return (entry && parsed(entry.value, noteShape)) ?? {};
 }
 
-/** When a place was asked for, given its key without the prefix of its queue; undefined for a foreign key. */
+/**
+ * Returns when a place was requested, given its key without the queue's prefix. Returns undefined
+ * for a key that no lock has written.
+ */
 function askedAtOf(rest: ByteString): number | undefined {
   const [, digits] = /^([\da-z]{9})-[\da-f]{16}-/.exec(rest) ?? [];
   return digits === undefined ? undefined : Number.parseInt(digits, 36);

@@ -19,7 +19,10 @@ import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
 import { backoff, changed, onAbort } from "./waits.ts";
 
-/** Who is alive: one key for each, which is put again whenever it is lost. */
+/**
+ * Implements `join` and `members`. Each presence is one key, which is put again whenever it is
+ * lost.
+ */
 export class Presences {
   readonly #claims: Claims;
   readonly #entries: Entries;
@@ -39,14 +42,16 @@ export class Presences {
     checkFields("the options of join", options, { ttlMs: "other", ...callFields });
     const { ttlMs = 5000, timeoutMs = 60_000, signal } = options;
     const bytes = this.#entries.encode(key, value);
-    // A time to live that was asked for outlasts the process.
+    // With an explicit `ttlMs`, the key names no process, so it stays for that time even if the
+    // process ends.
     const process = options.ttlMs === undefined ? claims.reaper.self : undefined;
     const request: ClaimRequest = {
       subject: `a place in ${shown(name)}`,
       ttlMs,
       keyFor: () => key,
       establish: async (claim) => {
-        // First, so that whoever sees the presence finds its process.
+        // The process is recorded first, so that any reader who sees the presence also finds its
+        // process.
         const note = {
           process,
           by: platform.jobs?.process,
@@ -64,13 +69,14 @@ export class Presences {
         assert(claim !== undefined, "nobody is turned away");
         const lost = claim.signal;
         claim.endWith(leaving.signal);
-        // This may be a restart, and those who read the list may be on other machines.
+        // If this process is a restart, it deletes the presence of its predecessor. Readers on
+        // other machines cannot see that the predecessor has ended.
         void claims.reaper.sweep(processKeyOf(prefix), lost);
         await claim.scope.sleep(Infinity);
         await claim.release();
       }
     };
-    // It ends by leaving, or with a store that can no longer be used.
+    // The loop ends when the user leaves, or when the store refuses the key for a lasting reason.
     const staying = stay(await claims.make(request, { signal, timeoutMs })).catch(
       (error: unknown) => {
         if (!leaving.signal.aborted && !hasCode(error, "closed")) {
@@ -128,7 +134,10 @@ export class Presences {
     return prefixRange(this.#claims.prefixOf("members", name));
   }
 
-  /** Those in `range` that are not proved to be gone, and the keys that name the processes of all. */
+  /**
+   * Reads the presences in `range` whose process is not known to have ended, and the keys that
+   * identify the processes of all presences.
+   */
   async #read(
     range: KeyRange,
     options: CallOptions,

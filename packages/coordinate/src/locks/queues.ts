@@ -19,17 +19,20 @@ import { backoff, changed } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
 const headCount = 16;
-/** One that has waited for so many milliseconds says in its value since when it holds. */
+/**
+ * A holder that has waited for at least this many milliseconds records when it got the lock. For
+ * the others, the time in the key is close enough.
+ */
 const notedWaitMs = 1000;
 
 /** A request to be among the first `holders` of the keys with `prefix`. */
 export interface QueueRequest {
-  /** What is asked for, for people. */
+  /** What is requested, as messages name it: `the lock "x"`. */
   readonly subject: string;
   readonly prefix: ByteString;
   readonly holders: number;
   readonly ttlMs: number;
-  /** What its key says. Who asks is added. */
+  /** The value of the key, to which the name of this process is added. */
   readonly note: object;
   readonly waits: boolean;
 }
@@ -41,12 +44,25 @@ interface QueuePosition {
 }
 
 /**
- * Queues of keys, in the order of their creation. A waiter watches only those just ahead of it. Keys begin
- * with the time of day, so that it need not read past those behind it; nothing but that cost depends on it.
+ * Fair queues of keys, ordered by the revision of their creation. The oldest `holders` keys of a
+ * queue hold the lock. Once its key is put, a request passes through these states, or skips to the
+ * last if the lock is free:
+ *
+ * - *in line*: enough requests of the same store are ahead to keep it out, so it waits without any
+ *   call.
+ * - *advancing*: it watches only the keys just ahead of it, so a release does not wake every
+ *   waiter.
+ * - *held*: fewer than `holders` keys are older than its own.
+ *
+ * Keys begin with the wall time, so that a waiter need not read the keys behind it. A wrong clock
+ * makes that read longer, but never changes the order.
  */
 export class Queues {
   readonly #claims: Claims;
-  /** The places of this store in each queue, in order. Only the first `holders` read and watch. */
+  /**
+   * The requests of this store in each queue, in order. Only the first `holders` of them read and
+   * watch.
+   */
   readonly #lines = new Map<string, QueuePosition[]>();
   /** The reads of holders that are under way. Calls that give up together share one. */
   readonly #lookups = new Map<string, Promise<string | undefined>>();
@@ -56,7 +72,10 @@ export class Queues {
     this.#claims = claims;
   }
 
-  /** Undefined only for a request that does not wait. */
+  /**
+   * Returns the claim once it is held, or undefined if the lock is taken and the request does not
+   * wait.
+   */
   take(request: QueueRequest, options: CallOptions): Promise<Claim | undefined> {
     const { clock } = this.#claims.connection.platform;
     const keyFor = (lease: LeaseId): ByteString =>
@@ -93,7 +112,7 @@ export class Queues {
     return { text: `, which somebody else holds: ${remedy}`, lookUp };
   }
 
-  /** Names the holders whose keys are older than `revision`; undefined if they have gone meanwhile. */
+  /** Names the holders whose keys are older than `revision`. Returns undefined if none is left. */
   async #holdersOf(
     { prefix, holders }: QueueRequest,
     revision: Revision,
@@ -139,7 +158,10 @@ export class Queues {
     return true;
   }
 
-  /** Turns a request away that does not wait, unless some of those in its way are gone. */
+  /**
+   * Declines a request that does not wait. But if keys of ended processes were in its way, this
+   * deletes them and throws a transient error, so that the request is tried again.
+   */
   async #retry(request: QueueRequest, { signal }: Claim): Promise<false> {
     const { reaper } = this.#claims;
     if (!reaper.isAble) return false;
@@ -156,7 +178,10 @@ export class Queues {
     return (await this.#claims.connection.raw.range(request, { signal })).entries;
   }
 
-  /** Resolves when the places of this store no longer suffice to keep `place` out. */
+  /**
+   * Adds `place` to this store's line, and resolves when fewer than `holders` of that line are
+   * ahead of it.
+   */
   #lineUp(request: QueueRequest, place: QueuePosition): Promise<void> {
     const line = this.#lines.get(lineOf(request)) ?? [];
     this.#lines.set(lineOf(request), line);
@@ -177,7 +202,10 @@ export class Queues {
     });
   }
 
-  /** Waits until fewer than `holders` keys are older than that of `claim`. None of them is after `last`. */
+  /**
+   * Waits until fewer than `holders` keys are older than the key of `claim`. No older key sorts
+   * after `last`.
+   */
   async #advance(queue: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
     const { connection, reaper } = this.#claims;
     const { prefix, holders } = queue;
@@ -205,7 +233,8 @@ export class Queues {
         { ...span, from: revision + 1, only: "delete" },
         (change) => keys.includes(change.entry.key),
       );
-      // Those at the head too: the ones in between may be on other machines.
+      // The head of the queue is checked for ended processes too, since the waiters in between may
+      // be on other machines and unable to see that.
       await reaper.during(moved, async (until) => [
         ...entries,
         ...(await this.#headOf(queue, until)),

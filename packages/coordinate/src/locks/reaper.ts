@@ -9,7 +9,7 @@ import {
 import type { Connection } from "../front/connection.ts";
 import { backoff } from "./waits.ts";
 
-/** How often processes are looked at, in milliseconds, and how many each time. */
+/** The interval at which processes are polled, in milliseconds, and the most that one poll checks. */
 const pollMs = 50;
 const pollCountMax = 32;
 /** How many entries one transaction deletes, with up to two keys each. */
@@ -19,20 +19,32 @@ const presencesRoot = "_quorate/members/";
 /** The value of a presence is the user's, so its process is named under the same key with this root. */
 const processesRoot = "_quorate/processes/";
 
-/** The key that names the process of the presence with `key`; likewise for a prefix. */
+/**
+ * Returns the key that identifies the process of the presence at `key`. It converts prefixes in the
+ * same way.
+ */
 export function processKeyOf(key: ByteString): ByteString {
   return processesRoot + key.slice(presencesRoot.length);
 }
 
-/** The process that the value of `entry` names. Without one, the key stays until its lease ends. */
+/**
+ * Returns the process that the value of `entry` names. A key that names none stays until its lease
+ * ends.
+ */
 export function processOf({ value }: KeyValue): string | undefined {
   return /"process":"([^"\\]+)"/.exec(byteStringOf(value))?.[1];
 }
 
-/** Deletes the keys of processes that are proved to be gone. Their leases stay: other keys may need them. */
+/**
+ * Deletes the keys of processes that are known to have ended, so that nobody has to wait for their
+ * leases to expire. The leases are not revoked, since keys with an explicit `ttlMs` may share them.
+ */
 export class Reaper {
   readonly #connection: Connection;
-  /** Who waits for the end of each process. The first has been looked at least recently. */
+  /**
+   * The callbacks that wait for the end of each process. The process that was polled least recently
+   * comes first.
+   */
   readonly #awaited = new Map<string, Set<() => void>>();
   #timer: Timer | undefined;
 
@@ -40,12 +52,15 @@ export class Reaper {
     this.#connection = connection;
   }
 
-  /** What a value names as its `process`, so that its key goes when this process does. */
+  /**
+   * The identity of this process. A key that has it as its `process` may be deleted once this
+   * process ends.
+   */
   get self(): string | undefined {
     return this.#connection.platform.processes?.self;
   }
 
-  /** Whether anything can be proved here. */
+  /** Whether the platform can detect that a process has ended. */
   get isAble(): boolean {
     return this.#connection.platform.processes !== undefined;
   }
@@ -67,7 +82,10 @@ export class Reaper {
     return gone;
   }
 
-  /** Deletes what is gone under `prefix`. Never rejects: what it may not delete goes with its lease. */
+  /**
+   * Deletes the keys of ended processes under `prefix`. Never rejects: a key that cannot be deleted
+   * expires with its lease.
+   */
   async sweep(prefix: ByteString, signal: AbortSignalLike): Promise<void> {
     const { raw } = this.#connection;
     const attempt = async (): Promise<void> => {
@@ -81,7 +99,10 @@ export class Reaper {
       .catch(() => {});
   }
 
-  /** Deletes what earlier runs of this member have left, which nobody on another machine can. */
+  /**
+   * Deletes the keys that earlier runs of this member have left. No other machine can know that
+   * those runs have ended.
+   */
   async sweepEarlierRuns(signal: AbortSignalLike): Promise<void> {
     if (this.#connection.platform.processes?.knowsEarlierRuns !== true) return;
     const roots = ["_quorate/leaders/", "_quorate/locks/", processesRoot];
@@ -89,8 +110,8 @@ export class Reaper {
   }
 
   /**
-   * Until `wait` has settled, deletes those of the entries that `read` returns whose process ends. A short
-   * wait costs no read.
+   * Settles as `wait` does. Meanwhile it deletes each entry from `read` whose process ends. `read`
+   * is not called if the wait is short.
    */
   async during<T>(
     wait: Promise<T>,
@@ -115,7 +136,7 @@ export class Reaper {
     try {
       return await wait;
     } finally {
-      // With a reason, no error is made.
+      // Giving a reason saves the cost of the error that `abort` would create.
       ending.abort("over");
     }
   }
@@ -140,7 +161,7 @@ export class Reaper {
     });
   }
 
-  /** There is a timer only while a process is awaited. */
+  /** Starts or stops the timer, which runs only while the end of some process is awaited. */
   #schedule(): void {
     if (this.#awaited.size > 0) {
       this.#timer ??= this.#connection.platform.clock.setTimer(pollMs, () => this.#poll());

@@ -1,4 +1,4 @@
-/** A time of day in a message: in UTC, to the second. */
+/** Formats a wall time for a message, in UTC and to the second. */
 export function timeText(time: number): string {
   // oxlint-disable-next-line no-restricted-globals -- it formats a time, and asks no clock
   const date = new Date(time);

@@ -22,8 +22,9 @@ export function checkSignal(signal: AbortSignalLike): void {
 }
 
 /**
- * Waits for a change that `matters`, or until one may have been missed, and then returns why. Either way,
- * the caller reads again.
+ * Waits for a change for which `matters` is true. If the watch fails with a transient error, a
+ * change may have been missed, and that error is returned after a short pause. In both cases the
+ * caller must read the keys again.
  */
 export async function changed(
   connection: Connection,

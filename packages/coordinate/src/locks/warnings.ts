@@ -20,9 +20,9 @@ export interface ClaimProgress {
 /** A lease that was not renewed in time. */
 export interface LeaseLoss {
   readonly ttlMs: number;
-  /** What depended on it, such as `the lock "x"`. */
+  /** The claims that depended on the lease, such as `the lock "x"`. */
   readonly subjects: readonly string[];
-  /** The longest time for which this process did not run since shortly before, in milliseconds. */
+  /** The longest stall of this process shortly before the loss, in milliseconds. */
   readonly blockedMs: number;
 }
 
@@ -79,7 +79,7 @@ export class Warnings {
     return { cancel: () => timer.cancel() };
   }
 
-  /** A key has got into the store. */
+  /** Call this when a claim's key has been written, which ends the alert of `unlessPlaced`. */
   onPlaced(): void {
     this.#alerts.clear("unplaced");
   }
@@ -91,7 +91,7 @@ export class Warnings {
     this.#warnOnce(`ignored ${subject}`, message);
   }
 
-  /** A presence was lost, and the store refuses to take it back. */
+  /** Warns that a presence was lost, and that the store refuses to put its key again. */
   onGivenUp(subject: string, cause: unknown): void {
     const message = `this process has lost ${subject}: ${reasonOf(cause)}. Correct that, and join again`;
     this.#warnOnce(`given up ${subject}`, message, cause);

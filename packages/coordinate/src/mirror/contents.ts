@@ -13,19 +13,19 @@ const keyBytes = 128;
 
 /** A key that has been decoded. */
 export interface Decoded {
-  /** Without the prefix. */
+  /** The key without the mirror's prefix. */
   readonly name: string;
   readonly bytes: Bytes;
   readonly revision: Revision;
   readonly value: unknown;
-  /** Why readers do not see it. */
+  /** The reason why the key is hidden from readers, if it cannot be decoded. */
   readonly error: RaftError | undefined;
 }
 
-/** Keys as they are to become; undefined for one that goes. */
+/** The new state of some keys. Undefined stands for a deleted key. */
 export type Changes = Map<ByteString, Decoded | undefined>;
 
-/** What the key takes of `bytesMax`. */
+/** Returns how many bytes a key counts against `bytesMax`. */
 export function bytesOf(key: ByteString, decoded: Decoded | undefined): number {
   return decoded === undefined ? 0 : keyBytes + key.length + decoded.bytes.length;
 }
@@ -33,16 +33,16 @@ export function bytesOf(key: ByteString, decoded: Decoded | undefined): number {
 /** The keys of a mirror. They go from one revision to another in a single step, which runs no user's code. */
 export class MirrorContents {
   revision: Revision = 0;
-  /** What readers see. */
+  /** The decoded values that readers see, by key without the prefix. */
   readonly values: Map<string, unknown> = new Map();
-  /** The keys that they do not see. */
+  /** The keys that are hidden from readers, each with its reason. */
   readonly errors: Map<ByteString, RaftError> = new Map();
   readonly #entries: Entries;
   readonly #prefix: string;
   readonly #bytesMax: number;
   readonly #keys = new Map<ByteString, Decoded>();
   #bytes = 0;
-  /** Undefined until it is needed. */
+  /** The cached value of `newest`. */
   #newest: Revision | undefined;
   #sorted: ReadonlyMap<string, unknown> | undefined;
 
@@ -52,7 +52,7 @@ export class MirrorContents {
     this.#bytesMax = bytesMax;
   }
 
-  /** With those that readers do not see. */
+  /** The number of keys, including those that are hidden from readers. */
   get count(): number {
     return this.#keys.size;
   }
@@ -76,7 +76,10 @@ export class MirrorContents {
     return new Map(Array.from(this.#keys.keys(), (key) => [key, undefined]));
   }
 
-  /** Bytes that the key has already keep their value, so that readers can compare by identity. */
+  /**
+   * Decodes a key. If its bytes are unchanged, the old value is reused, so that readers can compare
+   * by identity.
+   */
   decode(raw: KeyValue): Decoded {
     const { value: bytes, modRevision: revision } = raw;
     const known = this.#keys.get(raw.key);

@@ -15,7 +15,10 @@ const mirrorCountMax = 1000;
 export class Rounds {
   readonly #connection: Connection;
   readonly #trackers = new Set<Tracker>();
-  /** Stays during the round that it begins. */
+  /**
+   * The timer of the next round. It stays set while that round runs, so that no second one is
+   * planned.
+   */
   #timer: Timer | undefined;
   readonly #routine: Routine = {
     asks: true,

@@ -7,15 +7,17 @@ import { RangeFollower } from "../front/range-follower.ts";
 import { bytesOf, type Changes, type MirrorContents } from "./contents.ts";
 import type { Freshness } from "./freshness.ts";
 
-/** How long a call in the background may take, and a write may wait for the copy, in milliseconds. */
+/**
+ * How long a background call may take, and how long a write waits for the mirror, in milliseconds.
+ */
 const attemptMs = 5000;
 /** How often a watch that has ended is replaced at once, from one round of checks to the next. */
 const renewalCountMax = 3;
 
 /**
- * Keeps a copy current: one read fills it, and a watch brings the changes. A watch is as silent when it is
- * cut off as when nothing changes, so a *check* compares the copy with a linearizable read, and reads all
- * keys anew if the watch does not make up the difference.
+ * Keeps the contents of a mirror current. A watch that is cut off is as silent as one whose keys do
+ * not change. So a *check* compares the contents with a linearizable read, and loads all keys anew
+ * if the watch does not make up the difference.
  */
 export class Tracker implements OpenMirror {
   readonly range: KeyRange;
@@ -24,7 +26,7 @@ export class Tracker implements OpenMirror {
   readonly #connection: Connection;
   readonly #contents: MirrorContents;
   readonly #closing: Aborter;
-  /** They look whenever the copy has a new revision, and when the watch has ended. */
+  /** Notified when the contents have a new revision, a check has failed, or the watch has ended. */
   readonly #waiters = new WaitQueue();
   readonly #follower: RangeFollower;
   #checking: Promise<void> | undefined;
@@ -48,7 +50,7 @@ export class Tracker implements OpenMirror {
     return this.#closing.signal.aborted;
   }
 
-  /** Fills the copy for the first time. Rejects as a read does, and with `too_large`. */
+  /** Loads the keys for the first time. Rejects as a read does, and with `too_large`. */
   begin(options: CallOptions): Promise<void> {
     const startMs = this.#connection.platform.clock.now();
     const loading = this.#load(options).then(() => this.freshness.onConfirmed(startMs));
@@ -68,7 +70,8 @@ export class Tracker implements OpenMirror {
     if (!this.freshness.isResting && signal?.aborted !== true && timeoutMs >= 1) {
       const { clock } = this.#connection.platform;
       const scope = new Scope(clock, signal, Math.min(timeoutMs, attemptMs));
-      // The watch is silent about a write that has changed nothing. The first check may be older than it.
+      // A write that has changed nothing never shows in the watch, so it takes a check. If one was
+      // already under way, it may predate the write, and a second is needed.
       void this.#check().then(() => (isOver() ? undefined : this.#check()));
       await this.#until(scope, () => isOver() || this.freshness.isResting);
     }
@@ -104,7 +107,9 @@ export class Tracker implements OpenMirror {
     }
   }
 
-  /** Whether the copy has all that was written before the call, or gets it from the watch in time. */
+  /**
+   * Whether the mirror has every write from before this call, or gets them from the watch in time.
+   */
   async #confirm(options: CallOptions): Promise<boolean> {
     const { raw, platform } = this.#connection;
     const contents = this.#contents;
@@ -171,7 +176,7 @@ export class Tracker implements OpenMirror {
     if (batch.revision > contents.revision) this.#commit(changes, batch.revision);
   }
 
-  /** Throws `too_large`. */
+  /** Applies `changes`, and calls the listeners. Throws `too_large`. */
   #commit(changes: Changes, revision: Revision): void {
     const names = Object.freeze(this.#contents.apply(changes, revision));
     this.#waiters.notify();
@@ -183,7 +188,7 @@ export class Tracker implements OpenMirror {
     }
   }
 
-  /** Waits until something `isOver`, or `scope` ends. */
+  /** Waits until `isOver` returns true or `scope` ends. Never rejects. */
   async #until(scope: Scope, isOver: () => boolean): Promise<void> {
     if (isOver()) return;
     await scope.until("a mirror", this.#waiters, () => isOver() || undefined).catch(() => {});
