@@ -14,7 +14,7 @@ import { holdLease, type Lease, relinquish } from "./lease.ts";
  */
 export class SharedLease<User extends object = object> {
   readonly lease: Lease;
-  protected readonly users: Set<User> = new Set();
+  readonly #users = new Set<User>();
   readonly #clock: Clock;
   readonly #idleMs: number;
   #idleTimer: Timer | undefined;
@@ -27,12 +27,16 @@ export class SharedLease<User extends object = object> {
     whenAborted(lease.signal, () => this.#idleTimer?.cancel());
   }
 
+  get users(): ReadonlySet<User> {
+    return this.#users;
+  }
+
   /** Keeps the lease for `user`, until the returned function is called. */
   use(user: User): () => void {
     this.#idleTimer?.cancel();
-    this.users.add(user);
+    this.#users.add(user);
     return () => {
-      if (this.users.delete(user) && this.users.size === 0) this.#onUnused();
+      if (this.#users.delete(user) && this.#users.size === 0) this.#onUnused();
     };
   }
 

@@ -20,35 +20,39 @@ interface Claimant {
  * The lease of all claims of a store that have the same time to live. If it cannot be renewed in
  * time, it reports which claims were lost, and whether the process was blocked.
  */
-export class ClaimLease extends SharedLease<Claimant> {
+export class ClaimLease {
+  readonly lease: Lease;
   /**
    * The latest revision at which the gate of this lease may have been written, as far as this
    * process knows. `Claim` explains the gate.
    */
   gateRevision: Revision = 0;
+  readonly #shared: SharedLease<Claimant>;
   readonly #stalls: StallMeter;
 
   constructor(clock: Clock, lease: Lease, warnings: Warnings) {
-    super(clock, lease, idleMs);
+    this.lease = lease;
+    this.#shared = new SharedLease(clock, lease, idleMs);
     const { ttlMs } = lease;
     this.#stalls = new StallMeter(clock, ttlMs);
     onAbort(lease.signal, (reason) => {
       const blockedMs = this.#stalls.stop();
-      if (this.users.size === 0 || !hasCode(reason, "unavailable")) return;
-      const subjects = [...new Set([...this.users].map(({ subject }) => subject))];
+      if (this.#shared.users.size === 0 || !hasCode(reason, "unavailable")) return;
+      const subjects = [...new Set([...this.#shared.users].map(({ subject }) => subject))];
       warnings.onLost({ ttlMs, subjects, blockedMs });
     });
   }
 
-  override use(user: Claimant): () => void {
+  /** Keeps the lease for `user`, until the returned function is called. */
+  use(user: Claimant): () => void {
     // The lease may have expired while it was unused and the process was blocked. Reading its signal
     // finds that out before there is a user, so that no loss is reported.
     if (this.lease.signal.aborted) return () => {};
-    const release = super.use(user);
+    const release = this.#shared.use(user);
     this.#stalls.start();
     return () => {
       release();
-      if (!this.lease.signal.aborted && this.users.size === 0) this.#stalls.stop();
+      if (!this.lease.signal.aborted && this.#shared.users.size === 0) this.#stalls.stop();
     };
   }
 }
