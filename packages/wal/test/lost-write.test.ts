@@ -146,6 +146,20 @@ test("a lost sector is noticed, and not forgotten by repairing, wherever a batch
   expect(noticed).toBeGreaterThan(0);
 });
 
+// After a clean close, the close mark would expose a repair that cuts the last batch. After a crash, only
+// the damage to the batch before it shows that a sector was lost, and not left unwritten.
+test.each([
+  ["trailer", 403],
+  ["payload", 600],
+])("after a crash, a %s that was lost with the next head is not repaired", async (_, length) => {
+  const { log } = await writeAll([{ append: [length], term: 1 }, { append: [900] }], 8192);
+  await removeCloseMark(log.disk);
+  const bytes = log.disk.readFile(segmentName(1));
+  bytes.set(asMade(bytes).subarray(1536, 2048), 1536);
+  log.disk.writeFile(segmentName(1), bytes);
+  expect(await repair(log)).toBe("refused");
+});
+
 test("a lost sector is noticed in a log of many short batches and several segments", async () => {
   const shorts = [0, 10, 70, 30, 0, 0, 250, 40, 5, 0, 600, 20, 20, 20, 333, 0, 90, 0];
   const steps = shorts.map((length) => ({ append: [length], term: 1 }));
