@@ -119,6 +119,21 @@ test("whoever wrongly takes the leader for gone disturbs nobody, however often",
   await cluster.close();
 });
 
+test("a follower that hears from its leader again stops campaigning", async () => {
+  const misinformed = await MisinformedCluster.ready(3);
+  const { cluster } = misinformed;
+  const { id } = cluster.leader;
+  const [misled] = cluster.followers;
+  if (misled === undefined) throw new Error("there are two followers");
+  misinformed.spread(misled.id, id);
+  await cluster.until(() => misled.replica.status().leader === id);
+  const events: string[] = [];
+  misled.replica.subscribe(({ kind }) => void events.push(kind));
+  await cluster.run(2 * electionMs);
+  expect(events).toEqual([]);
+  await cluster.close();
+});
+
 test("news of others than the leader changes nothing", async () => {
   const misinformed = await MisinformedCluster.ready(3);
   const { cluster } = misinformed;
