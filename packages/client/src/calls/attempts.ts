@@ -13,7 +13,7 @@ import type { Exchange, Reply } from "./exchange.ts";
 import { type ClientRequest, isRead, isRepeatable, type Served } from "./request.ts";
 
 /** The pauses between attempts, of which jitter takes away up to half. */
-const backoff: Backoff = { firstMs: 25, maxMs: 500 };
+const backoff: Backoff = { firstMs: 25, longestMs: 500 };
 /** How many overdue attempts of a call are still awaited. Further ones are given up when they are overdue. */
 const overdueCountMax = 2;
 

@@ -2,7 +2,7 @@ import { transienceOf } from "@quorate/core";
 import type { Backoff, RetryPolicy } from "@quorate/runtime";
 
 /** The pauses between the attempts at a call that jobs make. */
-export const backoff: Backoff = { firstMs: 20, maxMs: 1000 };
+export const backoff: Backoff = { firstMs: 20, longestMs: 1000 };
 
 /** How many brief errors in a row go unreported. With `backoff`, they take a few seconds. */
 const briefCountMax = 8;

@@ -4,7 +4,7 @@ import type { RawChange, WatchRequest } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 
 /** The pauses between the attempts at a call that locks, leaders and presences make. */
-export const backoff: Backoff = { firstMs: 10, maxMs: 500 };
+export const backoff: Backoff = { firstMs: 10, longestMs: 500 };
 
 /** Calls `listener` when `signal` aborts, or now if it has, until the returned function is called. */
 export function onAbort(

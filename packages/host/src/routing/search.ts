@@ -133,7 +133,7 @@ export class Search<Result> {
       const refusals = hosts.map((host) => this.#refusals.get(host));
       if (refusals[0] && refusals.every((error) => error?.code === "disk_full")) throw refusals[0];
       if (!this.#scope.isRunning || clock.now() >= this.#endMs) throw this.#expiry();
-      const backoff = { firstMs: retryMs, maxMs: Math.max(retryMs, pauseMsMax) };
+      const backoff = { firstMs: retryMs, longestMs: Math.max(retryMs, pauseMsMax) };
       await this.#scope.sleep(backoffMs(roundCount, backoff), { routine: retrying });
     }
   }

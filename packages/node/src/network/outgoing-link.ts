@@ -364,9 +364,10 @@ export class OutgoingLink {
   }
 
   #connectLater(): void {
-    const { reconnectMsMin: firstMs, reconnectMsMax: maxMs } = this.#limits;
+    const { reconnectMsMin: firstMs, reconnectMsMax: longestMs } = this.#limits;
     // With full jitter, nodes that lost a peer at the same moment do not all return to it together.
-    const delayMs = Math.random() * backoffMs(Math.max(1, this.#failureCount), { firstMs, maxMs });
+    const delayMs =
+      Math.random() * backoffMs(Math.max(1, this.#failureCount), { firstMs, longestMs });
     this.#state = { kind: "waiting", timer: setTimeout(() => this.#connect(), delayMs) };
   }
 

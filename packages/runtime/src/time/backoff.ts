@@ -3,10 +3,10 @@ export interface Backoff {
   /** The pause after the first failure, in milliseconds. */
   readonly firstMs: number;
   /** The longest pause, in milliseconds. */
-  readonly maxMs: number;
+  readonly longestMs: number;
 }
 
 /** Returns the pause after `failureCount` failures in a row, in milliseconds, without jitter. */
-export function backoffMs(failureCount: number, { firstMs, maxMs }: Backoff): number {
-  return Math.min(firstMs * 2 ** (failureCount - 1), maxMs);
+export function backoffMs(failureCount: number, { firstMs, longestMs }: Backoff): number {
+  return Math.min(firstMs * 2 ** (failureCount - 1), longestMs);
 }

@@ -7,7 +7,7 @@ import { StopSignal } from "./stop-signal.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
 const never = new Promise<never>(() => {});
-const backoff = { firstMs: 10, maxMs: 30 };
+const backoff = { firstMs: 10, longestMs: 30 };
 
 function newCall() {
   const [clock, signal, closing] = [new ManualClock(), new StopSignal(), new StopSignal()];
