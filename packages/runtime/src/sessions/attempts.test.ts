@@ -1,6 +1,8 @@
+import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { promiseJobsDone } from "../../test/promise-jobs.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
+import { StopSignal } from "../time/stop-signal.ts";
 import { Attempts } from "./attempts.ts";
 
 test("Attempts does not pause beyond the deadline of a call", async () => {
@@ -15,4 +17,21 @@ test("Attempts does not pause beyond the deadline of a call", async () => {
   clock.advance(5);
   await promiseJobsDone();
   expect(isOver).toBe(true);
+});
+
+test("a command that waits to be repeated fails as soon as its replica has ended", async () => {
+  const [clock, closing] = [new ManualClock(), new StopSignal()];
+  const propose = () =>
+    Promise.reject(new RaftError(closing.aborted ? "closed" : "leadership_lost", ""));
+  const attempts = new Attempts({ replica: { propose }, clock, closing, retryMs: 20 });
+  const made = attempts.make(() => new Uint8Array(), {
+    deadline: clock.now() + 1000,
+    signal: undefined,
+  });
+  await promiseJobsDone();
+  closing.abort();
+  expect(clock.timerCount).toBe(0);
+  await promiseJobsDone();
+  clock.runDeferred();
+  await expect(made).rejects.toMatchObject({ code: "leadership_lost", outcome: "unknown" });
 });
