@@ -11,7 +11,7 @@ async function shop(): Promise<Cluster> {
   const cluster = await Cluster.start(4);
   await cluster.onAll((host) => host.replica("orders", { ...words, hosts: [2, 3, 4] }));
   await cluster.onAll((host) => host.shards("carts", { ...words, count: 8 }));
-  await cluster.pass(8000);
+  await cluster.run(8000);
   return cluster;
 }
 
@@ -25,10 +25,10 @@ test("the page of a host shows all hosts and any group, to those who may see it"
   onTestFinished(() => void vi.useRealTimers());
   const cluster = await shop();
   const look = async <Update>(query = ""): Promise<Update> => {
-    const response = await cluster.run(askerOn(cluster.host(1))(`/v1/group${query}`, "change"));
+    const response = await cluster.done(askerOn(cluster.node(1))(`/v1/group${query}`, "change"));
     return (await firstUpdate(response)) as Update;
   };
-  const ask = askerOn(cluster.host(1));
+  const ask = askerOn(cluster.node(1));
   const answers = await Promise.all([
     ask("/v1/group"),
     ask("/v1/group", "read", undefined, { "sec-fetch-site": "cross-site" }),
@@ -44,7 +44,7 @@ test("the page of a host shows all hosts and any group, to those who may see it"
   expect(well.hosts.map(({ leaders }) => leaders)).toEqual(cluster.leaderCounts);
 
   cluster.kill(4);
-  await cluster.pass(6000);
+  await cluster.run(6000);
   const { findings, groups, hosts } = await look<HostsUpdate>();
   expect(findings.map(({ code }) => code)).toEqual(["host_down"]);
   expect(hosts.map(({ figures }) => figures !== undefined)).toEqual([true, true, true, false]);
@@ -57,7 +57,7 @@ test("the page of a host shows all hosts and any group, to those who may see it"
 
 test("the metrics of a host are sums that never fall, with series for the groups asked for", async () => {
   const cluster = await shop();
-  const host = cluster.host(2);
+  const host = cluster.node(2);
   const metrics = new NodeMetrics({ groups: ["carts"] });
   metrics.watch(host);
   const read = async (series: string): Promise<number> => {
@@ -66,19 +66,19 @@ test("the metrics of a host are sums that never fall, with series for the groups
   };
   const applied = 'quorate_proposals_total{outcome="applied"}';
   const before = await read(applied);
-  const carts = await cluster.run(host.shards("carts", { ...words, count: 8 }));
-  const orders = await cluster.run(host.replica("orders", words));
+  const carts = await cluster.done(host.shards("carts", { ...words, count: 8 }));
+  const orders = await cluster.done(host.replica("orders", words));
   const here = carts.all.filter((_, at) => host.status().groups[at + 1]?.state === "running");
-  await cluster.run(Promise.all([orders, ...here].map((group) => group.propose("a"))));
+  await cluster.done(Promise.all([orders, ...here].map((group) => group.propose("a"))));
   expect(await read(applied)).toBe(before + here.length + 1);
   expect(await read('quorate_host_copies{state="running"}')).toBe(here.length + 1);
   expect(await read('quorate_group_copies{group="carts"}')).toBe(here.length);
   expect(await read("quorate_host_leaders")).toBe(cluster.leaderCounts[1]);
   expect((await metrics.text()).text).not.toMatch(/orders|carts\//);
 
-  await cluster.run(host.remove("carts"));
+  await cluster.done(host.remove("carts"));
   cluster.kill(4);
-  await cluster.pass(3000);
+  await cluster.run(3000);
   expect(await read('quorate_group_copies{group="carts"}')).toBe(0);
   expect(await read('quorate_group_writes_total{group="carts"}')).toBe(here.length);
   expect(await read('quorate_host_findings{code="host_down",severity="warning"}')).toBe(1);

@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { Activity, RawStore } from "@quorate/store";
+import { ProcessClock } from "../../runtime/test/process-clock.ts";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
@@ -51,34 +51,24 @@ export class Holders {
 
   /** With `knowsEarlierRuns`, it knows of all that were killed, wherever they ran. */
   start(machine = "here", knowsEarlierRuns = false): Holder {
-    const { clock } = this.members;
+    const clock = new ProcessClock(this.members.clock);
     const self = `${machine}-${++this.#count}`;
-    let blockedUntilMs = 0;
-    const setTimer: Clock["setTimer"] = (delayMs, callback) => {
-      const fire = (): void => {
-        const leftMs = blockedUntilMs - clock.now();
-        if (leftMs <= 0) callback();
-        else if (leftMs < Infinity) timer = clock.setTimer(leftMs, fire);
-      };
-      let timer = clock.setTimer(delayMs, fire);
-      return { cancel: () => timer.cancel() };
-    };
     const own = {
       warnings: [] as string[],
       activities: [] as Activity[],
       delayMs: 0,
       lookCount: 0,
-      block: (ms: number): void => void (blockedUntilMs = clock.now() + ms),
+      block: (ms: number): void => clock.block(ms),
       kill: (): void => {
-        blockedUntilMs = Infinity;
+        clock.kill();
         this.#killed.add(self);
       },
     };
     const late = async <T>(call: () => Promise<T>): Promise<T> => {
       if (holder.delayMs === Infinity) throw new RaftError("unavailable", "it is cut off");
       const result = await call();
-      if (holder.delayMs > 0 || blockedUntilMs > clock.now()) {
-        await new Promise<void>((resolve) => void setTimer(holder.delayMs, resolve));
+      if (holder.delayMs > 0 || clock.blockedMs > 0 || clock.isDead) {
+        await new Promise<void>((resolve) => void clock.setTimer(holder.delayMs, resolve));
       }
       return result;
     };
@@ -89,12 +79,7 @@ export class Holders {
     };
     const store = storeOn(
       {
-        clock: {
-          now: () => clock.now(),
-          wall: () => clock.wall(),
-          defer: (callback) => clock.defer(callback),
-          setTimer,
-        },
+        clock,
         random: new SeededRandom(this.#count),
         encodeText: String,
         decodeText: String,

@@ -78,7 +78,7 @@ test("a group that continues catches up with no slot of the one that was lost", 
   store.schedule("4000", "job", ({ slot }) => void slots.push(slot), options);
   await world.until(() => slots.length > 0, 50);
   await world.run(500);
-  world.kill(lost);
+  world.kill(lost.pid);
   await world.until(() => slots.length > 1, 50);
   expect(slots[1]).toBeGreaterThan((one.store.status().restoredRevision ?? Infinity) / 1000);
   expect(world.errors.join()).toContain("are left out");

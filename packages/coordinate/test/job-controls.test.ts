@@ -169,7 +169,8 @@ test("a run that hangs is stuck, and lost with its process", async () => {
   expect(await codes()).toEqual([]);
   operator.aheadMs = 61_000;
   expect(await codes()).toEqual(["job_stuck"]);
-  only.isDead = made.hasProof = true;
+  only.clock.kill();
+  made.hasProof = true;
   expect(await codes()).toEqual(["job_unscheduled", "job_lost"]);
 });
 

@@ -71,7 +71,7 @@ test.each([
     const { start, until, errors } = await watched(isLeader);
     const only = start(0, "@20000");
     await until(1);
-    only.isDead = true;
+    only.clock.kill();
     await until(200);
     expect(errors).toEqual(told);
   },

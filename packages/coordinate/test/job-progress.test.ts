@@ -81,11 +81,11 @@ test("many jobs share a read, a watch, a lease and a timer, all run, and leave n
   expect(begun.filter((name) => name !== "write").toSorted()).toEqual(["grant", "scan", "watch"]);
   expect(begun.length).toBeLessThan(5 + jobCount / 32);
   await until(4.9);
-  expect([only.calls, only.timers.size]).toEqual([["renew"], 2]);
+  expect([only.calls, only.clock.timerCount]).toEqual([["renew"], 2]);
   await until(5.5);
   expect([work.mock.calls.length, errors]).toEqual([jobCount, []]);
   await members.done(Promise.all(jobs.map((job) => job.stop())));
-  expect([only.timers.size, only.watches.size, only.holds]).toEqual([0, 0, []]);
+  expect([only.clock.timerCount, only.watches.size, only.holds]).toEqual([0, 0, []]);
   expect(await members.done(only.store.raw.leases("", 1))).toEqual([]);
 });
 
@@ -174,7 +174,7 @@ test("jobs that cannot reach the group say so once", async () => {
   await until(7);
   expect([errors, onError.mock.calls.length]).toEqual([[expect.stringMatching(/majority/)], 1]);
   await Promise.all(jobs.map((job) => job.stop()));
-  expect([only.timers.size, only.holds]).toEqual([0, []]);
+  expect([only.clock.timerCount, only.holds]).toEqual([0, []]);
 });
 
 test("a group that is away for a moment, as at a start, is not printed, however often", async () => {
@@ -210,7 +210,7 @@ test.for(["range", "write"] as const)(
     await members.done(Promise.all(jobs.slice(1).map((job) => job.stop())));
     expect(only.watches.size).toBe(1);
     await members.done(only.store.close());
-    expect([only.timers.size, only.watches.size]).toEqual([0, 0]);
+    expect([only.clock.timerCount, only.watches.size]).toEqual([0, 0]);
   },
 );
 

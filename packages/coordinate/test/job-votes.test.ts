@@ -13,7 +13,7 @@ async function crash(
 ) {
   const doomed = start(aheadMs, cron);
   await until(second);
-  doomed.isDead = true;
+  doomed.clock.kill();
 }
 
 test.for([
@@ -70,7 +70,7 @@ longTest(
     expect(errors).toEqual([
       expect.stringMatching(/has "7000".*runs at "20000".*finish the deploy/),
     ]);
-    for (const one of old) one.isDead = true;
+    for (const one of old) one.clock.kill();
     await until(43);
     expect(seconds()).toEqual([20, 35, 42]);
   },
@@ -105,7 +105,7 @@ longTest(
     await until(0.2);
     doomed.callMs = 0;
     await until(1.5);
-    doomed.isDead = true;
+    doomed.clock.kill();
     await crash({ start, until }, 1.7, 0, "3000");
     start(0, "3000");
     await until(4.1);
@@ -138,7 +138,7 @@ test.for([
     const { store } = all.start();
     all.start();
     await all.until(1.5);
-    doomed.isDead = true;
+    doomed.clock.kill();
     const [status] = await all.members.done(store.jobs());
     expect([status?.processes.length, status?.running.length]).toEqual(hasProof ? [2, 0] : [3, 1]);
     await all.until(hasProof ? 2.5 : 6);
@@ -147,12 +147,12 @@ test.for([
 );
 
 test("a process that was blocked over a slot does not take its clock for wrong", async () => {
-  const { members, start, until, seconds, errors } = await world(lasting);
+  const { start, until, seconds, errors } = await world(lasting);
   start(19_000, "20000");
   start(19_000, "20000");
   const blocked = start(19_000, "20000");
   await until(0.5);
-  blocked.blockedUntil = members.clock.now() + 13_000;
+  blocked.clock.block(13_000);
   await until(14);
   expect([seconds(), errors]).toEqual([[20], []]);
 });

@@ -1,7 +1,8 @@
 import { RaftError } from "@quorate/core";
-import type { Clock, Timer } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { Activity, RawStore, RawWatch } from "@quorate/store";
+import { ProcessClock } from "../../runtime/test/process-clock.ts";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
@@ -20,31 +21,29 @@ export class TestProcess {
   /** How long the answer to a call, or a change of a watch, takes. */
   callMs = 0;
   isCut = false;
-  /** Its timers and calls end, and nobody is told. */
-  isDead = false;
-  /** Until when its event loop is blocked. Then its timers run first, and answers arrive later. */
-  blockedUntil = -Infinity;
+  /** Kills or blocks the process. After a block its timers run first, and answers arrive later. */
+  readonly clock: ProcessClock;
   /** The names of the calls that it has made. */
   readonly calls: string[] = [];
   readonly holds: Activity[] = [];
-  readonly timers: Set<Timer> = new Set();
   readonly watches: Set<RawWatch> = new Set();
   readonly store: Store;
   readonly platform: StorePlatform;
-  readonly #clock: Clock;
+  readonly #networkClock: Clock;
 
   constructor(
     members: Members,
     zero: number,
     parts: Pick<StorePlatform, "random" | "jobs" | "processes" | "warn">,
   ) {
-    const clock = (this.#clock = members.clock);
+    const clock = (this.clock = new ProcessClock(members.clock));
+    this.#networkClock = members.clock;
     const platform: StorePlatform = {
       clock: {
         now: () => clock.now(),
         wall: () => clock.now() - zero + this.aheadMs,
-        setTimer: (ms, callback) => this.#setTimer(ms, callback),
-        defer: (callback) => clock.defer(() => this.isDead || callback()),
+        setTimer: (ms, callback) => clock.setTimer(ms, callback),
+        defer: (callback) => clock.defer(callback),
       },
       encodeText: String,
       decodeText: String,
@@ -57,17 +56,6 @@ export class TestProcess {
     };
     this.platform = platform;
     this.store = storeOn(platform, this.#over(members.leader.store));
-  }
-
-  #setTimer(ms: number, callback: () => void): Timer {
-    const timer = this.#clock.setTimer(ms, () => {
-      this.timers.delete(timer);
-      const blockedMs = this.blockedUntil - this.#clock.now();
-      if (blockedMs > 0) this.#clock.setTimer(blockedMs, callback);
-      else if (!this.isDead) callback();
-    });
-    this.timers.add(timer);
-    return { cancel: () => void (this.timers.delete(timer) && timer.cancel()) };
   }
 
   #over(store: RawStore): RawStore {
@@ -107,10 +95,10 @@ export class TestProcess {
   }
 
   async #travel(): Promise<void> {
-    const blockedMs = this.blockedUntil - this.#clock.now();
+    const { blockedMs } = this.clock;
     const waitMs = blockedMs > 0 ? blockedMs + 10 : this.callMs / 2;
-    if (waitMs > 0) await new Promise<void>((end) => void this.#clock.setTimer(waitMs, end));
-    if (this.isDead) await forever();
+    if (waitMs > 0) await new Promise<void>((end) => void this.#networkClock.setTimer(waitMs, end));
+    if (this.clock.isDead) await forever();
   }
 }
 
@@ -156,7 +144,7 @@ export async function world(options: JobOptions = {}, work: JobWork = () => {}):
         warn: (error) => void self.errors.push(String(error)),
         processes: {
           self: String(by),
-          isGone: (other) => self.hasProof && all[Number(other)]?.isDead === true,
+          isGone: (other) => self.hasProof && all[Number(other)]?.clock.isDead === true,
         },
         jobs: {
           process: `p${by}`,

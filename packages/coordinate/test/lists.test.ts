@@ -66,7 +66,8 @@ test("semaphores, leaders, presence and leases are listed", async () => {
   expect((await call(store.leaders())).items).toMatchObject([
     { name: "mailer", holders: [{ process: "p0", priority: 2 }], waiterCount: 2 },
   ]);
-  last.isDead = made.hasProof = true;
+  last.clock.kill();
+  made.hasProof = true;
   expect((await call(store.presence())).items).toMatchObject([
     {
       name: "api",

@@ -13,7 +13,7 @@ const stateMachine: StateMachine<undefined, undefined> = {
 };
 
 function joined(world: Instances, count: number): Promise<Member[]> {
-  const all = Array.from({ length: count }, () => world.start({ stateMachine }).instance.joined);
+  const all = Array.from({ length: count }, () => world.spawn({ stateMachine }).instance.joined);
   return world.done(Promise.all(all));
 }
 

@@ -16,7 +16,7 @@ async function yielding(world: World): Promise<Process> {
   world.split([]);
   world.discover = () => [older.address];
   await world.until(() => kindsOf(younger).includes("yielded"));
-  world.kill(older);
+  world.kill(older.pid);
   await world.run(100);
   return younger;
 }
@@ -36,7 +36,7 @@ test("a close or an abort at any operation of the disk ends a start, and leaves 
       };
       const end = await world.done(one.instance.joined).then(() => "joined", String);
       expect(end).toMatch(new RegExp(`joined|${code}`));
-      await world.stop([one]);
+      await world.leave([one]);
       await world.run(100);
       expect(world.clock.timerCount).toBe(0);
       await world.joined(1, { expect: 1, disk: disk.afterKill() });
@@ -54,7 +54,7 @@ longTest(
       assert(first !== undefined, "there are three");
       await world.until(() => disk.isDead || first.replica !== undefined, 50);
       isHit = disk.isDead;
-      all.push(...world.add(1, { disk: world.kill(first) }));
+      all.push(...world.add(1, { disk: world.kill(first.pid).main }));
       await world.until(() => all.every(({ replica }) => replica !== undefined), 50);
       await world.write(all[2], "a");
       expect([await world.read(all[0]), await world.read(all[1])]).toEqual(["a", "a"]);
@@ -70,13 +70,13 @@ test("a close does not wait for the answer of a leader that has fallen silent", 
     if (kind === "join") world.split([leader?.address ?? ""]);
   };
   await world.run(1000);
-  expect(await world.stop(joiner ? [joiner] : [])).toBeLessThan(100);
+  expect(await world.leave(joiner ? [joiner] : [])).toBeLessThan(100);
 });
 
 test("the last of those that will return does not wait for a leader", async () => {
   const world = new World();
   for (const one of await world.joined(3, { dataDirLasts: true })) {
-    expect(await world.stop([one])).toBeLessThan(1000);
+    expect(await world.leave([one])).toBeLessThan(1000);
     await world.run(3000);
   }
 });
@@ -104,7 +104,7 @@ test("a listener that throws keeps no event from the others", async () => {
   replicaOf(one).subscribe(({ kind }) => kinds.push(kind));
   one.disk.intercept = () => "fail";
   await expect(world.write(one, "a")).rejects.toThrow("the listener is sound");
-  await world.stop([one]);
+  await world.leave([one]);
   expect(kinds).toContain("failed");
 });
 
@@ -136,7 +136,7 @@ longTest(
         disk.intercept = (operation) => (operation.number === number ? "kill-before" : undefined);
         await world.until(() => disk.isDead || commitIndex() > 0, 100);
         if (commitIndex() > 0) break;
-        world.kill(at(all, place));
+        world.kill(at(all, place).pid);
         const rest = [at(all, 1 - place), ...world.add(1, { expect: 2 })];
         await world.until(() => rest.every(({ replica }) => replica !== undefined), 250);
       }
@@ -151,7 +151,7 @@ test("one that was free to go with its seat hands that to a newcomer before it c
   await world.write(old, "a");
   await world.done(old.instance.leave());
   const [next] = await world.joined(1);
-  await world.stop([old]);
+  await world.leave([old]);
   await world.write(next, "b");
   expect(await world.read(next)).toBe("ab");
 });
@@ -160,7 +160,7 @@ test("a local leaver that reaches no majority holds up its process for less than
   const world = new World();
   const pool = { hasFreeLog: async () => false, exchange: async () => {} };
   const two = await world.joined(2, { expect: 2, pool });
-  world.kill(at(two, 1));
+  world.kill(at(two, 1).pid);
   const beganAt = world.clock.now();
   await world.done(at(two, 0).instance.leave());
   expect(world.clock.now() - beganAt).toBeLessThan(1000);

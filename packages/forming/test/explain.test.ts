@@ -44,19 +44,19 @@ class Watched extends Instances {
 
   /** Starts one instance for each letter, which is its zone. */
   async join(zones: string): Promise<Process[]> {
-    const all = zones.split("").map((zone) => this.start({ stateMachine, zone }));
+    const all = zones.split("").map((zone) => this.spawn({ stateMachine, zone }));
     for (const one of all) this.running.add(one);
     await this.done(Promise.all(all.map(({ instance }) => instance.joined)));
     return all;
   }
 
-  async stop(all: readonly Process[]): Promise<void> {
-    await this.done(Promise.all(all.map(({ instance }) => instance.close())));
+  async leave(all: readonly Process[]): Promise<void> {
+    await this.stop(...all.map(({ pid }) => pid));
     for (const one of all) this.running.delete(one);
   }
 
-  crash(all: readonly Process[]): void {
-    for (const one of all) if (this.running.delete(one)) this.kill(one);
+  killAll(all: readonly Process[]): void {
+    for (const one of all) if (this.running.delete(one)) this.kill(one.pid);
   }
 
   finds(summary: string): Promise<void> {
@@ -89,12 +89,12 @@ longTest("deploys cause no warning, also when standbys that never met get all se
     [1, 2, 3],
     [1, 2, 3],
   ]);
-  await world.stop(first);
+  await world.leave(first);
   // The new leader has not heard from everybody yet.
   const zones = world.statuses.flatMap(({ forming }) => forming?.instances ?? []);
   expect(zones.filter(({ zone }) => zone === "")).toEqual([]);
   for (const old of second) {
-    await world.stop([old]);
+    await world.leave([old]);
     await world.join(
       old.replica?.status().forming?.instances.find(({ id }) => id === old.replica?.id)?.zone ?? "",
     );
@@ -113,13 +113,13 @@ longTest("a zone, then a voter, then the majority is what the next loss costs", 
     { message: expect.stringContaining('the zone "a"') as unknown, remedy: "Use a third zone." },
   ]);
 
-  world.crash(all.slice(0, 1));
+  world.killAll(all.slice(0, 1));
   await world.finds("info instance_silent");
   expect(world.summary).toEqual(["info instance_silent", "info no_spare_voter"]);
   await world.finds("warning no_spare_voter");
   expect(world.findings[0]?.remedy).toBe("Start another instance.");
 
-  world.crash(all.slice(1, 2));
+  world.killAll(all.slice(1, 2));
   await world.finds("error instance_stranded");
   expect(world.summary).toEqual(["error no_majority", "error instance_stranded"]);
   expect(world.findings[1]?.remedy).toMatch(/^Bring them back.*QUORATE_ON_LOSS=continue\.$/);

@@ -51,7 +51,7 @@ test("an idle group sends and wakes seldom, finds no trouble in that, and moves 
   expect(rates).toEqual([23, 8, 0, 6, 12, 0, 1, 5, 0]);
   expect([...codes]).toEqual([]);
 
-  expect(await world.stop([at(followers, 0)])).toBeLessThan(300);
+  expect(await world.leave([at(followers, 0)])).toBeLessThan(300);
   expect(seatsOf(leader)).toMatch(/^5\+/);
   expect(
     all.flatMap(({ warnings }) => warnings).filter(({ reason }) => !reason.includes("founded")),

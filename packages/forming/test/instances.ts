@@ -1,13 +1,14 @@
 import { assert, hexOf, type NodeId, RaftError } from "@quorate/core";
 import type { FormingEvent, Network, Peer, Replica } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
-import { MemoryDisk } from "@quorate/wal/testing";
+import { LoopbackHub } from "@quorate/runtime/testing";
+import type { MemoryDisk } from "@quorate/wal/testing";
+import type { MemoryDisks } from "../../runtime/test/memory-disks.ts";
+import { MemoryGroup, type MemoryProcess } from "../../runtime/test/memory-group.ts";
 import { Instance } from "../src/instance.ts";
 import { decodeQuestion, type Question } from "../src/messages.ts";
 import type { InstanceOptions } from "../src/options.ts";
 import type { Endpoint } from "../src/ports.ts";
 import { times } from "../src/rules/limits.ts";
-import { VirtualTime } from "../../runtime/test/virtual-time.ts";
 
 /** What a test chooses for an instance. */
 export type Chosen<Query, Answer> = Pick<InstanceOptions<Query, Answer>, "stateMachine"> &
@@ -15,6 +16,8 @@ export type Chosen<Query, Answer> = Pick<InstanceOptions<Query, Answer>, "stateM
 
 /** One process. */
 export interface Started<Query, Answer> {
+  /** Names the process to `stop` and `kill`. The node id of its replica is chosen by the group. */
+  readonly pid: number;
   readonly address: string;
   readonly instance: Instance<Query, Answer>;
   readonly disk: MemoryDisk;
@@ -24,8 +27,8 @@ export interface Started<Query, Answer> {
   replica: Replica<Query, Answer> | undefined;
 }
 
-/** Instances in one thread that find one another by address, on a clock that a test moves. */
-export class Instances extends VirtualTime {
+/** Instances that find one another by address. Each group that they found gets a hub of its own. */
+export class Instances extends MemoryGroup<Started<unknown, unknown>, [Chosen<unknown, unknown>]> {
   /** What discovery tells the instance at an address. */
   discover: (asker: string) => readonly string[] = () => [...this.#listening.keys()];
   /** How many questions were asked. Each would take a connection of its own. */
@@ -40,54 +43,26 @@ export class Instances extends VirtualTime {
   #startCount = 0;
 
   constructor() {
-    super(new ManualClock());
-  }
-
-  start<Query, Answer>(chosen: Chosen<Query, Answer>): Started<Query, Answer> {
-    const number = ++this.#startCount;
-    const { address = `host-${number}:7001`, disk = new MemoryDisk() } = chosen;
-    const [events, warnings]: [FormingEvent[], RaftError[]] = [[], []];
-    const instance = new Instance({
-      clusterId: "test",
-      clock: this.clock,
-      random: new SeededRandom(number),
-      segmentBytes: 16 * 1024,
-      flightRecorderBytes: 0,
-      ...chosen,
-      disk,
-      endpoint: this.#endpoint(address),
-      onForming: (event) => events.push(event),
-      warn: (error) => warnings.push(error),
+    super((process, chosen) => this.#open(process, chosen), {
+      close: ({ instance }) => instance.close(),
     });
-    const started: Started<Query, Answer> = {
-      address,
-      instance,
-      disk,
-      events,
-      warnings,
-      replica: undefined,
-    };
-    instance.joined.then(
-      (replica) => (started.replica = replica),
-      () => {},
-    );
-    return started;
   }
 
-  /** Ends a process without a word to the others, and returns what is on its disk. */
-  kill({
-    address,
-    instance,
-    disk,
-  }: Pick<Started<never, unknown>, "address" | "disk"> & {
-    instance: { close(): Promise<void> };
-  }): MemoryDisk {
+  /** Starts an instance in a new process, and does not wait until it has joined. */
+  spawn<Query, Answer>(chosen: Chosen<Query, Answer>): Started<Query, Answer> {
+    const pid = ++this.#startCount;
+    void this.launch(pid, chosen);
+    return this.node(pid) as Started<Query, Answer>;
+  }
+
+  /** Kills a process, and frees its address. */
+  override kill(pid: number): MemoryDisks {
+    const { address } = this.node(pid);
     const node = this.#nodes.get(address);
     this.#listening.delete(address);
     this.#nodes.delete(address);
     node?.hub.kill(node.id);
-    void instance.close();
-    return disk.afterKill();
+    return super.kill(pid);
   }
 
   /** The instance that says it is at `address` answers only at `to` from now on, and asks nobody. */
@@ -119,6 +94,39 @@ export class Instances extends VirtualTime {
 
   override run(ms: number, stepMs = 50): Promise<void> {
     return super.run(ms, stepMs);
+  }
+
+  #open(process: MemoryProcess, chosen: Chosen<unknown, unknown>): Started<unknown, unknown> {
+    const { id: pid, clock, random, disks } = process;
+    const { address = `host-${pid}:7001`, disk = disks.main } = chosen;
+    disks.main = disk;
+    const [events, warnings]: [FormingEvent[], RaftError[]] = [[], []];
+    const instance = new Instance({
+      clusterId: "test",
+      clock,
+      random,
+      segmentBytes: 16 * 1024,
+      flightRecorderBytes: 0,
+      ...chosen,
+      disk,
+      endpoint: this.#endpoint(address),
+      onForming: (event) => events.push(event),
+      warn: (error) => warnings.push(error),
+    });
+    const started: Started<unknown, unknown> = {
+      pid,
+      address,
+      instance,
+      disk,
+      events,
+      warnings,
+      replica: undefined,
+    };
+    instance.joined.then(
+      (replica) => (started.replica = replica),
+      () => {},
+    );
+    return started;
   }
 
   #reaches(one: string, other: string): boolean {

@@ -36,17 +36,17 @@ test("the state outlives a deploy of all instances at once, and of the only one"
   const old = await world.joined(3);
   await world.write(old[0], "a");
   const next = await world.joined(3);
-  expect(await world.stop(old)).toBeLessThan(1000);
+  expect(await world.leave(old)).toBeLessThan(1000);
   await world.write(next[0], "b");
   await world.run(1000);
   expect(seatsOf(next[0])).toBe("3+0");
-  expect(await world.stop(next.slice(1))).toBeLessThan(1000);
+  expect(await world.leave(next.slice(1))).toBeLessThan(1000);
   const [last] = await world.joined(1);
-  expect(await world.stop(next.slice(0, 1))).toBeLessThan(1000);
+  expect(await world.leave(next.slice(0, 1))).toBeLessThan(1000);
   await world.write(last, "c");
   await world.run(1000);
   expect([await world.read(last), seatsOf(last)]).toEqual(["abc", "1+0"]);
-  expect(await world.stop(last ? [last] : [])).toBeLessThan(1000);
+  expect(await world.leave(last ? [last] : [])).toBeLessThan(1000);
 });
 
 longTest("seven instances have five voters, and outlive three deaths in turn", async () => {
@@ -58,7 +58,7 @@ longTest("seven instances have five voters, and outlive three deaths in turn", a
   for (let death = 0; death < 3; death++) {
     const [dead] = votersIn(all);
     assert(dead !== undefined, "somebody votes");
-    world.kill(dead);
+    world.kill(dead.pid);
     all = all.filter((one) => one !== dead);
     await world.run(15_000);
     seats.push(`${votersIn(all).length} of ${replicaOf(all[0]).status().voters.length}`);
@@ -72,7 +72,7 @@ test("all stop at once, and return with their folders", async () => {
   const world = new World();
   const old = await world.joined(3);
   await world.write(old[0], "a");
-  expect(await world.stop(old)).toBeLessThan(1000);
+  expect(await world.leave(old)).toBeLessThan(1000);
   const next = old.flatMap(({ disk }) => world.add(1, { disk }));
   await world.until(() => next.every(({ replica }) => replica !== undefined));
   expect(await world.read(next[0])).toBe("a");
@@ -103,7 +103,7 @@ longTest(
     const world = new World();
     const [survivor, ...dead] = await world.joined(3);
     await world.write(survivor, "a");
-    for (const one of dead) world.kill(one);
+    for (const one of dead) world.kill(one.pid);
     const waiting = world.add(3);
     await world.run(70_000);
     expect(waiting.flatMap(kindsOf)).toEqual([]);
@@ -142,7 +142,7 @@ longTest("the table of members stays small, and no id is given twice", async () 
   const all = await world.joined(3);
   for (let deploy = 0; deploy < 40; deploy++) {
     all.push(...(await world.joined(1)));
-    await world.stop(all.splice(0, 1));
+    await world.leave(all.splice(0, 1));
   }
   await world.run(1000);
   const { members, removed } = replicaOf(all[0]).members.list();

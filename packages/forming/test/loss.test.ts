@@ -15,7 +15,7 @@ test("voters that return with their folders join the group that has gone on with
   const world = new World();
   const [survivor, ...dead] = await world.joined(3, continuing);
   await world.write(survivor, "a");
-  const disks = dead.map((one) => world.kill(one));
+  const disks = dead.map((one) => world.kill(one.pid).main);
   await world.until(() => kindsOf(survivor).length === 4, 100);
   await world.write(survivor, "b");
   const back = disks.flatMap((disk) => world.add(1, { disk }));
@@ -52,7 +52,7 @@ longTest("an instance that has joined without a snapshot can continue", async ()
   const old = await world.joined(3);
   await world.write(old[0], "a");
   const [joiner] = await world.joined(1, continuing);
-  for (const one of old) world.kill(one);
+  for (const one of old) world.kill(one.pid);
   await world.until(() => kindsOf(joiner).length === 3, 100);
   await world.write(joiner, "b");
   expect(await world.read(joiner)).toBe("ab");
@@ -61,7 +61,7 @@ longTest("an instance that has joined without a snapshot can continue", async ()
 test("a voter that returns without the files of its log takes a new id", async () => {
   const world = new World();
   const all = await world.joined(3);
-  const disk = world.kill(followerIn(all));
+  const disk = world.kill(followerIn(all).pid).main;
   for (const name of await disk.list()) if (/\.(wal|snap)$/.test(name)) await disk.remove(name);
   const [back] = await world.joined(1, { disk });
   expect(replicaOf(back).id).toBe(4);
@@ -85,7 +85,7 @@ test("nothing is founded if a member comes in sight while mayFound is asked", as
 longTest("a member whose removal is forgotten at once joins anew all the same", async () => {
   const world = new World();
   const all = await world.joined(3);
-  for (let count = 0; count < 33; count++) await world.stop(await world.joined(1));
+  for (let count = 0; count < 33; count++) await world.leave(await world.joined(1));
   await world.joined(1);
   const away = followerIn(all);
   const { id } = replicaOf(away);

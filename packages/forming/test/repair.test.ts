@@ -10,7 +10,7 @@ test("an instance of a group that forms itself says once that it waits for a rep
   await world.write(first, " and more");
   await world.run(1000);
   const { id } = replicaOf(last);
-  const disk = world.kill(last);
+  const disk = world.kill(last.pid).main;
   await turnBitOf(disk, "precious");
   const [again] = await world.joined(1, { address: last.address, disk });
   expect(await world.read(again)).toBe("precious and more");

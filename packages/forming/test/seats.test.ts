@@ -16,7 +16,7 @@ test("a learner that may not vote is passed over, and holds up no leaver", async
   await world.joined(1, { companion });
   const [fit] = await world.joined(1, { companion });
   await world.run(100);
-  expect(await world.stop(old)).toBeLessThan(1000);
+  expect(await world.leave(old)).toBeLessThan(1000);
   expect(replicaOf(fit).status().voters).toEqual([5]);
 });
 

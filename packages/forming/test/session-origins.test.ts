@@ -30,7 +30,7 @@ test("no session and no waiting call is carried into another group", async () =>
   const { clock, discover } = world;
   world.discover = (asker) => [asker];
   const begin = async () => {
-    const started = world.start({ stateMachine: counter(), expect: 1 });
+    const started = world.spawn({ stateMachine: counter(), expect: 1 });
     const replica = await world.done(started.instance.joined);
     // It has the same id in both groups, and its first command the same number.
     const session = await world.done(openSession(replica, { clock }));

@@ -29,7 +29,7 @@ export function newText(): StateMachine<undefined, string> {
 /** Instances that keep a text. */
 export class World extends Instances {
   add(count: number, chosen: Partial<Chosen<undefined, string>> = {}): Process[] {
-    return Array.from({ length: count }, () => this.start({ stateMachine: newText(), ...chosen }));
+    return Array.from({ length: count }, () => this.spawn({ stateMachine: newText(), ...chosen }));
   }
 
   async joined(count: number, chosen: Partial<Chosen<undefined, string>> = {}): Promise<Process[]> {
@@ -46,10 +46,10 @@ export class World extends Instances {
     return (await this.done(replicaOf(process).read(undefined))).answer;
   }
 
-  /** Stops these in good order, and returns how long that took. */
-  async stop(all: readonly Process[]): Promise<number> {
+  /** Stops these instances in good order, and returns how long that took. */
+  async leave(all: readonly Process[]): Promise<number> {
     const beganAt = this.clock.now();
-    await this.done(Promise.all(all.map(({ instance }) => instance.close())));
+    await this.stop(...all.map(({ pid }) => pid));
     return this.clock.now() - beganAt;
   }
 }

@@ -6,11 +6,11 @@ import { Cluster, found, words } from "./cluster.ts";
 async function damagedHost(directory: "catalog" | "copy", text: string): Promise<Cluster> {
   const cluster = await Cluster.start(3);
   const replica = await cluster.onAll((host) => host.replica("orders", words));
-  await cluster.run(replica.propose("precious"));
+  await cluster.done(replica.propose("precious"));
   // Damage in the last batch could be taken for a write that was torn.
   await cluster.onAll((host) => host.replica("later", words));
-  await cluster.run(replica.propose("more"));
-  await cluster.pass(2000);
+  await cluster.done(replica.propose("more"));
+  await cluster.run(2000);
   cluster.kill(3);
   const name = directory === "copy" ? found(cluster.directoriesOf(3)[0]) : directory;
   await turnBitOf(found(cluster.disksOf(3).directories.get(name)), text);
@@ -23,9 +23,9 @@ test.for([
 ] as const)("a host says once that its %s waits for a repair", async ([directory, text, told]) => {
   const cluster = await damagedHost(directory, text);
   const host = await cluster.start(3, { groups: () => words });
-  const replica = await cluster.run(host.replica("orders", words));
-  await cluster.pass(5000);
-  const { answer } = await cluster.run(replica.read(undefined, { consistency: "local" }));
+  const replica = await cluster.done(host.replica("orders", words));
+  await cluster.run(5000);
+  const { answer } = await cluster.done(replica.read(undefined, { consistency: "local" }));
   expect(answer).toEqual(["precious", "more"]);
   expect(cluster.errors).toEqual([expect.stringMatching(told)]);
   expect(cluster.errors[0]).toContain("its start waits until another member supplies");
@@ -36,7 +36,7 @@ test("a copy with an onMissing of its own tells only that", async () => {
   const places: string[] = [];
   const limits = { onMissing: ({ place }: { place: string }) => void places.push(place) };
   await cluster.start(3, { groups: () => words, limits });
-  await cluster.pass(5000);
+  await cluster.run(5000);
   expect(places).toHaveLength(1);
   expect(cluster.errors).toEqual([]);
 });

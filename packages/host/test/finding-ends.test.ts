@@ -25,10 +25,10 @@ class Scene {
       return { apply, query: () => words.query(), snapshots: words.snapshots };
     };
     const options = { stateMachine, proposalCountMax: 2, isMemoryFull: () => scene.isMemoryFull };
-    const opening = [...cluster.hosts.values()].map((host) => host.replica("a", options));
-    scene.replicas.push(...(await cluster.run(Promise.all(opening))));
-    await cluster.run(scene.leader.transferLeadership(1));
-    await cluster.pass(1000);
+    const opening = cluster.nodes.map((host) => host.replica("a", options));
+    scene.replicas.push(...(await cluster.done(Promise.all(opening))));
+    await cluster.done(scene.leader.transferLeadership(1));
+    await cluster.run(1000);
     return scene;
   }
 
@@ -38,7 +38,7 @@ class Scene {
 
   /** What the hosts say, and what each copy says by itself. */
   get codes(): FindingCode[] {
-    const ofHosts = [...this.cluster.hosts.values()].flatMap((host) => host.explain());
+    const ofHosts = this.cluster.nodes.flatMap((host) => host.explain());
     const ofCopies = this.replicas.flatMap((replica) => explain(replica.status()));
     return [...ofHosts, ...ofCopies].map(({ code }) => code);
   }
@@ -63,7 +63,7 @@ const troubles: readonly Trouble[] = [
   [
     ["loop_late"],
     async (scene) => {
-      await scene.cluster.run(scene.leader.propose("a"));
+      await scene.cluster.done(scene.leader.propose("a"));
       scene.cluster.clock.pause(3000);
       return () => {};
     },
@@ -83,7 +83,7 @@ const troubles: readonly Trouble[] = [
       scene.applyGate = new Promise((resolve) => (open = resolve));
       scene.write();
       scene.write();
-      await scene.cluster.pass(200);
+      await scene.cluster.run(200);
       void scene.leader.read(undefined, { timeoutMs: 8000 }).catch(() => {});
       return open;
     },
@@ -103,11 +103,11 @@ test.each(troubles)("%j ends with its cause", async (codes, begin) => {
   const { cluster } = scene;
   const end = await begin(scene);
   const unseen = new Set(codes);
-  await cluster.until(() => {
+  await cluster.within(10_000, () => {
     for (const code of scene.codes) unseen.delete(code);
     return unseen.size === 0;
-  }, 10_000);
+  });
   end();
-  await cluster.pass(11_000);
+  await cluster.run(11_000);
   expect(scene.codes).toEqual([]);
 });

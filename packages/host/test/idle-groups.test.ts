@@ -85,10 +85,10 @@ test("an idle leader refuses a change that would depend on a host that died mean
 
 longTest("a host that returns catches up, though nobody calls", async () => {
   const world = await idleGroup();
-  const disk = world.kill(3).get(1);
+  const disk = world.kill(3).directories.get("1");
   await world.done(world.copy(1, 2).replica.propose("missed"));
   await world.untilIdle();
-  await world.start(3);
+  await world.launch(3);
   const { journal } = await world.open(1, 3, disk && { disk });
   await expectWhole(world);
   expect(journal.commands).toEqual(["first", "missed"]);
@@ -112,7 +112,7 @@ test.for([3000, 8000])(
     const world = await idleGroup({ raft: { leaseReads: true } });
     const { replica } = world.copy(1, 1);
     await world.done(replica.read("all", { consistency: "lease" }));
-    const resume = world.pause(1);
+    const resume = world.clockOf(1).pause();
     await world.run(pauseMs, tickMs);
     await world.done(world.copy(1, 2).replica.propose("new"));
     const read = replica.read("all", { consistency: "lease" });
@@ -170,7 +170,7 @@ longTest("a voter with a higher priority takes over an idle group", async () => 
 
 longTest("a learner that is opened late joins an idle group, and is idle with it", async () => {
   const world = await idleGroup();
-  await world.start(4);
+  await world.launch(4);
   const { members } = world.copy(1, 1).replica;
   await world.done(members.add({ id: 4, address: "host 4:1", as: "learner" }));
   await world.untilIdle();
@@ -183,12 +183,12 @@ test("the last copy of a group steps down, rests, and is there when the others r
   const world = await Linked.of(3);
   const [without] = await world.timerCounts(2000);
   await world.found(1, 1);
-  const disk = world.kill(2).get(1);
+  const disk = world.kill(2).directories.get("1");
   world.kill(3);
   await world.run(6 * timeoutMs, tickMs);
   expect(world.leaderOf(1)).toBe(0);
   expect(await world.timerCounts(2000)).toEqual([without]);
-  await world.start(2);
+  await world.launch(2);
   await world.open(1, 2, disk && { disk });
   await expectWhole(world);
 });
@@ -221,7 +221,7 @@ test("a host whose event loop lags adds no transfers to its work", async () => {
   const { term } = replica.status();
   for (let count = 0; count < 4; count++) {
     await world.done(replica.propose("busy"));
-    const resume = world.pause(1);
+    const resume = world.clockOf(1).pause();
     await world.run(1.2 * timeoutMs, tickMs);
     resume();
   }
@@ -254,14 +254,14 @@ longTest(
   "a follower that is put back from an older backup stops, though nobody calls",
   async () => {
     const world = await idleGroup();
-    const disk = world.kill(3).get(1);
+    const disk = world.kill(3).directories.get("1");
     const backup = disk?.afterKill();
-    await world.start(3);
+    await world.launch(3);
     await world.open(1, 3, disk && { disk });
     await world.done(world.copy(1, 1).replica.propose("later"));
     await world.untilIdle();
     world.kill(3);
-    await world.start(3);
+    await world.launch(3);
     const { replica } = await world.open(1, 3, backup && { disk: backup });
     await world.until(() => replica.status().state === "failed", tickMs);
     expect(replica.status().failure).toContain("log_lost");

@@ -8,14 +8,14 @@ import { Cluster, found, Words, words } from "./cluster.ts";
 /** Hosts with `count` shards, each of which has the word "a". */
 async function withShards(hostCount: number, count: number, copies = 3) {
   const cluster = await Cluster.start(hostCount, { groups: () => words });
-  await cluster.pass(200);
+  await cluster.run(200);
   const shardsOn = async (host: Host): Promise<readonly Replica<undefined, string[]>[]> =>
-    (await cluster.run(host.shards("s", { count, copies, ...words }))).all;
-  const shards = await shardsOn(cluster.host(1));
-  await cluster.run(Promise.all(shards.map((shard) => shard.propose("a"))));
+    (await cluster.done(host.shards("s", { count, copies, ...words }))).all;
+  const shards = await shardsOn(cluster.node(1));
+  await cluster.done(Promise.all(shards.map((shard) => shard.propose("a"))));
   const expectWordsOn = async (id: NodeId): Promise<void> => {
-    const reads = (await shardsOn(cluster.host(id))).map((shard) => shard.read(undefined));
-    const answers = (await cluster.run(Promise.all(reads))).map(({ answer }) => answer.join());
+    const reads = (await shardsOn(cluster.node(id))).map((shard) => shard.read(undefined));
+    const answers = (await cluster.done(Promise.all(reads))).map(({ answer }) => answer.join());
     expect(answers).toEqual(Array(count).fill("a"));
   };
   return { cluster, shards, expectWordsOn };
@@ -26,7 +26,7 @@ test("a fourth host takes its share of copies and leaders, and the first removes
   await cluster.add(4);
   await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
   await cluster.until(() => cluster.leaderCounts.join() === "1,1,1,1");
-  await cluster.run(cluster.host(1).members.remove(1));
+  await cluster.done(cluster.node(1).members.remove(1));
   await cluster.until(() => cluster.copyCounts.join() === "0,4,4,4");
   await expectWordsOn(4);
   await cluster.until(() => cluster.errors.length > 0);
@@ -35,12 +35,12 @@ test("a fourth host takes its share of copies and leaders, and the first removes
 
 longTest("single copies move, and a drain is refused if no host can take them", async () => {
   const { cluster, expectWordsOn } = await withShards(2, 4, 1);
-  await cluster.run(cluster.host(2).members.drain(1));
+  await cluster.done(cluster.node(2).members.drain(1));
   await expectWordsOn(1);
-  await cluster.run(cluster.host(2).members.add({ id: 1, address: "" }));
+  await cluster.done(cluster.node(2).members.add({ id: 1, address: "" }));
   await cluster.until(() => cluster.copyCounts.join() === "2,2");
   await cluster.onAll((host) => host.replica("both", words));
-  await expect(cluster.run(cluster.host(2).members.drain(1))).rejects.toThrow(
+  await expect(cluster.done(cluster.node(2).members.drain(1))).rejects.toThrow(
     'no other host can take the copy of the group "both": add a host first',
   );
 });
@@ -52,20 +52,20 @@ longTest("groups grow as hosts come, and a dead host's copies are made anew", as
   cluster.kill(1);
   await cluster.until(() => cluster.errors.length === 3);
   expect(cluster.errors[0]).toContain("call members.remove(1) if it is lost");
-  await cluster.run(cluster.host(2).members.remove(1));
+  await cluster.done(cluster.node(2).members.remove(1));
   expect(cluster.copyCounts).toEqual([4, 4, 4]);
   await expectWordsOn(3);
 });
 
 longTest("seven hosts have five voters, also after two of them are removed", async () => {
   const { cluster } = await withShards(7, 1);
-  await cluster.pass(2000);
-  for (const id of [1, 2]) await cluster.run(cluster.host(7).members.remove(id));
-  await cluster.pass(2000);
+  await cluster.run(2000);
+  for (const id of [1, 2]) await cluster.done(cluster.node(7).members.remove(id));
+  await cluster.run(2000);
   // Three of the five that are left are a majority only if all five vote.
   for (const id of [3, 4]) cluster.kill(id);
-  await cluster.run(cluster.host(7).replica("new", words));
-  const { groups } = cluster.host(7).status();
+  await cluster.done(cluster.node(7).replica("new", words));
+  const { groups } = cluster.node(7).status();
   expect(groups.map(({ name }) => name)).toEqual(["s/0", "new"]);
 });
 
@@ -76,10 +76,10 @@ longTest("a host that returns leads again, and a transfer by the program stays",
   await cluster.start(3);
   await cluster.until(() => cluster.leaderCounts.join() === "2,2,2");
   // Idle, so that the transfer is the first that its target hears for long.
-  await cluster.pass(3000);
+  await cluster.run(3000);
   const led = found(shards.find((shard) => shard.status().leader === 1));
-  await cluster.run(led.transferLeadership(2));
-  await cluster.pass(30_000);
+  await cluster.done(led.transferLeadership(2));
+  await cluster.run(30_000);
   expect(cluster.leaderCounts).toEqual([1, 3, 2]);
 });
 
@@ -89,17 +89,19 @@ longTest("a plain state machine gets no entry twice when its copy returns", asyn
   Object.assign(plain, { snapshots: undefined });
   const ask = (name: string, own: Words) =>
     cluster.onAll((host) => host.replica(name, host.id === 1 ? { stateMachine: own } : words));
-  await cluster.pass(200);
+  await cluster.run(200);
   for (const replica of [await ask("a", restorable), await ask("b", plain)]) {
-    await cluster.run(replica.propose("a"));
+    await cluster.done(replica.propose("a"));
   }
   await cluster.until(() => restorable.words.length + plain.words.length === 2);
-  const { members } = cluster.host(2);
-  await cluster.run(members.drain(1));
-  await cluster.run(members.add({ id: 1, address: "" }));
-  await expect(cluster.run(members.drain(2, { timeoutMs: 5000 }))).rejects.toThrow('the group "b"');
+  const { members } = cluster.node(2);
+  await cluster.done(members.drain(1));
+  await cluster.done(members.add({ id: 1, address: "" }));
+  await expect(cluster.done(members.drain(2, { timeoutMs: 5000 }))).rejects.toThrow(
+    'the group "b"',
+  );
   expect([restorable.words, plain.words]).toEqual([["a"], ["a"]]);
-  const { groups } = cluster.host(1).status();
+  const { groups } = cluster.node(1).status();
   expect(groups.map(({ state }) => state)).toEqual(["running", "elsewhere"]);
   expect(cluster.errors).toEqual([expect.stringContaining("has the state of an earlier copy")]);
 });
@@ -108,14 +110,14 @@ longTest("moves converge wherever a host dies among them", async () => {
   for (let turnCount = 0; turnCount < 60; turnCount += 6) {
     const { cluster, expectWordsOn } = await withShards(3, 2);
     await cluster.add(4);
-    const draining = Promise.allSettled([cluster.host(2).members.drain(1)]);
+    const draining = Promise.allSettled([cluster.node(2).members.drain(1)]);
     let turns = 0;
     await cluster.until(() => turns++ >= turnCount);
     const victim = turnCount % 12 === 0 ? 4 : 1;
     cluster.kill(victim);
-    await cluster.pass(3000);
+    await cluster.run(3000);
     await cluster.start(victim);
-    expect(await cluster.run(draining)).toMatchObject([{ status: "fulfilled" }]);
+    expect(await cluster.done(draining)).toMatchObject([{ status: "fulfilled" }]);
     await cluster.until(() => cluster.copyCounts.join() === "0,2,2,2");
     await expectWordsOn(1);
     expect(cluster.errors).toEqual([]);
@@ -127,10 +129,10 @@ longTest(
   async () => {
     const cluster = await Cluster.start(4, { groups: () => words });
     cluster.kill(4);
-    const asking = cluster.host(1).shards("s", { count: 4, ...words });
-    await cluster.pass(1000);
+    const asking = cluster.node(1).shards("s", { count: 4, ...words });
+    await cluster.run(1000);
     await cluster.start(4);
-    await cluster.run(asking);
+    await cluster.done(asking);
     await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
     expect(cluster.directoriesOf(4)).toEqual(["group-2-4", "group-3-4", "group-4-4"]);
   },

@@ -9,7 +9,7 @@ async function withCarts(hostCount: number): Promise<Cluster> {
   const cluster = await Cluster.start(hostCount);
   await cluster.onAll((host) => host.shards("carts", carts));
   await cluster.until(() => cluster.leaderCounts.every((count) => count === 12 / hostCount));
-  await cluster.pass(5000);
+  await cluster.run(5000);
   return cluster;
 }
 
@@ -19,7 +19,7 @@ function said(host: Host): string[] {
 
 test("idle hosts have no findings, and looking at them wakes no group", async () => {
   const cluster = await withCarts(4);
-  const host = cluster.host(1);
+  const host = cluster.node(1);
   let frameCount = 0;
   const copies: (() => number)[] = [];
   host.inspector.followCopies(({ replica }) => {
@@ -28,8 +28,8 @@ test("idle hosts have no findings, and looking at them wakes no group", async ()
     return () => {};
   });
   for (let look = 0; look < 3; look++) {
-    expect([...cluster.hosts.values()].flatMap(said)).toEqual([]);
-    await cluster.pass(4000);
+    expect(cluster.nodes.flatMap(said)).toEqual([]);
+    await cluster.run(4000);
   }
   expect(copies.reduce((sum, count) => sum + count(), 0)).toBe(frameCount);
 
@@ -45,22 +45,22 @@ test("hosts that are down are told once, with what that costs", async () => {
   const cluster = await withCarts(3);
   const names = '12 groups ("carts/0", "carts/1", "carts/2" and 9 more)';
   cluster.kill(3);
-  await cluster.pass(6000);
-  expect(said(cluster.host(1))).toEqual([
+  await cluster.run(6000);
+  expect(said(cluster.node(1))).toEqual([
     `warning host_down: Host 1 does not hear from host 3. That leaves ${names} without a spare copy.`,
   ]);
   cluster.kill(2);
-  await cluster.pass(6000);
-  expect(said(cluster.host(1))).toEqual([
+  await cluster.run(6000);
+  expect(said(cluster.node(1))).toEqual([
     `error host_down: Host 1 does not hear from hosts 2, 3. That leaves ${names} without a majority.`,
     expect.stringMatching(/^error catalog_unavailable: Host 1 hears 1 of the catalog's 3 voters/),
   ]);
-  expect([false, true].map((isLocal) => cluster.host(1).inspector.isReady(isLocal))).toEqual([
+  expect([false, true].map((isLocal) => cluster.node(1).inspector.isReady(isLocal))).toEqual([
     false,
     true,
   ]);
-  await cluster.run(cluster.host(1).close());
-  expect(said(cluster.host(1))).toEqual(["error replica_closed: Host 1 is closed."]);
+  await cluster.done(cluster.node(1).close());
+  expect(said(cluster.node(1))).toEqual(["error replica_closed: Host 1 is closed."]);
 });
 
 test("copies that wait for a state machine are told there, and missed by the others", async () => {
@@ -70,15 +70,15 @@ test("copies that wait for a state machine are told there, and missed by the oth
   expect(said(host).at(-1)).toMatch(
     /^info copy_unclaimed: Host 3 has no state machine for 12 groups/,
   );
-  await cluster.pass(6000);
+  await cluster.run(6000);
   expect(said(host)).toEqual([expect.stringMatching(/^warning copy_unclaimed/)]);
-  expect(said(cluster.host(1))).toEqual([
+  expect(said(cluster.node(1))).toEqual([
     expect.stringMatching(
       /^warning peer_unreachable: .* not connected to host 3.* concerns 12 groups/,
     ),
   ]);
-  await cluster.run(host.shards("carts", carts));
-  await cluster.until(() => [...cluster.hosts.values()].flatMap(said).length === 0);
+  await cluster.done(host.shards("carts", carts));
+  await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
 });
 
 test("copies that have failed alike are one finding", async () => {
@@ -94,9 +94,9 @@ test("copies that have failed alike are one finding", async () => {
       stateMachine: () => (host.id === 2 ? new Broken() : new Words()),
     }),
   );
-  await cluster.run(Promise.allSettled(shards.all.map((shard) => shard.propose("a"))));
-  await cluster.pass(6000);
-  expect(said(cluster.host(2))).toEqual([
+  await cluster.done(Promise.allSettled(shards.all.map((shard) => shard.propose("a"))));
+  await cluster.run(6000);
+  expect(said(cluster.node(2))).toEqual([
     expect.stringMatching(/^error replica_failed: On host 2, the copies of 4 groups.*no such cart/),
   ]);
 });
@@ -104,10 +104,10 @@ test("copies that have failed alike are one finding", async () => {
 test("a drain without room is told, then its moves, and a move that takes long is a warning", async () => {
   const cluster = await Cluster.start(4);
   await cluster.onAll((host) => host.replica("orders", { ...words, hosts: [1, 2, 3] }));
-  const host = cluster.host(1);
+  const host = cluster.node(1);
   cluster.kill(4);
   void host.members.drain(3, { timeoutMs: 600_000 }).catch(() => {});
-  await cluster.pass(3000);
+  await cluster.run(3000);
   expect(said(host)).toEqual([
     "warning host_down: Host 1 does not hear from host 4. No group is at risk.",
     expect.stringMatching(
@@ -116,22 +116,22 @@ test("a drain without room is told, then its moves, and a move that takes long i
   ]);
   // A directory that is never made holds the move up.
   await cluster.start(4, { groups: () => words });
-  (cluster.disks.get(4) ?? expect.unreachable()).open = () => new Promise(() => {});
+  cluster.disksOf(4).open = () => new Promise(() => {});
   await cluster.until(() => host.status().groups[0]?.isMoving === true);
   expect(host.status().hosts.map(({ moves }) => moves)).toEqual([0, 0, 1, 1]);
   const what = 'move_under_way: A copy of the group "orders" is moving from host 3 to host 4';
   expect(said(host)).toEqual([`info ${what}.`]);
-  await cluster.pass(61_000);
+  await cluster.run(61_000);
   expect(said(host)).toEqual([`warning ${what}, and overdue.`]);
 });
 
 test("a spread that the program has made uneven is told", async () => {
   const cluster = await Cluster.start(2);
   const create = (name: string): Promise<unknown> =>
-    cluster.host(1).replica(name, { ...words, hosts: [1] });
-  await cluster.run(Promise.all("abcdefgh".split("").map(create)));
-  await cluster.pass(3000);
-  expect(said(cluster.host(2))).toEqual([
+    cluster.node(1).replica(name, { ...words, hosts: [1] });
+  await cluster.done(Promise.all("abcdefgh".split("").map(create)));
+  await cluster.run(3000);
+  expect(said(cluster.node(2))).toEqual([
     expect.stringMatching(
       /^info copies_not_spread: Host 1 has 8 copies and host 2 has 0.* hosts\.$/,
     ),
@@ -141,15 +141,15 @@ test("a spread that the program has made uneven is told", async () => {
 test("a host that comes back empty is told how hosts are replaced, and that advice works", async () => {
   const cluster = await withCarts(3);
   cluster.kill(3);
-  cluster.disks.delete(3);
+  cluster.wipe(3);
   await cluster.start(3);
-  await cluster.pass(13_000);
+  await cluster.run(13_000);
   const steps =
     /new id, an empty data directory and `join: true`.*members\.add.*members\.remove\(3\)/;
   const advice = (id: number): string[] => [
     ...cluster.errors.filter((error) => error.startsWith(`${id} `)),
     ...cluster
-      .host(id)
+      .node(id)
       .explain()
       .map(({ message, remedy }) => `${message} ${remedy}`),
   ];
@@ -157,15 +157,15 @@ test("a host that comes back empty is told how hosts are replaced, and that advi
 
   cluster.kill(3);
   await cluster.add(4, { groups: () => words });
-  await cluster.run(cluster.host(1).members.remove(3));
-  await cluster.until(() => [...cluster.hosts.values()].flatMap(said).length === 0);
+  await cluster.done(cluster.node(1).members.remove(3));
+  await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
   expect(cluster.copyCounts).toEqual([12, 12, 12]);
 });
 
 test("a host that was not started to join is told the option, and no flag of the command", async () => {
   const cluster = await withCarts(3);
   const host = await cluster.start(4, { join: false, voters: [1, 2, 3, 4] });
-  await cluster.pass(13_000);
+  await cluster.run(13_000);
   const advice = [...cluster.errors, JSON.stringify(host.explain())].join();
   expect(advice).toContain("`join: true`");
   expect(advice).not.toMatch(/quorate member|--join/);

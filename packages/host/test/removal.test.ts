@@ -10,9 +10,9 @@ import { Cluster, found, Words, words } from "./cluster.ts";
 async function withGroup(limits: GroupLimits = {}) {
   const options = { ...words, ...limits };
   const cluster = await Cluster.start(5, { groups: () => options });
-  const old = await cluster.run(cluster.host(4).replica("a", { ...options, hosts: [3, 4, 5] }));
-  await cluster.run(old.propose("old"));
-  await cluster.pass(500);
+  const old = await cluster.done(cluster.node(4).replica("a", { ...options, hosts: [3, 4, 5] }));
+  await cluster.done(old.propose("old"));
+  await cluster.run(500);
   return { cluster, old };
 }
 
@@ -20,30 +20,30 @@ test("a removal waits for a majority of the copies that is cut off, and then goe
   const { cluster, old } = await withGroup();
   for (const near of [1, 2, 3]) for (const far of [4, 5]) cluster.hub.cut(near, far);
   for (const id of [1, 2]) {
-    await expect(cluster.run(cluster.host(id).remove("a", { timeoutMs: 4000 }))).rejects.toThrow(
+    await expect(cluster.done(cluster.node(id).remove("a", { timeoutMs: 4000 }))).rejects.toThrow(
       'deadline_exceeded: waited 4000 ms for hosts 4, 5 to stop the group "a"',
     );
   }
-  const early = cluster.host(1).replica("a", { ...words, timeoutMs: 6000 });
-  await expect(cluster.run(early)).rejects.toMatchObject({ code: "unavailable" });
+  const early = cluster.node(1).replica("a", { ...words, timeoutMs: 6000 });
+  await expect(cluster.done(early)).rejects.toMatchObject({ code: "unavailable" });
   expect(cluster.errors).toContainEqual(expect.stringContaining("a removal waits for hosts 4, 5"));
 
-  const successor = cluster.host(1).replica("a", words);
+  const successor = cluster.node(1).replica("a", words);
   for (const id of [4, 5]) cluster.hub.rejoin(id);
-  const fresh = await cluster.run(successor);
+  const fresh = await cluster.done(successor);
   await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
-  expect((await cluster.run(fresh.read(undefined))).answer).toEqual([]);
+  expect((await cluster.done(fresh.read(undefined))).answer).toEqual([]);
 });
 
 longTest("a group whose majority is lost is removed once its hosts are", async () => {
   const { cluster } = await withGroup();
   for (const id of [4, 5]) cluster.kill(id);
-  const host = cluster.host(1);
-  const remove = () => cluster.run(host.remove("a", { timeoutMs: 6000 }));
+  const host = cluster.node(1);
+  const remove = () => cluster.done(host.remove("a", { timeoutMs: 6000 }));
   await expect(remove()).rejects.toThrow("call members.remove for each");
-  await cluster.run(host.members.remove(4));
+  await cluster.done(host.members.remove(4));
   await expect(remove()).rejects.toThrow("for host 5 to stop");
-  await cluster.run(host.members.remove(5));
+  await cluster.done(host.members.remove(5));
   await remove();
   expect(cluster.copyCounts).toEqual([0, 0, 0]);
 });
@@ -51,21 +51,21 @@ longTest("a group whose majority is lost is removed once its hosts are", async (
 longTest("a leader that is cut off answers no lease read once its group is removed", async () => {
   const { cluster, old } = await withGroup({ raft: { leaseReads: true } });
   // A host without a copy need not be told that the group has leases.
-  await cluster.run(cluster.host(1).replica("a", words));
-  await cluster.run(old.transferLeadership(4));
-  await cluster.run(old.propose("lease"));
-  await cluster.run(old.read(undefined));
+  await cluster.done(cluster.node(1).replica("a", words));
+  await cluster.done(old.transferLeadership(4));
+  await cluster.done(old.propose("lease"));
+  await cluster.done(old.read(undefined));
   for (const other of [1, 2, 3, 5]) cluster.hub.cut(4, other);
-  await cluster.run(cluster.host(1).remove("a"));
+  await cluster.done(cluster.node(1).remove("a"));
   const read = old.read(undefined, { consistency: "lease", timeoutMs: 500 });
-  await expect(cluster.run(read)).rejects.toBeInstanceOf(RaftError);
+  await expect(cluster.done(read)).rejects.toBeInstanceOf(RaftError);
 });
 
 longTest("a removal does not wait for copies to give up the repair of their logs", async () => {
   const cluster = await Cluster.start(3, { groups: () => words });
-  const old = await cluster.run(cluster.host(2).replica("a", { ...words, hosts: [2, 3] }));
-  for (const word of ["first", "damaged", "last"]) await cluster.run(old.propose(word));
-  await cluster.pass(500);
+  const old = await cluster.done(cluster.node(2).replica("a", { ...words, hosts: [2, 3] }));
+  for (const word of ["first", "damaged", "last"]) await cluster.done(old.propose(word));
+  await cluster.run(500);
   for (const id of [2, 3]) cluster.kill(id);
   for (const id of [2, 3]) {
     const disk = found(cluster.disksOf(id).directories.get(found(cluster.directoriesOf(id)[0])));
@@ -75,25 +75,25 @@ longTest("a removal does not wait for copies to give up the repair of their logs
     await file.close();
     await cluster.start(id);
   }
-  await cluster.pass(3000);
-  expect(cluster.host(2).status().groups).toMatchObject([{ state: "opening" }]);
+  await cluster.run(3000);
+  expect(cluster.node(2).status().groups).toMatchObject([{ state: "opening" }]);
   const waits: unknown = expect.stringContaining("its start waits");
   expect(cluster.errors.splice(0)).toEqual([waits, waits]);
 
-  await cluster.run(cluster.host(1).remove("a", { timeoutMs: 5000 }));
-  await cluster.pass(1000);
+  await cluster.done(cluster.node(1).remove("a", { timeoutMs: 5000 }));
+  await cluster.run(1000);
   expect([cluster.copyCounts, cluster.errors]).toEqual([[0, 0, 0], []]);
 });
 
 longTest("a removal does not wait for hosts of 0.3.0, which confirm nothing", async () => {
   const { cluster } = await withGroup();
   for (const id of [4, 5]) {
-    const { catalog, links } = partsOf(cluster.host(id));
+    const { catalog, links } = partsOf(cluster.node(id));
     vi.spyOn(catalog, "submit").mockReturnValue(new Promise(() => {}));
     links.serve("route", () => Promise.reject(new RaftError("unsupported_version", "upgrade it")));
   }
-  await cluster.run(cluster.host(1).remove("a", { timeoutMs: 5000 }));
-  expect(partsOf(cluster.host(1)).catalog.state.names.size).toBe(0);
+  await cluster.done(cluster.node(1).remove("a", { timeoutMs: 5000 }));
+  expect(partsOf(cluster.node(1)).catalog.state.names.size).toBe(0);
 });
 
 test("a successor gets no state machine while the removed copy on its host still applies", async () => {
@@ -112,22 +112,22 @@ test("a successor gets no state machine while the removed copy on its host still
     return { apply, query: () => machine.query(), snapshots: machine.snapshots };
   };
   const open = (id: number) =>
-    cluster.host(id).replica("a", { stateMachine: id === 3 ? slow : words.stateMachine });
-  const [old] = await cluster.run(Promise.all([open(1), open(2), open(3)]));
-  await cluster.run(old.transferLeadership(1));
-  await cluster.run(old.propose("old"));
+    cluster.node(id).replica("a", { stateMachine: id === 3 ? slow : words.stateMachine });
+  const [old] = await cluster.done(Promise.all([open(1), open(2), open(3)]));
+  await cluster.done(old.transferLeadership(1));
+  await cluster.done(old.propose("old"));
   await cluster.until(() => endApply !== undefined);
 
-  await cluster.run(cluster.host(1).remove("a"));
+  await cluster.done(cluster.node(1).remove("a"));
   const third = open(3);
-  const [fresh] = await cluster.run(Promise.all([open(1), open(2)]));
-  await cluster.run(fresh.propose("new", { timeoutMs: 20_000 }));
-  await cluster.pass(12_000);
+  const [fresh] = await cluster.done(Promise.all([open(1), open(2)]));
+  await cluster.done(fresh.propose("new", { timeoutMs: 20_000 }));
+  await cluster.run(12_000);
   expect(onThird).toEqual(["made"]);
   expect(cluster.errors).toEqual([expect.stringContaining("host 3 has not begun its copy")]);
 
   endApply?.();
-  await cluster.run(third);
+  await cluster.done(third);
   await cluster.until(() => onThird.length === 4);
   expect(onThird).toEqual(["made", "applied old", "made", "applied new"]);
 });
@@ -138,8 +138,8 @@ test("a state machine that fails while its removed copy closes is emptied for th
   const open = () =>
     cluster.onAll((host) => host.replica("a", host.id === 1 ? { stateMachine: machine } : words));
   const old = await open();
-  await cluster.run(old.transferLeadership(1));
-  await cluster.run(old.propose("old"));
+  await cluster.done(old.transferLeadership(1));
+  await cluster.done(old.propose("old"));
   let fail: ((error: Error) => void) | undefined;
   const failing = new Promise<never>((_, reject) => (fail = reject));
   const apply = vi.spyOn<StateMachine<undefined, string[]>, "apply">(machine, "apply");
@@ -149,9 +149,9 @@ test("a state machine that fails while its removed copy closes is emptied for th
 
   // The leader is still handing over when its state machine fails.
   old.subscribe(({ kind }) => kind === "removed" && fail?.(new Error("on purpose")));
-  await cluster.run(cluster.host(1).remove("a"));
+  await cluster.done(cluster.node(1).remove("a"));
   const fresh = await open();
-  await cluster.run(fresh.propose("new"));
+  await cluster.done(fresh.propose("new"));
   expect(machine.words).toEqual(["new"]);
 });
 
@@ -161,7 +161,7 @@ test("a host that has forgotten a removal and is cut off does not claim to have 
   cluster.kill(5);
   const catalog = found(cluster.disksOf(5).directories.get("catalog")).afterKill();
   await cluster.start(5);
-  await cluster.run(cluster.host(1).remove("a"));
+  await cluster.done(cluster.node(1).remove("a"));
   await cluster.until(() => cluster.directoriesOf(5).length === 0);
   cluster.kill(5);
   cluster.disksOf(5).directories.set("catalog", catalog);

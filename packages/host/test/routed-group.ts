@@ -2,8 +2,11 @@ import { assert, type NodeId, RaftError } from "@quorate/core";
 import { openReplica, type Replica, type StateMachine } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { decodeData, encodeData } from "@quorate/typed";
-import { MemoryDisk } from "@quorate/wal/testing";
-import { Group } from "../../typed/test/group.ts";
+import {
+  foundingOrJoining,
+  MemoryGroup,
+  replicaOptionsOf,
+} from "../../runtime/test/memory-group.ts";
 import type { GroupPlace } from "../src/api/groups.ts";
 import type { GroupLimits } from "../src/api/host.ts";
 import { hostOf } from "../src/api/ids.ts";
@@ -14,22 +17,32 @@ import { Router } from "../src/routing/router.ts";
 export type Fate = "answered" | "lost" | "silent";
 
 /** One group on hosts 1 to 3, and the routers of hosts 1 to 5. A test moves the copies and the time. */
-export class RoutedGroup<Query, Answer> extends Group {
+export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answer>> {
   /** Who was asked, in order. */
   readonly asked: NodeId[] = [];
   readonly down: Set<NodeId> = new Set();
   fate: Fate = "answered";
   /** Begins when a host has answered, before the caller knows. */
   onAnswered: (() => Promise<void>) | undefined;
-  readonly #newMachine: (host: NodeId) => StateMachine<Query, Answer>;
   readonly #copies = new Map<NodeId, Replica<Query, Answer>>();
   readonly #routers = new Map<NodeId, { router: Router; place: GroupPlace }>();
   readonly #handlers = new Map<NodeId, RequestHandler>();
   readonly #listeners = new Set<() => void>();
 
   constructor(newMachine: (host: NodeId) => StateMachine<Query, Answer>) {
-    super();
-    this.#newMachine = newMachine;
+    super(
+      (process) =>
+        openReplica({
+          ...replicaOptionsOf(process),
+          ...foundingOrJoining(process.id, [1, 2, 3]),
+          stateMachine: newMachine(hostOf(process.id)),
+          tickMs: 50,
+          segmentBytes: 16 * 1024,
+          reserveBytes: 0,
+          flightRecorderBytes: 0,
+        }),
+      { close: (copy) => copy.close(), stepMs: 25, waitMsMax: 120_000 },
+    );
     for (const host of [1, 2, 3, 4, 5]) this.#addRouter(host);
   }
 
@@ -43,21 +56,7 @@ export class RoutedGroup<Query, Answer> extends Group {
 
   /** Opens the copy `id`, which joins unless it is one of the first. */
   async open(id: NodeId): Promise<void> {
-    const opening = openReplica({
-      id,
-      ...(id > 3 ? { join: true, voters: [] } : { voters: [1, 2, 3] }),
-      clusterId: "test",
-      stateMachine: this.#newMachine(hostOf(id)),
-      disk: new MemoryDisk(),
-      network: this.hub.network(id),
-      clock: this.clock,
-      random: new SeededRandom(id),
-      tickMs: 50,
-      segmentBytes: 16 * 1024,
-      reserveBytes: 0,
-      flightRecorderBytes: 0,
-    });
-    this.#copies.set(hostOf(id), await this.done(opening));
+    this.#copies.set(hostOf(id), await this.start(id));
     this.#tell();
   }
 
@@ -75,7 +74,7 @@ export class RoutedGroup<Query, Answer> extends Group {
     const copies = hosts.map((host) => this.copy(host));
     for (const host of hosts) this.#copies.delete(host);
     this.#tell();
-    await this.done(Promise.all(copies.map((copy) => copy.close())));
+    await this.stop(...copies.map(({ id }) => id));
   }
 
   copy(host: NodeId): Replica<Query, Answer> {

@@ -27,9 +27,9 @@ function counterOf({ clock }: Cluster, version: "old" | "new") {
 /** Starts the next run of a host. */
 async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
   const counter = counterOf(cluster, version);
-  await cluster.run(cluster.host(id).close());
+  await cluster.done(cluster.node(id).close());
   const host = await cluster.start(id);
-  const replica = await cluster.run(host.replica("a", { stateMachine: counter }));
+  const replica = await cluster.done(host.replica("a", { stateMachine: counter }));
   return { replica, counter: counter.on(replica) };
 }
 
@@ -38,40 +38,40 @@ test("typed state is idle between deploys, and changes its format though nobody 
   const runs = new Map<NodeId, Awaited<ReturnType<typeof deploy>>>();
   const statuses = () => [...runs.values()].map(({ replica }) => replica.status());
   const expectIdle = async (): Promise<void> => {
-    await cluster.pass(5000);
+    await cluster.run(5000);
     const frameCounts = statuses().map(({ counters }) => counters.sent.frames);
-    await cluster.pass(2000);
+    await cluster.run(2000);
     expect(statuses().map(({ counters }) => counters.sent.frames)).toEqual(frameCounts);
   };
   for (const id of ids) runs.set(id, await deploy(cluster, id, "old"));
-  expect(await cluster.run(found(runs.get(1)).counter.add())).toBe(1);
+  expect(await cluster.done(found(runs.get(1)).counter.add())).toBe(1);
   await expectIdle();
 
   for (const id of [1, 2]) runs.set(id, await deploy(cluster, id, "new"));
   await expectIdle();
   const { counter } = found(runs.get(2));
-  await expect(cluster.run(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
+  await expect(cluster.done(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
   expect(statuses().map(({ format }) => format?.used)).toEqual([1, 1, 1]);
 
   runs.set(3, await deploy(cluster, 3, "new"));
   await expectIdle();
   expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
-  expect(await cluster.run(counter.more())).toBe(2);
+  expect(await cluster.done(counter.more())).toBe(2);
 });
 
 /** What may happen to the host that leads. Each resolves once that is over. */
 const mishaps: Record<string, (cluster: Cluster, id: NodeId) => Promise<void>> = {
   "is cut off": async (cluster, id) => {
     cluster.hub.isolate(id);
-    await cluster.pass(3000);
+    await cluster.run(3000);
     cluster.hub.rejoin(id);
   },
   "falls silent": async (cluster, id) => {
     cluster.hub.meddle(({ from, to }) => (from === id || to === id ? 0 : 1));
-    await cluster.pass(4000);
+    await cluster.run(4000);
     cluster.hub.meddle(() => 1);
   },
-  "is drained": (cluster, id) => cluster.run(cluster.host(id).members.drain(id)),
+  "is drained": (cluster, id) => cluster.done(cluster.node(id).members.drain(id)),
 };
 
 test.each(Object.keys(mishaps))(
@@ -79,10 +79,8 @@ test.each(Object.keys(mishaps))(
   async (mishap) => {
     const cluster = await Cluster.start(4);
     const counter = counterOf(cluster, "old");
-    const opening = [...cluster.hosts.values()].map((host) =>
-      host.replica("a", { stateMachine: counter }),
-    );
-    const replicas = await cluster.run(Promise.all(opening));
+    const opening = cluster.nodes.map((host) => host.replica("a", { stateMachine: counter }));
+    const replicas = await cluster.done(Promise.all(opening));
     const results: number[] = [];
     let isOver = false;
     const callers = replicas.map(async (replica) => {
@@ -100,8 +98,8 @@ test.each(Object.keys(mishaps))(
     );
     await found(mishaps[mishap])(cluster, found(leading()).id);
     isOver = true;
-    expect((await cluster.run(ended)).filter(({ status }) => status === "rejected")).toEqual([]);
-    results.push(await cluster.run(counter.on(found(replicas[0])).add()));
+    expect((await cluster.done(ended)).filter(({ status }) => status === "rejected")).toEqual([]);
+    results.push(await cluster.done(counter.on(found(replicas[0])).add()));
     expect(results.toSorted((a, b) => a - b)).toEqual(results.map((_, at) => at + 1));
   },
 );

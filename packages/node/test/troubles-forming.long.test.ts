@@ -14,7 +14,7 @@ test("an instance prints nothing during a deploy, and each loss after it once", 
   const looks = new ManualClock();
   const world = new Instances();
   const join = async (count: number) => {
-    const all = Array.from({ length: count }, () => world.start({ stateMachine }));
+    const all = Array.from({ length: count }, () => world.spawn({ stateMachine }));
     for (const { instance, warnings } of all) {
       new Troubles((error) => warnings.push(error), looks).watch(await world.done(instance.joined));
     }
@@ -36,12 +36,12 @@ test("an instance prints nothing during a deploy, and each loss after it once", 
   await run(20);
   expect(told()).toEqual([]);
 
-  world.kill(first);
+  world.kill(first.pid);
   await run(120);
   expect(told()).toEqual([
     expect.stringMatching(/would stop the group.*Start another instance\.$/),
   ]);
-  world.kill(second);
+  world.kill(second.pid);
   await run(60);
   expect(told()).toEqual([expect.stringMatching(/has no leader.*QUORATE_ON_LOSS=continue$/)]);
 });

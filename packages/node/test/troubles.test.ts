@@ -29,7 +29,7 @@ function saying(...patterns: readonly RegExp[]): unknown[] {
 
 test("a restart of a peer is no trouble, but its long absence is", async () => {
   const cluster = await Cluster.ready(3, slow);
-  const { run } = watched(cluster, cluster.member(1));
+  const { run } = watched(cluster, cluster.node(1));
   const memory = await cluster.crash(2);
   expect(await run(60)).toEqual([]);
   await cluster.start(2, memory);
@@ -78,7 +78,7 @@ test("members that come back empty say so, and that they have begun anew", async
 test("a replica that stops by itself says so at once, and one that is closed says nothing", async () => {
   const cluster = await Cluster.ready(3, slow);
   const told: RaftError[] = [];
-  for (const { replica } of cluster.members) {
+  for (const { replica } of cluster.nodes) {
     new Troubles((error) => told.push(error)).watch(replica);
   }
   const cause = new Error("a bug");
@@ -94,7 +94,7 @@ test("a reason for refusals is told once, until its peers have connected", async
   const cluster = await Cluster.ready(2, slow);
   const told: string[] = [];
   const troubles = new Troubles((error) => told.push(error.message));
-  troubles.watch(cluster.member(1).replica);
+  troubles.watch(cluster.node(1).replica);
   const refuse = (peer: number, code: RaftError["code"]): void =>
     troubles.onRefused({
       direction: "incoming",

@@ -137,15 +137,15 @@ test("a command whose memory was given away fails its own call", async () => {
 
 test("a command is copied, a Buffer too: its owner may write to it at once", async () => {
   const cluster = await Cluster.ready(3);
-  for (const { replica } of cluster.members) {
+  for (const { replica } of cluster.nodes) {
     const command = Buffer.from("before");
     const call = new Watched(replica.propose(command));
     command.write("after!");
     await cluster.until(() => call.isSettled);
     expect(textOf(call.value.result)).toMatch(/^\d:before$/);
   }
-  await cluster.until(() => cluster.members.every(({ journal }) => journal.commands.length === 3));
-  for (const { journal } of cluster.members) {
+  await cluster.until(() => cluster.nodes.every(({ journal }) => journal.commands.length === 3));
+  for (const { journal } of cluster.nodes) {
     expect(journal.commands).toEqual(["before", "before", "before"]);
   }
   await cluster.close();

@@ -11,8 +11,8 @@ import {
   type Ready,
   snapshotAtStart,
 } from "@quorate/core";
-import type { Network, SnapshotOptions, StateMachine } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import type { Clock, Network, SnapshotOptions, StateMachine } from "@quorate/runtime";
+import { SeededRandom } from "@quorate/runtime/testing";
 import { openWal, type SnapshotStore, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import {
@@ -34,7 +34,7 @@ import { restoreAtStart } from "../src/snapshots/restore.ts";
 import { SnapshotSender } from "../src/snapshots/sender.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf } from "./journal.ts";
-import { promiseJobsDone } from "./promise-jobs.ts";
+import { MemoryGroup, type MemoryProcess } from "./memory-group.ts";
 
 /** A state machine that bare nodes can host. */
 export type Machine = StateMachine<null, readonly string[]> & {
@@ -43,10 +43,9 @@ export type Machine = StateMachine<null, readonly string[]> & {
 
 /** What a bare node is opened with. */
 export interface BareNodeOptions {
-  readonly id: NodeId;
   readonly voters: readonly NodeId[];
   readonly machine: Machine;
-  readonly memory?: MemoryDisk;
+  readonly memory?: MemoryDisk | undefined;
   readonly snapshots?: SnapshotOptions;
 }
 
@@ -64,48 +63,20 @@ const small: SnapshotOptions = {
 
 const members = Uint8Array.of(1, 2, 3);
 
-/** Where bare nodes live: one clock and one hub. */
-export class BareWorld {
-  readonly clock: ManualClock = new ManualClock();
-  readonly hub: LoopbackHub = new LoopbackHub(this.clock);
-  /** Those that run. A step of time is a tick for them. */
-  readonly posts: Set<BareNode> = new Set();
+/** A group of bare nodes. Each step of time is a tick for them. */
+export class BareWorld extends MemoryGroup<BareNode, [BareNodeOptions]> {
+  constructor() {
+    super(BareNode.open, {
+      close: (node) => node.close(),
+      onStep: (node) => node.tick(),
+      waitMsMax: 60_000,
+    });
+  }
 
-  /** Runs what is deferred now, and the promises that can go on then. */
+  /** Runs the deferred work and only a few promise jobs, so that a fault can hit work that is half done. */
   async turn(): Promise<void> {
     this.clock.runDeferred();
     for (let turn = 0; turn < 32; turn++) await Promise.resolve();
-  }
-
-  /** Runs everything that needs no time to pass. */
-  async settle(): Promise<void> {
-    do {
-      this.clock.runDeferred();
-      await promiseJobsDone();
-    } while (this.clock.hasDeferred);
-  }
-
-  /** Lets time pass, in steps of 10 ms. */
-  async run(ms: number): Promise<void> {
-    const until = this.clock.now() + ms;
-    await this.settle();
-    while (this.clock.now() < until) await this.#step();
-  }
-
-  /** Lets time pass until `condition` holds; fails after a minute of it. */
-  async until(condition: () => boolean): Promise<void> {
-    const until = this.clock.now() + 60_000;
-    await this.settle();
-    while (!condition()) {
-      assert(this.clock.now() < until, `within a minute: ${condition.toString()}`);
-      await this.#step();
-    }
-  }
-
-  async #step(): Promise<void> {
-    this.clock.advance(10);
-    for (const post of this.posts) post.do((node) => node.tick());
-    await this.settle();
   }
 }
 
@@ -129,7 +100,7 @@ export class BareNode {
   failure: unknown;
   /** Whether the network has no room for a frame of this type. */
   isCongested: (type: FrameType) => boolean = () => false;
-  readonly #land: BareWorld;
+  readonly #clock: Clock;
   readonly #network: Network;
   readonly #applyQueue: ApplyQueue<null, readonly string[]>;
   #writing: Promise<void> = Promise.resolve();
@@ -138,20 +109,20 @@ export class BareNode {
   #pumpIsDue = false;
   #isClosed = false;
 
-  static async open(land: BareWorld, options: BareNodeOptions): Promise<BareNode> {
-    const memory = options.memory ?? new MemoryDisk();
+  static async open(process: MemoryProcess, options: BareNodeOptions): Promise<BareNode> {
+    const memory = (process.disks.main = options.memory ?? new MemoryDisk());
     const disk = new HoldingDisk(memory);
     const confState = confStateOf(options.voters);
     const opened = await openWal(disk, {
-      identity: { clusterId: "test", nodeId: options.id },
-      incarnation: new Uint8Array(16).fill(options.id),
+      identity: { clusterId: "test", nodeId: process.id },
+      incarnation: new Uint8Array(16).fill(process.id),
       segmentBytes: 2048,
       start: { snapshot: snapshotAtStart(confState), members },
     });
     const appliedIndex = await restoreAtStart(options.machine, opened.snapshots);
     const { storage } = opened;
-    const node = new RaftNode(options.id, [], { storage, seed: options.id, appliedIndex });
-    const bareNode = new BareNode(land, { ...options, memory }, disk, node, opened);
+    const node = new RaftNode(process.id, [], { storage, seed: process.id, appliedIndex });
+    const bareNode = new BareNode(process, { ...options, memory }, disk, node, opened);
     await bareNode.#network.open({
       onFrame: (from, frame) => bareNode.#event(() => bareNode.#onFrame(from, frame)),
       onConnected: (peer) => bareNode.#event(() => bareNode.sender.onConnected(peer)),
@@ -159,19 +130,19 @@ export class BareNode {
       onRemoved: () => {},
       onPeerSeen: () => {},
     });
-    land.posts.add(bareNode);
     bareNode.wake();
     return bareNode;
   }
 
   private constructor(
-    land: BareWorld,
+    process: MemoryProcess,
     options: BareNodeOptions & { readonly memory: MemoryDisk },
     disk: HoldingDisk,
     node: RaftNode,
     opened: Awaited<ReturnType<typeof openWal>>,
   ) {
-    const { id, machine, memory } = options;
+    const { id, clock, network } = process;
+    const { machine, memory } = options;
     this.id = id;
     this.machine = machine;
     this.memory = memory;
@@ -179,9 +150,8 @@ export class BareNode {
     this.node = node;
     this.wal = opened.wal;
     this.store = opened.snapshots;
-    this.#land = land;
-    const { clock } = land;
-    this.#network = this.#newNetwork(land.hub.network(id));
+    this.#clock = clock;
+    this.#network = this.#newNetwork(network);
     this.#applyQueue = this.#newApplyQueue();
     const chosen = validateSnapshotOptions({ ...small, ...options.snapshots });
     const shared = {
@@ -248,16 +218,19 @@ export class BareNode {
     });
   }
 
+  tick(): void {
+    if (!this.#isClosed) this.do((node) => node.tick());
+  }
+
   wake(): void {
     if (this.#pumpIsDue || this.#isClosed) return;
     this.#pumpIsDue = true;
-    this.#land.clock.defer(() => this.#event(() => this.#pump()));
+    this.#clock.defer(() => this.#event(() => this.#pump()));
   }
 
   /** Ends all, and checks that nothing is left running. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#land.posts.delete(this);
     this.disk.release();
     const { snapshotter, sender, receiver } = this;
     const stops = [this.#applyQueue.stop(), snapshotter.stop(), sender.stop(), receiver.stop()];
@@ -265,15 +238,6 @@ export class BareNode {
     await Promise.allSettled([this.store.close(), this.wal.close()]);
     await this.#network.close();
     assert(this.disk.openFileCount === 0, "no file is left open");
-  }
-
-  /** Ends as a power failure would; gives what the disk holds then. */
-  async crash(survives: () => boolean = () => false): Promise<MemoryDisk> {
-    const left = this.memory.afterPowerLoss(survives);
-    this.memory.intercept = () => "kill-before";
-    this.#land.hub.kill(this.id);
-    await this.close();
-    return left;
   }
 
   #newNetwork(network: Network): Network {

@@ -16,7 +16,7 @@ async function write(cluster: Cluster, member: Member, count: number): Promise<s
 }
 
 function isLed(cluster: Cluster): boolean {
-  return cluster.members.some(({ replica }) => replica.status().role === "leader");
+  return cluster.nodes.some(({ replica }) => replica.status().role === "leader");
 }
 
 function reportOf({ replica }: Member): GroupReport {
@@ -32,10 +32,10 @@ async function started(cluster: Cluster, ids: readonly number[]): Promise<void> 
 /** Cuts off a follower when the first leader is elected, before it hears anything from that leader. */
 async function cutOffAtElection(cluster: Cluster): Promise<Member> {
   let cutOff: Member | undefined;
-  for (const { id, replica } of cluster.members) {
+  for (const { id, replica } of cluster.nodes) {
     replica.subscribe((event) => {
       if (event.kind !== "role-changed" || event.role !== "leader" || cutOff !== undefined) return;
-      const follower = cluster.members.findLast((member) => member.id !== id);
+      const follower = cluster.nodes.findLast((member) => member.id !== id);
       cutOff = follower;
       if (follower !== undefined) cluster.clock.defer(() => cluster.hub.isolate(follower.id));
     });
@@ -51,11 +51,11 @@ test("a founder that is cut off right after the election still knows who lost it
   const cutOff = await cutOffAtElection(cluster);
   expect(cutOff.replica.status()).toMatchObject({ term: 1, last: { index: 0 } });
   const { leader } = cluster;
-  const other = cluster.members.find(({ id }) => id !== leader.id && id !== cutOff.id);
+  const other = cluster.nodes.find(({ id }) => id !== leader.id && id !== cutOff.id);
   if (other === undefined) expect.fail("there are two followers");
   const texts = await write(cluster, leader, 20);
   const disks = new Map<number, MemoryDisk>();
-  for (const { id } of cluster.members) disks.set(id, await cluster.crash(id));
+  for (const { id } of cluster.nodes) disks.set(id, await cluster.crash(id));
   for (const { id } of [leader, other]) cluster.hub.join(cutOff.id, id);
 
   await cluster.start(other.id);
@@ -96,11 +96,11 @@ test("founders that begin with a backup know who lost its disk, too", async () =
   for (const id of cluster.voters) await start(id, await restoredDisk(id, "saved"));
   const cutOff = await cutOffAtElection(cluster);
   const { leader } = cluster;
-  const other = cluster.members.find(({ id }) => id !== leader.id && id !== cutOff.id);
+  const other = cluster.nodes.find(({ id }) => id !== leader.id && id !== cutOff.id);
   if (other === undefined) expect.fail("there are two followers");
   await cluster.write(leader, "acknowledged");
   const disks = new Map<number, MemoryDisk>();
-  for (const { id } of cluster.members) disks.set(id, await cluster.crash(id));
+  for (const { id } of cluster.nodes) disks.set(id, await cluster.crash(id));
   for (const { id } of [leader, other]) cluster.hub.join(cutOff.id, id);
 
   await start(other.id);
@@ -156,7 +156,7 @@ test("a founder killed before it wrote down the others does so before its next p
   await cluster.start(2);
   // It is never the first to campaign.
   await cluster.start(3, disk, { raft: { electionTimeoutTicks: 100 } });
-  expect(cluster.member(3).replica.status().term).toBeGreaterThan(0);
+  expect(cluster.node(3).replica.status().term).toBeGreaterThan(0);
   const cutOff = await cutOffAtElection(cluster);
   expect(cutOff.id).toBe(3);
   const { replica } = cutOff;
@@ -169,7 +169,7 @@ test("a founder killed before it wrote down the others does so before its next p
 test("no command is in the log before the founders are", async () => {
   const cluster = new Cluster(3);
   for (const id of cluster.voters) await cluster.start(id);
-  const calls = cluster.members.map((member) => cluster.propose(member, "a"));
+  const calls = cluster.nodes.map((member) => cluster.propose(member, "a"));
   await cluster.until(() => calls.every((call) => call.isSettled));
   const { leader } = cluster;
   const { members } = leader.replica.members.list();
@@ -192,9 +192,9 @@ test("two groups that began apart never become one", async () => {
   const back = await cluster.start(1, disk);
   await cluster.run(20_000);
   expect(await cluster.read(back)).toEqual(old);
-  expect(await cluster.read(cluster.member(2))).toEqual(texts);
+  expect(await cluster.read(cluster.node(2))).toEqual(texts);
   expect(back.replica.status().term).toBeLessThan(5);
-  const findings = explainGroup(cluster.members.map(reportOf));
+  const findings = explainGroup(cluster.nodes.map(reportOf));
   expect(findings.map(({ code }) => code)).toEqual(["different_groups"]);
   expect(findings[0]?.message).toBe(
     "The nodes belong to 2 groups that only have the same name: node 1 to one that node 1 began alone, " +
@@ -212,7 +212,7 @@ test("a node that has the data of an earlier group survives its removal from the
   for (const id of [2, 3]) await cluster.crash(id);
   await started(cluster, [2, 3]);
   const kept = await cluster.start(1, disk);
-  const { replica } = cluster.member(2);
+  const { replica } = cluster.node(2);
   await cluster.until(() => replica.status().apart.length === 1);
 
   const removal = new Watched(replica.members.remove(1));
@@ -239,13 +239,13 @@ test("founders with empty disks begin nothing while one of them has the group's 
   await cluster.run(30_000);
   expect(isLed(cluster)).toBe(false);
   expect(kept.journal.commands).toEqual(texts);
-  const [first] = explain(cluster.member(2).replica.status());
+  const [first] = explain(cluster.node(2).replica.status());
   expect(first).toMatchObject({ code: "different_groups", peers: [1] });
   expect(first?.message).toContain("Node 2 has no data, and node 1 already belongs to a group");
   expect(first?.remedy).toContain(
     "is its volume mounted? If it is lost, replace node 2 by one with a new id.",
   );
-  const all = explainGroup(cluster.members.map(reportOf));
+  const all = explainGroup(cluster.nodes.map(reportOf));
   expect(all.filter(({ remedy }) => /replace node 1|replace it/.test(remedy))).toEqual([]);
   await cluster.close();
 });
@@ -265,7 +265,7 @@ test("founders with empty disks that began anew do not take over the one that ha
   await cluster.run(20_000);
   expect(kept.journal.commands).toEqual(texts);
   expect(kept.replica.status().state).toBe("running");
-  for (const { replica } of cluster.members) {
+  for (const { replica } of cluster.nodes) {
     const [first] = explain(replica.status());
     expect(first?.code).toBe("different_groups");
     expect(first?.remedy).toContain("Replace nothing before you know which group has the data");
@@ -284,7 +284,7 @@ test.each([
   await cluster.crash(cluster.leader.id);
   await cluster.start(3);
   await cluster.untilLed();
-  expect(await cluster.read(cluster.member(3))).toEqual(texts);
+  expect(await cluster.read(cluster.node(3))).toEqual(texts);
   await cluster.close();
 });
 
@@ -297,9 +297,7 @@ test("a node that was taken for a founder by mistake is no obstacle once that is
   await cluster.start(2);
   await cluster.start(3);
   await cluster.untilLed();
-  await cluster.until(() =>
-    cluster.members.every(({ replica }) => replica.status().commitIndex > 1),
-  );
+  await cluster.until(() => cluster.nodes.every(({ replica }) => replica.status().commitIndex > 1));
   await cluster.close();
 });
 

@@ -8,11 +8,11 @@ import {
   type ReplicaEvent,
   type ReplicaOptions,
 } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
+import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf, Journal, type JournalQuery, textOf } from "./journal.ts";
-import { promiseJobsDone } from "./promise-jobs.ts";
+import { MemoryGroup, type MemoryProcess, replicaOptionsOf } from "./memory-group.ts";
 
 /** What a test may choose about its replicas. */
 export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>>;
@@ -66,20 +66,24 @@ export interface Member {
   readonly events: ReplicaEvent[];
 }
 
-/** A whole cluster in one thread: real replicas over disks in memory, one hub and one manual clock. */
-export class Cluster {
-  readonly clock: ManualClock = new ManualClock();
-  readonly hub: LoopbackHub = new LoopbackHub(this.clock);
+type StartArgs = [memory?: MemoryDisk | undefined, options?: ClusterOptions | undefined];
+
+/** Replicas that keep a journal, on disks whose operations a test can hold. */
+export class Cluster extends MemoryGroup<Member, StartArgs> {
   readonly voters: readonly NodeId[];
   /** The disks of all runs of all members. */
   readonly disks: HoldingDisk[] = [];
-  readonly #options: ClusterOptions;
-  readonly #members = new Map<NodeId, Member>();
-  #runCount = 0;
 
   constructor(size: number, options: ClusterOptions = {}) {
+    super((process, memory, own) => this.#open(process, memory, { ...options, ...own }), {
+      close: ({ disk, replica }) => {
+        disk.release();
+        return replica.close();
+      },
+      statusOf: ({ replica }) => replica.status(),
+      waitMsMax: 60_000,
+    });
     this.voters = Array.from({ length: size }, (_, offset) => offset + 1);
-    this.#options = options;
   }
 
   /** A cluster whose members all run, and one of which leads, ready for reads. */
@@ -92,84 +96,9 @@ export class Cluster {
     return cluster;
   }
 
-  /** Starts member `id` on `memory`. */
-  async start(
-    id: NodeId,
-    memory: MemoryDisk = new MemoryDisk({ delaysRemovals: true }),
-    options: ClusterOptions = {},
-  ): Promise<Member> {
-    const journal = new Journal();
-    const disk = new HoldingDisk(memory);
-    this.disks.push(disk);
-    const opening = openReplica<JournalQuery, readonly string[]>({
-      id,
-      voters: this.voters,
-      clusterId: "test",
-      stateMachine: journal,
-      disk,
-      network: this.hub.network(id),
-      clock: this.clock,
-      random: new SeededRandom(id * 1000 + this.#runCount++),
-      segmentBytes: 16 * 1024,
-      // A member that is killed would wait for ever on a clock that stands still.
-      handOverTimeoutMs: 0,
-      ...this.#options,
-      ...options,
-    });
-    const replica = await opening;
-    const events: ReplicaEvent[] = [];
-    replica.subscribe((event) => events.push(event));
-    const member = { id, replica, journal, memory, disk, events };
-    this.#members.set(id, member);
-    return member;
-  }
-
-  /** Member `id`, as it last ran. */
-  member(id: NodeId): Member {
-    const member = this.#members.get(id);
-    assert(member !== undefined, `member ${id} was started`);
-    return member;
-  }
-
-  /**
-   * Ends `id` as a power failure would. What it leaves is given to the next `start`: what was synced,
-   * and of the rest what `survives`.
-   */
-  async crash(id: NodeId, survives: () => boolean = () => false): Promise<MemoryDisk> {
-    const { memory, replica, disk } = this.member(id);
-    const left = memory.afterPowerLoss(survives);
-    memory.intercept = () => "kill-before";
-    disk.release();
-    this.hub.kill(id);
-    this.#members.delete(id);
-    await replica.close();
-    return left;
-  }
-
-  /** The member that all running members follow. */
-  get leader(): Member {
-    const leader = this.members.find(({ replica }) => replica.status().role === "leader");
-    assert(leader !== undefined, "someone leads");
-    return leader;
-  }
-
-  /** Those that run and do not lead. */
-  get followers(): readonly Member[] {
-    return this.members.filter(({ replica }) => replica.status().role !== "leader");
-  }
-
-  get members(): readonly Member[] {
-    return [...this.#members.values()];
-  }
-
-  /** Waits until the members agree on a leader that has committed in its term. */
-  async untilLed(): Promise<void> {
-    await this.until(() => {
-      const statuses = this.members.map(({ replica }) => replica.status());
-      const leader = statuses.find(({ role }) => role === "leader");
-      if (leader === undefined || leader.appliedIndex < leader.last.index) return false;
-      return statuses.every(({ term, leader: id }) => term === leader.term && id === leader.id);
-    });
+  /** Starts `id` on `memory` or an empty disk. No turn passes, so that a test sees the first ones. */
+  override start(id: NodeId, ...args: StartArgs): Promise<Member> {
+    return this.launch(id, ...args);
   }
 
   /** Proposes `text` on a member and watches what becomes of it. */
@@ -196,52 +125,47 @@ export class Cluster {
     return call.value.answer;
   }
 
-  /** Runs everything that needs no time to pass. */
-  async settle(): Promise<void> {
-    do {
-      this.clock.runDeferred();
-      await promiseJobsDone();
-    } while (this.clock.hasDeferred);
-  }
-
-  /** Lets `ms` pass, in small steps. */
-  async run(ms: number): Promise<void> {
-    const end = this.clock.now() + ms;
-    await this.settle();
-    while (this.clock.now() < end) {
-      this.clock.advance(Math.min(stepMs, end - this.clock.now()));
-      await this.settle();
-    }
-  }
-
-  /** Lets time pass until `condition` holds; fails after a minute of the cluster's time. */
-  async until(condition: () => boolean): Promise<void> {
-    const end = this.clock.now() + 60_000;
-    await this.settle();
-    while (!condition()) {
-      assert(this.clock.now() < end, `within a minute: ${condition.toString()}`);
-      this.clock.advance(stepMs);
-      await this.settle();
-    }
-  }
-
   /** Closes every member and checks that nothing is left running. */
   async close(): Promise<void> {
-    for (const { journal, disk } of this.members) {
+    for (const { journal, disk } of this.nodes) {
       disk.release();
       journal.holdsApplies = false;
       journal.release();
     }
-    const closing = this.members.map(({ replica }) => replica.close());
+    const closing = this.nodes.map(({ replica }) => replica.close());
     await this.settle();
-    for (const { journal } of this.members) journal.release();
+    for (const { journal } of this.nodes) journal.release();
     await Promise.all(closing);
     await this.settle();
     assert(this.clock.timerCount === 0, "a closed replica leaves no timer");
-    for (const { disk } of this.members) {
+    for (const { disk } of this.nodes) {
       assert(disk.openFileCount === 0, "a closed replica leaves no open file");
     }
   }
-}
 
-const stepMs = 10;
+  async #open(
+    process: MemoryProcess,
+    given: MemoryDisk | undefined,
+    options: ClusterOptions,
+  ): Promise<Member> {
+    const { id, serial, disks } = process;
+    const memory = (disks.main = given ?? new MemoryDisk({ delaysRemovals: true }));
+    const journal = new Journal();
+    const disk = new HoldingDisk(memory);
+    this.disks.push(disk);
+    const replica = await openReplica<JournalQuery, readonly string[]>({
+      ...replicaOptionsOf(process),
+      voters: this.voters,
+      stateMachine: journal,
+      disk,
+      random: new SeededRandom(id * 1000 + serial - 1),
+      segmentBytes: 16 * 1024,
+      // A member that crashes would wait for ever on a clock that stands still.
+      handOverTimeoutMs: 0,
+      ...options,
+    });
+    const events: ReplicaEvent[] = [];
+    replica.subscribe((event) => events.push(event));
+    return { id, replica, journal, memory, disk, events };
+  }
+}

@@ -95,7 +95,7 @@ test("a bug in a companion stops its own replica only", async () => {
   const { cluster, one, two } = await started();
   const call = one.ask(2, "break");
   await cluster.until(() => call.isSettled);
-  const states = cluster.members.map(({ replica }) => replica.status().state);
+  const states = cluster.nodes.map(({ replica }) => replica.status().state);
   expect(states).toEqual(["running", "failed", "running"]);
   await cluster.close();
   expect(two.stopCount).toBe(1);

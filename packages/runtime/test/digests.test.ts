@@ -59,7 +59,7 @@ function divergedIn({ events }: Member): object[] {
 test("replicas that made the same of the log say so", async () => {
   const { cluster } = await newGroup(3);
   await passAgreedIndex(cluster, cluster.leader);
-  for (const member of cluster.members) {
+  for (const member of cluster.nodes) {
     const { digest } = member.replica.status();
     expect(digest?.agree).toHaveLength(2);
     expect(digest).toMatchObject({ differ: [], unknown: [] });
@@ -82,7 +82,7 @@ test.each(["leader", "follower"] as const)(
     const wrong = who === "leader" ? cluster.leader : cluster.followers[0];
     if (wrong === undefined) throw new Error("there is one");
     machineOf(wrong).commands.push("what nobody wrote");
-    const others = cluster.members.filter((member) => member !== wrong);
+    const others = cluster.nodes.filter((member) => member !== wrong);
     const [other] = others;
     if (other === undefined) throw new Error("there is another");
     // Its own calls settle, too, whatever becomes of them.
@@ -119,7 +119,7 @@ test("of two voters that differ both go on, and both say so", async () => {
   const { cluster, machineOf } = await newGroup(2);
   machineOf(cluster.leader).commands.push("what nobody wrote");
   await passAgreedIndex(cluster, cluster.leader);
-  for (const member of cluster.members) {
+  for (const member of cluster.nodes) {
     expect(member.replica.status()).toMatchObject({
       state: "running",
       digest: { agree: [], differ: [3 - member.id] },

@@ -43,7 +43,7 @@ test("votes, and requests for them, leave only after the disk holds the term", a
   const kinds = (): Set<string> => new Set(messages.map(({ kind }) => kind));
   expect(kinds()).toContain("pre-vote");
   expect(kinds()).not.toContain("request-vote");
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.untilLed();
   expect(kinds()).toContain("request-vote-response");
   await cluster.close();
@@ -62,7 +62,7 @@ test("a leader's own entry counts only once its disk holds it; its followers' ma
   const next = cluster.propose(leader, "b");
   await cluster.settle();
   expect(leader.replica.status().commitIndex).toBe(3);
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.until(() => call.isSettled && next.isSettled);
   expect(textOf(next.value.result)).toBe("2:b");
   await cluster.close();
@@ -73,13 +73,13 @@ test("heartbeats and reads go on while the disk is slow", async () => {
   await cluster.write(cluster.leader, "a");
   const { id } = cluster.leader;
   const { term } = cluster.leader.replica.status();
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   const write = cluster.propose(cluster.leader, "b", 60_000);
   await cluster.run(10_000);
   expect(await cluster.read(cluster.leader)).toEqual(["a"]);
   expect(cluster.leader.id).toBe(id);
   expect(cluster.leader.replica.status().term).toBe(term);
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.until(() => write.isSettled);
   await cluster.close();
 });
@@ -112,7 +112,7 @@ test("a failed sync stops the replica: everything settles, nothing is sent, the 
   const read = cluster.ask(failing);
   await cluster.settle();
   expect([late.code, read.code]).toEqual(["closed", "closed"]);
-  const others = cluster.members.filter(({ id }) => id !== failing.id);
+  const others = cluster.nodes.filter(({ id }) => id !== failing.id);
   await cluster.until(() => others.some((other) => other.replica.status().role === "leader"));
   expect(fromFailed()).toBe(0);
   const [other] = others;
@@ -172,7 +172,7 @@ test("a leader with a full disk falls silent, and one with room takes over", asy
     cluster.propose(full, ".".repeat(1000), 60_000);
     await cluster.settle();
   }
-  const others = cluster.members.filter(({ id }) => id !== full.id);
+  const others = cluster.nodes.filter(({ id }) => id !== full.id);
   await cluster.until(() => others.some(({ replica }) => replica.status().role === "leader"));
   const next = others.find(({ replica }) => replica.status().role === "leader");
   if (next === undefined) throw new Error("someone leads");
@@ -213,11 +213,11 @@ test("a leader with a full disk falls silent although it is asked to read", asyn
   const cluster = await Cluster.ready(3, { segmentBytes: 4096 });
   const full = cluster.leader;
   await fill(cluster, full);
-  const others = cluster.members.filter(({ id }) => id !== full.id);
+  const others = cluster.nodes.filter(({ id }) => id !== full.id);
   const reads: Watched<unknown>[] = [];
   let isLed = false;
   for (let ms = 0; ms < 10_000 && !isLed; ms += 50) {
-    for (const member of cluster.members) reads.push(cluster.ask(member, { timeoutMs: 60_000 }));
+    for (const member of cluster.nodes) reads.push(cluster.ask(member, { timeoutMs: 60_000 }));
     await cluster.run(50);
     isLed = others.some(({ replica }) => replica.status().role === "leader");
   }
@@ -232,15 +232,15 @@ test("a leader with a full disk falls silent although it is asked to read", asyn
 test("a cluster whose disks are all full still answers reads", async () => {
   const cluster = await Cluster.ready(3, { segmentBytes: 4096 });
   await cluster.write(cluster.leader, "a");
-  for (const { memory } of cluster.members) {
+  for (const { memory } of cluster.nodes) {
     memory.intercept = ({ kind }) => (kind === "create" ? "full" : undefined);
   }
   const { leader } = cluster;
-  while (cluster.members.some(({ replica }) => replica.status().state === "running")) {
+  while (cluster.nodes.some(({ replica }) => replica.status().state === "running")) {
     cluster.propose(leader, ".".repeat(1000), 1000);
     await cluster.run(10);
   }
-  for (const member of cluster.members) {
+  for (const member of cluster.nodes) {
     const read = cluster.ask(member, { timeoutMs: 60_000 });
     await cluster.until(() => read.isSettled);
     expect(read.value.answer).toContain("a");

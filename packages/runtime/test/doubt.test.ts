@@ -31,7 +31,7 @@ test("a member that may have lost a write elects nobody who lacks it, and says s
 
   await cluster.start(leader.id, leaderDisk);
   await cluster.untilLed();
-  expect(await cluster.read(cluster.member(holder))).toEqual([command]);
+  expect(await cluster.read(cluster.node(holder))).toEqual([command]);
   expect(explain(replica.status())).toEqual([]);
   await cluster.close();
 });
@@ -40,7 +40,7 @@ test("a group elects a leader although the last write of every member is in doub
   const cluster = await Cluster.ready(3);
   await cluster.write(cluster.leader, command);
   await cluster.run(100);
-  const ids = cluster.members.map(({ id }) => id);
+  const ids = cluster.nodes.map(({ id }) => id);
   const disks = await Promise.all(ids.map((id) => cluster.crash(id)));
   for (const [place, disk] of disks.entries()) {
     const { replica } = await cluster.start(ids[place] ?? 0, cutCommand(disk));

@@ -42,8 +42,8 @@ async function three(): Promise<{ cluster: Cluster; leader: Member; one: Member;
 
 test("nothing is found where all is well", async () => {
   const { cluster } = await three();
-  for (const member of cluster.members) expect(found(member)).toEqual([]);
-  expect(explainGroup(cluster.members.map(reportOf))).toEqual([]);
+  for (const member of cluster.nodes) expect(found(member)).toEqual([]);
+  expect(explainGroup(cluster.nodes.map(reportOf))).toEqual([]);
   await cluster.write(cluster.leader, "a");
   expect(explainIndex(cluster.leader.replica.status(), 3)).toEqual([
     {
@@ -147,7 +147,7 @@ test("a voter that hears nobody, and is heard by all, is told that votes are wit
   expect(peers).toEqual([leader.id, two.id].sort((a, b) => a - b));
   expect(message).toMatch(/There has been no leader for \d+ s\. On attempt \d+ to lead \(term 2/);
   // All say the same to somebody who asks all: there is a leader, which does not hear from one of them.
-  expect(explainGroup(cluster.members.map(reportOf))).toEqual([]);
+  expect(explainGroup(cluster.nodes.map(reportOf))).toEqual([]);
   await cluster.close();
 });
 
@@ -182,7 +182,7 @@ test("a voter that keeps a promise to a leader says for how long", async () => {
   const cluster = new Cluster(3, { raft: { leaseReads: true } });
   for (const id of cluster.voters) await cluster.start(id);
   await cluster.run(300);
-  expect(finding(cluster.member(1), "lease_promised")).toEqual({
+  expect(finding(cluster.node(1), "lease_promised")).toEqual({
     code: "lease_promised",
     severity: "info",
     message:
@@ -219,7 +219,7 @@ test("one that joins, and a learner without a leader, say that they cannot lead"
   const joiner = await cluster.start(4, new MemoryDisk(), { voters: [], join: true });
   await cluster.run(1000);
   expect(finding(joiner, "not_a_member").remedy).toContain("quorate member add 4");
-  const overview = explainGroup(cluster.members.map(reportOf));
+  const overview = explainGroup(cluster.nodes.map(reportOf));
   expect(overview.map(({ code, saidBy }) => [code, saidBy])).toEqual([["not_a_member", [4]]]);
   const added = leader.replica.members.add({ id: 4, address: "d", as: "learner" });
   await cluster.run(2000);
@@ -244,7 +244,7 @@ test("one that should have joined, and was started like the first ones, is told 
   const remedy =
     "If node 4 should have joined a running group: empty the data directory, and start again with --join.";
   expect(finding(fourth, "different_groups").remedy).toContain(remedy);
-  expect(explainGroup(cluster.members.map(reportOf))).toEqual([
+  expect(explainGroup(cluster.nodes.map(reportOf))).toEqual([
     expect.objectContaining({ code: "different_groups", saidBy: [4], peers: [1, 2, 3] }),
     expect.objectContaining({ code: "configurations_differ", severity: "warning", remedy }),
   ]);
@@ -275,7 +275,7 @@ test("nodes that answer and do not see one another are partitioned, with or with
   const { cluster, leader, one, two } = await three();
   cluster.hub.isolate(one.id);
   await cluster.run(5000);
-  const cut = explainGroup(cluster.members.map(reportOf));
+  const cut = explainGroup(cluster.nodes.map(reportOf));
   expect(cut.map(({ code, saidBy, peers }) => [code, saidBy, peers])).toEqual([
     ["partitioned", [], [one.id]],
     ["peer_unreachable", [leader.id, two.id].sort((a, b) => a - b), [one.id]],
@@ -283,7 +283,7 @@ test("nodes that answer and do not see one another are partitioned, with or with
   expect(cut[0]?.severity).toBe("warning");
   cluster.hub.isolate(two.id);
   await cluster.run(5000);
-  const [root, ...rest] = explainGroup(cluster.members.map(reportOf));
+  const [root, ...rest] = explainGroup(cluster.nodes.map(reportOf));
   expect([root?.code, root?.severity, root?.peers]).toEqual([
     "no_majority",
     "error",
@@ -321,7 +321,7 @@ test("a candidate whose own disk keeps its vote back is not told that others wit
   for (const id of cluster.voters) (await cluster.start(id)).disk.holdsSyncs = true;
   // Whoever is a candidate would have won, as the others said before.
   const waiting = (): readonly Member[] =>
-    cluster.members.filter((member) => {
+    cluster.nodes.filter((member) => {
       const { role, strain } = member.replica.status();
       return role === "candidate" && strain.leaderlessMs > 3000 && codes(member)[0] === "disk_slow";
     });
@@ -332,8 +332,8 @@ test("a candidate whose own disk keeps its vote back is not told that others wit
     expect(remedy).toContain("a vote counts only once it is durable");
   }
   await cluster.run(8000);
-  expect(codes(cluster.member(1))).toEqual(["disk_stuck"]);
-  for (const { disk } of cluster.members) disk.release();
+  expect(codes(cluster.node(1))).toEqual(["disk_stuck"]);
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.untilLed();
   await cluster.close();
 });

@@ -113,7 +113,7 @@ test("an entry of an earlier term waits for one of this term, and for both major
 test("a leader whose own disk is stuck is named like the others", async () => {
   const cluster = await Cluster.ready(3);
   const { leader } = cluster;
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   cluster.propose(leader, "a");
   await cluster.run(2000);
   expect(finding(found(leader), "disk_slow").message).toMatch(/has lasted 2 s|has lasted 1/);
@@ -258,7 +258,7 @@ test("limits that are reached say why writes are refused", async () => {
     raft: { uncommittedBytesMax: 20 },
   });
   const { leader } = cluster;
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   cluster.propose(leader, "a command of more than twenty bytes");
   await cluster.run(100);
   expect(cluster.propose(leader, "b").isSettled).toBe(false);
@@ -273,7 +273,7 @@ test("limits that are reached say why writes are refused", async () => {
 test("writes are refused before a limit is reached exactly, and that is explained, too", async () => {
   const cluster = await Cluster.ready(3, { raft: { uncommittedBytesMax: 10_000 } });
   const { leader } = cluster;
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   for (let count = 0; count < 70; count++) cluster.propose(leader, ".".repeat(100));
   expect(found(leader).map(({ code }) => code)).not.toContain("writes_busy");
   for (let count = 0; count < 40; count++) cluster.propose(leader, ".".repeat(100));
@@ -307,7 +307,7 @@ test("a peer that is heard and cannot be reached is told apart from one that is 
   receiver?.onConnectFailed?.(2, "no route to 10.0.0.2:7001");
   cluster.hub.cut(1, 3);
   await cluster.run(5000);
-  const [one] = cluster.members;
+  const [one] = cluster.nodes;
   if (one === undefined) return expect.unreachable();
   const contact = one.replica.status().peers.find(({ id }) => id === 2);
   expect([contact?.connected, contact?.lostReason]).toEqual([false, "no route to 10.0.0.2:7001"]);

@@ -15,7 +15,7 @@ test("no acknowledged write is lost when leaders crash in turn, unsynced bytes a
       acknowledged.push(text);
     }
     // Left pending: it may survive or not, but never twice.
-    for (const member of cluster.members) cluster.propose(member, `${round} pending`);
+    for (const member of cluster.nodes) cluster.propose(member, `${round} pending`);
     const { id } = cluster.leader;
     left.set(id, await cluster.crash(id));
     await cluster.untilLed();
@@ -25,7 +25,7 @@ test("no acknowledged write is lost when leaders crash in turn, unsynced bytes a
     await cluster.untilLed();
   }
   const all = await cluster.read(cluster.leader);
-  for (const member of cluster.members) expect(await cluster.read(member)).toEqual(all);
+  for (const member of cluster.nodes) expect(await cluster.read(member)).toEqual(all);
   await cluster.close();
 });
 
@@ -82,7 +82,7 @@ test("a leader again that proposes where an earlier command of its own stood giv
   await cluster.until(() => lost[0]?.isSettled === true);
   await cluster.untilLed();
   const again = await cluster.crash(next.id);
-  const third = cluster.members.find(({ id }) => id !== old.id);
+  const third = cluster.nodes.find(({ id }) => id !== old.id);
   if (third === undefined) throw new Error("there is a third");
   const waiting = cluster.propose(old, "w", 60_000);
   // The third cannot be elected: nobody hears it ask.
@@ -157,7 +157,7 @@ function asksForVotes({ type, payload }: Frame): boolean {
 
 /** The member that leads once `old` is cut off. */
 async function leaderAmong(cluster: Cluster, old: NodeId): Promise<Cluster["leader"]> {
-  const others = cluster.members.filter(({ id }) => id !== old);
+  const others = cluster.nodes.filter(({ id }) => id !== old);
   await cluster.until(() => others.some(({ replica }) => replica.status().role === "leader"));
   const next = others.find(({ replica }) => replica.status().role === "leader");
   if (next === undefined) throw new Error("someone leads");

@@ -84,7 +84,7 @@ test("without early elections, followers wait for the election timeout", async (
   const cluster = await Cluster.ready(3, { earlyElections: false });
   await cluster.crash(cluster.leader.id);
   await cluster.run(electionMs - 200);
-  expect(cluster.members.map(({ replica }) => replica.status().role)).not.toContain("leader");
+  expect(cluster.nodes.map(({ replica }) => replica.status().role)).not.toContain("leader");
   await cluster.untilLed();
   await cluster.close();
 });
@@ -93,9 +93,9 @@ test("leases run out first, and then nobody waits any longer", async () => {
   const cluster = await Cluster.ready(3, { raft: { leaseReads: true } });
   await cluster.crash(cluster.leader.id);
   await cluster.run(electionMs - 200);
-  expect(cluster.members.map(({ replica }) => replica.status().role)).not.toContain("leader");
+  expect(cluster.nodes.map(({ replica }) => replica.status().role)).not.toContain("leader");
   await cluster.run(400);
-  expect(cluster.members.map(({ replica }) => replica.status().role)).toContain("leader");
+  expect(cluster.nodes.map(({ replica }) => replica.status().role)).toContain("leader");
   await cluster.close();
 });
 
@@ -115,7 +115,7 @@ test("whoever wrongly takes the leader for gone disturbs nobody, however often",
   }
   await cluster.run(200);
   expect(termOf(cluster)).toBe(term);
-  expect(cluster.members.map(({ replica }) => replica.status().leader)).toEqual(Array(5).fill(id));
+  expect(cluster.nodes.map(({ replica }) => replica.status().leader)).toEqual(Array(5).fill(id));
   await cluster.close();
 });
 
@@ -143,7 +143,7 @@ test("news of others than the leader changes nothing", async () => {
   misinformed.spread(one, two);
   misinformed.spread(id, one);
   misinformed.spread(id, two);
-  expect(cluster.member(one).replica.status().leader).toBe(id);
+  expect(cluster.node(one).replica.status().leader).toBe(id);
   await cluster.run(200);
   expect(cluster.leader.id).toBe(id);
   await cluster.close();

@@ -33,17 +33,17 @@ describe("a group with full disks", () => {
   test("all full of log at once makes room on each of them", async () => {
     const cluster = await trio();
     for (let number = 0; number < 20; number++) await cluster.write(cluster.leader, big);
-    for (const member of cluster.members) close(member);
+    for (const member of cluster.nodes) close(member);
     for (let number = 0; number < 60; number++) {
       cluster.propose(cluster.leader, big, 200);
       await cluster.run(50);
     }
     await cluster.until(() =>
-      cluster.members.every(({ replica }) => replica.status().state === "running"),
+      cluster.nodes.every(({ replica }) => replica.status().state === "running"),
     );
     await cluster.untilLed();
     expect(await cluster.write(cluster.leader, "after")).toBe("after");
-    for (const { memory } of cluster.members) {
+    for (const { memory } of cluster.nodes) {
       expect(memory.bytes).toBeLessThanOrEqual(memory.capacityBytes);
     }
     await cluster.close();
@@ -59,9 +59,9 @@ describe("a group with full disks", () => {
       await cluster.start(place + 1, left, { stateMachine: new LastCommand() });
     }
     await cluster.until(() =>
-      cluster.members.some(({ replica }) => replica.status().role === "leader"),
+      cluster.nodes.some(({ replica }) => replica.status().role === "leader"),
     );
-    for (const member of cluster.members) {
+    for (const member of cluster.nodes) {
       const read = cluster.ask(member, { timeoutMs: 60_000 });
       await cluster.until(() => read.isSettled);
       expect(read.value.answer).toEqual(["before"]);
@@ -69,7 +69,7 @@ describe("a group with full disks", () => {
     }
     for (const left of disks) left.capacityBytes = Number.POSITIVE_INFINITY;
     await cluster.until(() =>
-      cluster.members.every(({ replica }) => replica.status().state === "running"),
+      cluster.nodes.every(({ replica }) => replica.status().state === "running"),
     );
     await cluster.untilLed();
     expect(await cluster.write(cluster.leader, "after")).toBe("after");

@@ -19,13 +19,13 @@ test("beyond proposalCountMax a command is refused as busy, and taken again late
 
 test("forwarded commands count for the limit of the leader", async () => {
   const cluster = await Cluster.ready(3, { proposalCountMax: 2 });
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   const calls = ["a", "b"].map((text) => cluster.propose(cluster.leader, text));
   const forwarded = cluster.propose(followerOf(cluster), "c");
   await cluster.settle();
   expect(forwarded.code).toBe("busy");
   expect(forwarded.error.outcome).toBe("not-applied");
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.until(() => calls.every(({ isSettled }) => isSettled));
   await cluster.close();
 });
@@ -45,13 +45,13 @@ test("beyond proposalBytesMax a command is refused, but a single one never", asy
 test("a replica that refuses commands for the bytes that are pending says so", async () => {
   const cluster = await Cluster.ready(3, { proposalBytesMax: 1000 });
   const follower = followerOf(cluster);
-  for (const { disk } of cluster.members) disk.holdsSyncs = true;
+  for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
   const calls = Array.from({ length: 11 }, () => cluster.propose(follower, ".".repeat(99)));
   await cluster.settle();
   expect(calls.at(-1)?.code).toBe("busy");
   const busy = explain(follower.replica.status()).find(({ code }) => code === "writes_busy");
   expect(busy?.message).toContain("990 bytes of proposals are pending, and the limit is 1000");
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await cluster.until(() => calls.every(({ isSettled }) => isSettled));
   expect(follower.replica.status().proposalBytes).toBe(0);
   await cluster.close();

@@ -76,7 +76,7 @@ test("a command that a node refuses because it does not lead is tried again else
   // The follower still thinks that the old leader leads when it forwards; by then it was deposed.
   cluster.hub.isolate(old.id);
   await cluster.until(() => old.replica.status().role !== "leader");
-  await cluster.until(() => cluster.members.some(({ replica }) => replica.status().term > 1));
+  await cluster.until(() => cluster.nodes.some(({ replica }) => replica.status().term > 1));
   cluster.hub.rejoin(old.id);
   await cluster.untilLed();
   expect(await cluster.write(follower, "a")).toBe("1:a");
@@ -191,7 +191,7 @@ test("Replica.close settles what is pending: stopped if handed over, closed if n
   await cluster.settle();
   expect([proposed.code, forwarded.code]).toEqual(["stopped", "stopped"]);
   expect(read.code).toBe("closed");
-  for (const { disk } of cluster.members) disk.release();
+  for (const { disk } of cluster.nodes) disk.release();
   await Promise.all(closing);
   const late = cluster.propose(leader, "c");
   await cluster.settle();

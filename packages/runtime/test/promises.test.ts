@@ -47,7 +47,7 @@ class FaultyRun {
     const { cluster } = this;
     const id = 1 + this.#below(3);
     const peer = 1 + ((id + this.#below(2)) % 3);
-    const member = cluster.members.find((each) => each.id === id);
+    const member = cluster.nodes.find((each) => each.id === id);
     if (member === undefined || member.replica.status().state === "failed") await this.#restart(id);
     else await this.#befall(member, peer);
     this.#release();
@@ -92,7 +92,7 @@ class FaultyRun {
   }
 
   #release(): void {
-    for (const { disk, journal } of this.cluster.members) {
+    for (const { disk, journal } of this.cluster.nodes) {
       if (this.#below(4) === 0) disk.release();
       if (this.#below(3) === 0) journal.holdsApplies = false;
       journal.release();
@@ -101,7 +101,7 @@ class FaultyRun {
 
   async #restart(id: NodeId): Promise<void> {
     const { cluster } = this;
-    const failed = cluster.members.find((member) => member.id === id);
+    const failed = cluster.nodes.find((member) => member.id === id);
     if (failed !== undefined) {
       failed.disk.release();
       letApply(failed);
@@ -118,14 +118,14 @@ class FaultyRun {
       return 1;
     });
     for (const id of cluster.voters) {
-      const member = cluster.members.find((each) => each.id === id);
+      const member = cluster.nodes.find((each) => each.id === id);
       if (member !== undefined) member.memory.intercept = undefined;
       if (member === undefined || member.replica.status().state === "failed") {
         await this.#restart(id);
       }
       cluster.hub.rejoin(id);
     }
-    for (const member of cluster.members) {
+    for (const member of cluster.nodes) {
       member.disk.release();
       letApply(member);
     }
@@ -146,7 +146,7 @@ class FaultyRun {
   }
 
   #note(from: NodeId, frame: Frame): void {
-    const member = this.cluster.members.find(({ id }) => id === from);
+    const member = this.cluster.nodes.find(({ id }) => id === from);
     assert(member !== undefined, "what was started sends");
     expect(["running", "full"]).toContain(member.replica.status().state);
     if (frame.type !== "raft") return;

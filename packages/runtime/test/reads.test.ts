@@ -30,7 +30,7 @@ test("a leader that is cut off answers no linearizable read", async () => {
   const old = cluster.leader;
   cluster.hub.isolate(old.id);
   const stale = cluster.ask(old, { timeoutMs: 10_000 });
-  const others = cluster.members.filter(({ id }) => id !== old.id);
+  const others = cluster.nodes.filter(({ id }) => id !== old.id);
   await cluster.until(() => others.some(({ replica }) => replica.status().role === "leader"));
   const next = others.find(({ replica }) => replica.status().role === "leader");
   if (next === undefined) throw new Error("someone leads");
@@ -45,7 +45,7 @@ test("a read that lost its leader is asked again and sees what was written since
   const old = cluster.leader;
   cluster.hub.isolate(old.id);
   const read = cluster.ask(old, { timeoutMs: 60_000 });
-  const others = cluster.members.filter(({ id }) => id !== old.id);
+  const others = cluster.nodes.filter(({ id }) => id !== old.id);
   await cluster.until(() => others.some(({ replica }) => replica.status().role === "leader"));
   const next = others.find(({ replica }) => replica.status().role === "leader");
   if (next === undefined) throw new Error("someone leads");
@@ -172,7 +172,7 @@ async function newUnready(): Promise<{
     return blocks && messages.some(({ kind }) => kind === "append-entries-response") ? 0 : 1;
   });
   for (const id of cluster.voters) await cluster.start(id);
-  await cluster.until(() => cluster.members.some(({ replica }) => replica.status().leader !== 0));
+  await cluster.until(() => cluster.nodes.some(({ replica }) => replica.status().leader !== 0));
   await cluster.until(() => followerOf(cluster).replica.status().leader !== 0);
   return {
     cluster,

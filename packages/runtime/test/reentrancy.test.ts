@@ -12,11 +12,11 @@ test("a replica that a listener closes sends nothing more", async () => {
   }
   let lateCount = 0;
   cluster.hub.meddle(({ from }) => {
-    if (cluster.member(from).replica.status().state === "closed") lateCount++;
+    if (cluster.node(from).replica.status().state === "closed") lateCount++;
     return 1;
   });
   const closed = (): number =>
-    cluster.members.filter(({ replica }) => replica.status().state === "closed").length;
+    cluster.nodes.filter(({ replica }) => replica.status().state === "closed").length;
   await cluster.until(() => closed() === 2);
   expect(lateCount).toBe(0);
   await cluster.close();

@@ -88,7 +88,7 @@ test("a leader that is closed hands over; what is called meanwhile settles truth
   await cluster.until(() => closing.isSettled);
   // No longer than it takes: an election, and the answers.
   expect(cluster.clock.now() - startMs).toBeLessThan(5000);
-  const [other] = cluster.members.filter((member) => member !== leader);
+  const [other] = cluster.nodes.filter((member) => member !== leader);
   if (other === undefined) throw new Error("there are others");
   await cluster.until(() => other.replica.status().leader !== leader.id);
   await cluster.run(1000);

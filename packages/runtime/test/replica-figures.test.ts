@@ -44,11 +44,11 @@ test("counters tell of elections, leaders and outcomes, on the replica where the
   const waited = cluster.propose(old, "waited", 300);
   await cluster.until(() => waited.isSettled);
   expect(figuresOf(old).proposals).toEqual({ applied: 1, notApplied: 1, unknown: 1 });
-  const heirs = cluster.members.filter((member) => member !== old);
+  const heirs = cluster.nodes.filter((member) => member !== old);
   await cluster.until(() => heirs.some(({ replica }) => replica.status().role === "leader"));
-  const wins = cluster.members.map((member) => figuresOf(member).elections.won);
+  const wins = cluster.nodes.map((member) => figuresOf(member).elections.won);
   expect(wins.reduce((sum, won) => sum + won, 0)).toBe(2);
-  for (const member of cluster.members) {
+  for (const member of cluster.nodes) {
     const { started, won } = figuresOf(member).elections;
     expect(started).toBeGreaterThanOrEqual(won);
   }
@@ -157,8 +157,8 @@ test("batches that a snapshot replaced do not count as committed", async () => {
   const lost = cluster.propose(old, "lost");
   const isNext = (member: Member): boolean =>
     member !== old && member.replica.status().role === "leader";
-  await cluster.until(() => cluster.members.some(isNext));
-  const next = cluster.members.find(isNext) ?? expect.unreachable();
+  await cluster.until(() => cluster.nodes.some(isNext));
+  const next = cluster.nodes.find(isNext) ?? expect.unreachable();
   for (let count = 0; count < 30; count++) await cluster.write(next, `c${count}`);
   await cluster.run(5000);
   cluster.hub.rejoin(old.id);

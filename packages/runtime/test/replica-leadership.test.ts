@@ -89,7 +89,7 @@ test("a transfer settles whatever becomes of the leader meanwhile", async () => 
     expect([end, own.isSettled, remote.isSettled]).toEqual([end, true, true]);
     expect(removal?.code ?? "resolved").toBe("resolved");
     for (const call of [own, remote]) expect(call.code).not.toBe("other");
-    for (const { replica } of cluster.members) {
+    for (const { replica } of cluster.nodes) {
       expect(replica.status().pending).toEqual({ proposals: 0, reads: 0, calls: 0 });
     }
     leader.memory.intercept = undefined;

@@ -218,7 +218,7 @@ test("a group of one grows, and shrinks to the one that came", async () => {
   const cluster = await Cluster.ready(1);
   await cluster.write(cluster.leader, "a");
   const two = await join(cluster, 2);
-  const one = cluster.member(1);
+  const one = cluster.node(1);
   await settled(cluster, one.replica.members.add({ id: 2, address: "" }));
   await cluster.until(() => votersOf(two).length === 2);
   const removal = await settled(cluster, one.replica.members.remove(1));

@@ -48,8 +48,8 @@ test("a deposed leader that a snapshot brings up to date settles what it had beg
   const lost = texts(8, "lost").map((text) => [text, cluster.propose(old, text)] as const);
   const reads = [cluster.ask(old), cluster.ask(old, { atLeast: 30 })];
   const bounded = cluster.ask(old, { consistency: "local", stalenessMsMax: 1 });
-  await cluster.until(() => cluster.members.some((m) => m !== old && isLeader(m)));
-  const next = cluster.members.find((member) => member !== old && isLeader(member));
+  await cluster.until(() => cluster.nodes.some((m) => m !== old && isLeader(m)));
+  const next = cluster.nodes.find((member) => member !== old && isLeader(member));
   if (next === undefined) throw new Error("another leads");
   await writeAll(cluster, next, texts(40));
   await cluster.until(() => !isLeader(old));
@@ -126,9 +126,9 @@ test("a database that was being restored when the power failed is restored again
   const added = new Watched(leader.replica.members.replace(slow.id, { id: 4, address: "" }));
   await cluster.until(() => restoreCount > 0);
   await cluster.run(300);
-  const memory = cluster.member(4).memory.afterPowerLoss(() => false);
+  const memory = cluster.node(4).memory.afterPowerLoss(() => false);
   cluster.hub.kill(4);
-  void cluster.member(4).replica.close();
+  void cluster.node(4).replica.close();
   await cluster.settle();
   const again = new DurableLedger(database);
   const back = await cluster.start(4, memory, { ...joins, stateMachine: again });

@@ -111,7 +111,7 @@ class Swarm {
     const ids = [...this.#durable.keys()];
     const id = ids[this.#below(ids.length)] ?? 1;
     const peer = ids[this.#below(ids.length)] ?? 2;
-    const member = cluster.members.find((each) => each.id === id);
+    const member = cluster.nodes.find((each) => each.id === id);
     switch (this.#below(22)) {
       case 0:
         if (id !== peer) cluster.hub.cut(id, peer);
@@ -134,7 +134,7 @@ class Swarm {
       case 8:
       case 9:
         this.#repairDisks();
-        for (const each of cluster.members) if (hasFailed(each)) await this.#restart(each);
+        for (const each of cluster.nodes) if (hasFailed(each)) await this.#restart(each);
         break;
       case 10:
       case 11:
@@ -163,9 +163,9 @@ class Swarm {
     const { cluster } = this;
     cluster.hub.meddle(() => 1);
     this.#repairDisks();
-    for (const each of cluster.members) if (hasFailed(each)) await this.#restart(each);
+    for (const each of cluster.nodes) if (hasFailed(each)) await this.#restart(each);
     for (const id of this.#durable.keys()) {
-      if (cluster.members.every((member) => member.id !== id)) await this.start(id);
+      if (cluster.nodes.every((member) => member.id !== id)) await this.start(id);
     }
     for (const id of this.#durable.keys()) cluster.hub.rejoin(id);
     await cluster.until(() => this.present.every((member) => isLed(member, this.present)));
@@ -176,10 +176,10 @@ class Swarm {
 
   /** The members of the group as the furthest node knows it. */
   get present(): readonly Member[] {
-    const views = this.cluster.members.map(({ replica }) => replica.members.list());
+    const views = this.cluster.nodes.map(({ replica }) => replica.members.list());
     const [newest] = views.toSorted((a, b) => b.index - a.index);
     const ids = newest?.members.map(({ id }) => id) ?? [];
-    return this.cluster.members.filter(({ id }) => ids.includes(id));
+    return this.cluster.nodes.filter(({ id }) => ids.includes(id));
   }
 
   async #crash(member: Member): Promise<void> {
@@ -200,7 +200,7 @@ class Swarm {
   }
 
   #repairDisks(): void {
-    for (const { disk, memory } of this.cluster.members) {
+    for (const { disk, memory } of this.cluster.nodes) {
       memory.intercept = undefined;
       disk.release();
     }
@@ -328,7 +328,7 @@ test.each(seeds)("every outcome is true while a group changes, seed %i", async (
   }
   for (const { code } of swarm.changes) seen.add(code);
 
-  for (const { replica } of cluster.members) expect(replica.status().failure).toBe(undefined);
+  for (const { replica } of cluster.nodes) expect(replica.status().failure).toBe(undefined);
   const present = swarm.present;
   const leader = present.find(({ replica }) => replica.status().role === "leader");
   if (leader === undefined) throw new Error("someone leads");
@@ -349,14 +349,14 @@ test.each(seeds)("every outcome is true while a group changes, seed %i", async (
   const { removed } = leader.replica.members.list();
   // One that knows nobody who is still there can hear of nothing, and harms nobody.
   const ids = present.map(({ id }) => id);
-  const heard = cluster.members.filter(({ id, replica }) => {
+  const heard = cluster.nodes.filter(({ id, replica }) => {
     const known = replica.members.list();
     return known.removed.includes(id) || known.members.some((member) => ids.includes(member.id));
   });
   await cluster.until(() =>
     heard.every(({ id, replica }) => !removed.includes(id) || replica.status().state === "removed"),
   );
-  for (const { replica } of cluster.members) {
+  for (const { replica } of cluster.nodes) {
     expect(replica.status().pending).toEqual({ proposals: 0, reads: 0, calls: 0 });
     expect(replica.status().snapshots).toEqual({ sending: [], receiving: undefined });
   }

@@ -16,7 +16,7 @@ test("one replica elects itself, writes and reads", async () => {
 test("three replicas replicate what is written on the leader", async () => {
   const cluster = await Cluster.ready(3);
   expect(await cluster.write(cluster.leader, "a")).toBe("1:a");
-  for (const member of cluster.members) expect(await cluster.read(member)).toEqual(["a"]);
+  for (const member of cluster.nodes) expect(await cluster.read(member)).toEqual(["a"]);
   await cluster.close();
 });
 
@@ -76,8 +76,8 @@ test("a caller may change a result, even if the state machine returned the comma
 test("calls made before there is a leader wait for one", async () => {
   const cluster = new Cluster(3);
   for (const id of cluster.voters) await cluster.start(id);
-  const write = cluster.propose(cluster.member(2), "early");
-  const read = cluster.ask(cluster.member(3));
+  const write = cluster.propose(cluster.node(2), "early");
+  const read = cluster.ask(cluster.node(3));
   await cluster.until(() => write.isSettled && read.isSettled);
   expect(textOf(write.value.result)).toBe("1:early");
   expect(["", "early"]).toContain(read.value.answer.join());

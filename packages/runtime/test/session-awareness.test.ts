@@ -40,7 +40,7 @@ async function clusterOf(stateMachine: () => Machine): Promise<Cluster> {
 }
 
 async function opening(cluster: Cluster, id = cluster.leader.id): Promise<Watched<Session>> {
-  const { replica } = cluster.member(id);
+  const { replica } = cluster.node(id);
   const call = new Watched(openSession(replica, { clock: cluster.clock }));
   await cluster.until(() => call.isSettled);
   return call;
@@ -94,7 +94,7 @@ test.each(["throws", "rejects", "returns nothing"] as const)(
     await cluster.untilLed();
     expect(await cluster.write(cluster.leader, "c")).toBe("3:c");
     for (const id of cluster.voters) {
-      const read = new Watched(cluster.member(id).replica.read("all"));
+      const read = new Watched(cluster.node(id).replica.read("all"));
       await cluster.until(() => read.isSettled);
       expect(read.value.answer).toEqual(["a", "b", "c"]);
     }
@@ -129,7 +129,7 @@ test("a command that the state machine could only throw at stays out of the log"
   ]) {
     const cluster = await clusterOf(() => wrap(new Checked("throws")));
     for (const id of cluster.voters) {
-      const { replica } = cluster.member(id);
+      const { replica } = cluster.node(id);
       const wrong = [Uint8Array.of(0xff), Uint8Array.of()];
       const calls = wrong.map((command) => new Watched(replica.propose(command)));
       await cluster.until(() => calls.every(({ isSettled }) => isSettled));
@@ -173,7 +173,7 @@ test("a state machine with sessions that fails before it looks at one stops, and
   failingId = cluster.voters.find((id) => id !== cluster.leader.id) ?? 0;
   await opening(cluster);
   await cluster.run(500);
-  const { state, failure } = cluster.member(failingId).replica.status();
+  const { state, failure } = cluster.node(failingId).replica.status();
   expect(state).toBe("failed");
   expect(failure).toContain("the database is away");
   await cluster.close();

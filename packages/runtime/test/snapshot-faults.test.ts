@@ -8,7 +8,7 @@ test("the follower's disk alone brings back what was installed", async () => {
   const trio = await Trio.lagging(() => new Ledger());
   trio.land.hub.rejoin(3);
   await trio.untilEqual(40);
-  const left = await trio.post(3).crash();
+  const left = await trio.land.crash(3);
   await trio.start(3, left);
   expect(trio.machine(3).commands.length).toBeGreaterThan(30);
   await trio.write(41, 41);
@@ -99,7 +99,7 @@ test("a follower that lost what it received gets all of it again", async () => {
     trio.land.hub.rejoin(3);
     const { receiver } = trio.post(3);
     await trio.land.until(() => (receiver.receiving?.receivedBytes ?? 0) >= 150);
-    const left = await trio.post(3).crash();
+    const left = await trio.land.crash(3);
     await trio.start(3, left);
     await trio.untilEqual(40);
     await trio.close();
@@ -127,7 +127,7 @@ test("a crash of the follower at any moment of an install loses nothing", async 
       return;
     }
     // Every other time, what was not synced is there all the same.
-    const left = await trio.post(3).crash(() => at % 2 === 0);
+    const left = await trio.land.crash(3, () => at % 2 === 0);
     await trio.start(3, left);
     await trio.write(41, 45);
     await trio.untilEqual(45);
@@ -147,7 +147,6 @@ test("closing either end in the midst of a stream leaves nothing running", async
         const closing = trio.post(id).close();
         await trio.land.settle();
         await closing;
-        trio.posts.delete(id);
         const machine = trio.machine(1);
         if (id === 1 && machine instanceof DurableLedger) expect(machine.pinnedCount).toBe(0);
         await trio.close();

@@ -10,7 +10,7 @@ import {
   type SnapshotOffer,
 } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { BareNode, BareWorld, type Machine } from "./bare-node.ts";
+import { type BareNode, BareWorld, type Machine } from "./bare-node.ts";
 import { bytesOf } from "./journal.ts";
 import { Ledger } from "./ledger.ts";
 
@@ -108,7 +108,7 @@ async function newScene(
   snapshots: SnapshotOptions = {},
 ): Promise<{ land: BareWorld; post: BareNode; one: ScriptedPeer; two: ScriptedPeer }> {
   const land = new BareWorld();
-  const post = await BareNode.open(land, { id: 3, voters: [1, 2, 3], machine, snapshots });
+  const post = await land.launch(3, { voters: [1, 2, 3], machine, snapshots });
   const [one, two] = [await ScriptedPeer.open(land, 1), await ScriptedPeer.open(land, 2)];
   await land.settle();
   return { land, post, one, two };

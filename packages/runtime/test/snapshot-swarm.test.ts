@@ -100,27 +100,27 @@ class Swarm {
   }
 
   #leader(): BareNode | undefined {
-    return [...this.#trio.posts.values()].find(({ node }) => node.role === "leader");
+    return this.#trio.land.nodes.find(({ node }) => node.role === "leader");
   }
 
   /** Ends a node at any moment, and starts it with what its disk holds. */
   async #restart(id: number): Promise<void> {
     const { land } = this.#trio;
     for (let turns = this.#choices.below(5); turns > 0; turns--) await land.turn();
-    const left = await this.#trio.post(id).crash(() => this.#choices.below(2) === 0);
+    const left = await this.#trio.land.crash(id, () => this.#choices.below(2) === 0);
     await land.run(this.#choices.below(30) * 10);
     await this.#trio.start(id, left);
   }
 
   async #settle(): Promise<{ installCount: number }> {
-    const { land, posts } = this.#trio;
+    const { land } = this.#trio;
     land.hub.meddle(() => 1);
     for (const id of voters) land.hub.rejoin(id);
-    for (const { memory } of posts.values()) memory.intercept = undefined;
+    for (const { memory } of land.nodes) memory.intercept = undefined;
     await land.until(() => this.#leader() !== undefined);
     this.#propose();
     const isEqual = (): boolean => {
-      const indexes = [...posts.values()].map(({ node }) => node.appliedIndex);
+      const indexes = land.nodes.map(({ node }) => node.appliedIndex);
       return new Set(indexes).size === 1 && indexes[0] === this.#leader()?.node.lastIndex;
     };
     await land.until(isEqual);
@@ -128,8 +128,8 @@ class Swarm {
     for (const commands of others) expect(commands).toEqual(first);
     // No command was applied twice.
     expect(new Set(first).size).toBe(first?.length);
-    for (const { failure } of posts.values()) expect(failure).toBeUndefined();
-    const told = [...posts.values()].flatMap((post) => post.told);
+    for (const { failure } of land.nodes) expect(failure).toBeUndefined();
+    const told = land.nodes.flatMap((post) => post.told);
     await this.#trio.close();
     return { installCount: told.filter((text) => text.startsWith("restored")).length };
   }

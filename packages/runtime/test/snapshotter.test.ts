@@ -1,7 +1,7 @@
 import { confStateOf, newConfChange } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
-import { BareNode, type BareNodeOptions, BareWorld, type Machine } from "./bare-node.ts";
+import { type BareNode, type BareNodeOptions, BareWorld, type Machine } from "./bare-node.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
 
 /** A group of one, which leads. */
@@ -10,7 +10,7 @@ async function newLone<M extends Machine>(
   options: Partial<BareNodeOptions> = {},
 ): Promise<{ land: BareWorld; post: BareNode; machine: M }> {
   const land = new BareWorld();
-  const post = await BareNode.open(land, { id: 1, voters: [1], machine, ...options });
+  const post = await land.launch(1, { voters: [1], machine, ...options });
   post.do((node) => node.campaign());
   await land.until(() => post.node.role === "leader" && post.node.appliedIndex > 0);
   return { land, post, machine };
@@ -43,7 +43,7 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   const files = await post.memory.list();
   expect(files.filter((name) => name.includes("snap"))).toHaveLength(1);
 
-  const left = await post.crash();
+  const left = await land.crash(1);
   const again = await newLone(new Ledger(), { memory: left });
   expect(again.machine.restoreCount).toBe(1);
   expect(again.machine.commands).toEqual(commands(1, 50));
@@ -327,13 +327,13 @@ test("of a state that is durable by itself, only what a snapshot stands for is s
     contentBytes: 0,
   });
   expect(post.firstIndex).toBe(14);
-  const left = await post.crash();
+  const left = await land.crash(1);
   const again = await newLone(new DurableLedger(disk), { memory: left });
   expect(again.machine.commands).toEqual(commands(1, 12));
   await again.post.close();
 
   const lost = new DurableLedger();
-  const opening = BareNode.open(land, { id: 1, voters: [1], machine: lost, memory: left });
+  const opening = land.launch(1, { voters: [1], machine: lost, memory: left });
   await expect(opening).rejects.toMatchObject({ code: "snapshot_failed" });
 });
 
@@ -363,14 +363,14 @@ test("a snapshot of a durable state ends with a command: so it is told from a lo
   const { land, post } = await newLone(new DurableLedger(disk));
   post.propose(1, 3);
   await land.settle();
-  const left = await post.crash();
+  const left = await land.crash(1);
   // Another term begins with an entry that the state machine never sees.
   const again = await newLone(new DurableLedger(disk), { memory: left });
   expect(again.post.node.appliedIndex).toBe(5);
   const asked = again.post.snapshotter.take();
   await again.land.settle();
   expect((await asked).snapshot).toMatchObject({ index: 4, term: 1 });
-  const third = await newLone(new DurableLedger(disk), { memory: await again.post.crash() });
+  const third = await newLone(new DurableLedger(disk), { memory: await again.land.crash(1) });
   expect(third.machine.commands).toEqual(commands(1, 3));
   await third.post.close();
 });

@@ -92,7 +92,7 @@ test("a start that is aborted wherever it is rejects, and leaves the disk as it 
     // The log, its snapshot, the state: each is read between two looks.
     expect(lookCount).toBeGreaterThan(5);
     await cluster.untilLed();
-    expect(await cluster.read(cluster.member(1))).toEqual(["a", "b", "c", "d"]);
+    expect(await cluster.read(cluster.node(1))).toEqual(["a", "b", "c", "d"]);
     await cluster.crash(1);
   }
 });
@@ -133,7 +133,7 @@ test.each(sampled(damages, 1))(
     }
     expect([...kinds].toSorted()).toEqual(["damaged", "mended"]);
     await cluster.run(500);
-    expect(cluster.member(other).journal.commands).toEqual(cluster.leader.journal.commands);
+    expect(cluster.node(other).journal.commands).toEqual(cluster.leader.journal.commands);
     await cluster.close();
   },
 );

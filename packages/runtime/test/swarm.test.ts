@@ -38,7 +38,7 @@ class Swarm {
     const { cluster } = this;
     const id = 1 + this.#below(3);
     const peer = 1 + ((id + this.#below(2)) % 3);
-    const member = cluster.members.find((each) => each.id === id);
+    const member = cluster.nodes.find((each) => each.id === id);
     switch (this.#below(12)) {
       case 0:
         cluster.hub.cut(id, peer);
@@ -59,7 +59,7 @@ class Swarm {
         if (member !== undefined) member.disk.holdsSyncs = true;
         break;
       case 6:
-        for (const { disk } of cluster.members) disk.release();
+        for (const { disk } of cluster.nodes) disk.release();
         break;
       case 7:
         if (member !== undefined) this.#read(member);
@@ -78,7 +78,7 @@ class Swarm {
       await this.#restart(id);
       cluster.hub.rejoin(id);
     }
-    for (const { disk } of cluster.members) disk.release();
+    for (const { disk } of cluster.nodes) disk.release();
     await cluster.untilLed();
     const calls = [...this.writes, ...this.reads].map(({ call }) => call);
     await cluster.until(() => calls.every(({ isSettled }) => isSettled));
@@ -86,7 +86,7 @@ class Swarm {
 
   async #restart(id: NodeId): Promise<void> {
     const memory = this.#down.get(id);
-    const isNew = memory === undefined && this.cluster.members.every((member) => member.id !== id);
+    const isNew = memory === undefined && this.cluster.nodes.every((member) => member.id !== id);
     if (memory === undefined && !isNew) return;
     this.#down.delete(id);
     await this.cluster.start(id, memory);
@@ -121,7 +121,7 @@ test.each(seeds)("every outcome is true, whatever befalls the cluster, seed %i",
   for (const { call } of [...writes, ...reads]) codes.add(call.code);
 
   const final = await cluster.read(cluster.leader);
-  for (const member of cluster.members) expect(await cluster.read(member)).toEqual(final);
+  for (const member of cluster.nodes) expect(await cluster.read(member)).toEqual(final);
   expect(new Set(final).size).toBe(final.length);
   for (const { text, call } of writes) {
     if (call.code === "resolved") expect(final).toContain(text);

@@ -3,7 +3,7 @@ import type { LoopbackFrame } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { decodeSnapshotChunk, decodeSnapshotOffer, decodeSnapshotReceipt } from "@quorate/wire";
 import { expect } from "vitest";
-import { BareNode, BareWorld, type Machine } from "./bare-node.ts";
+import { type BareNode, BareWorld, type Machine } from "./bare-node.ts";
 
 /** The nodes of a trio. */
 export const voters: readonly number[] = [1, 2, 3];
@@ -11,7 +11,6 @@ export const voters: readonly number[] = [1, 2, 3];
 /** Three nodes, the first of which leads. */
 export class Trio<M extends Machine> {
   readonly land: BareWorld = new BareWorld();
-  readonly posts = new Map<number, BareNode>();
   readonly machines = new Map<number, M>();
   readonly #newMachine: (id: number) => M;
   readonly #snapshots: SnapshotOptions;
@@ -49,16 +48,18 @@ export class Trio<M extends Machine> {
 
   async start(id: number, memory?: MemoryDisk): Promise<BareNode> {
     const machine = this.#newMachine(id);
-    const options = { id, voters, machine, snapshots: this.#snapshots };
-    const given = memory === undefined ? options : { ...options, memory };
-    const post = await BareNode.open(this.land, given);
-    this.posts.set(id, post);
+    const post = await this.land.launch(id, {
+      voters,
+      machine,
+      memory,
+      snapshots: this.#snapshots,
+    });
     this.machines.set(id, machine);
     return post;
   }
 
   post(id: number): BareNode {
-    return this.posts.get(id) ?? expect.unreachable();
+    return this.land.node(id);
   }
 
   machine(id: number): M {
@@ -83,7 +84,7 @@ export class Trio<M extends Machine> {
   }
 
   async close(): Promise<void> {
-    const closing = [...this.posts.values()].map((post) => post.close());
+    const closing = this.land.nodes.map((post) => post.close());
     await this.land.settle();
     await Promise.all(closing);
     expect(this.land.clock.timerCount).toBe(0);

@@ -18,7 +18,7 @@ const stateMachine: StateMachine<undefined, undefined> = {
 function join(world: Instances, zones: string) {
   const all = zones.split("").map(async (zone) => {
     const overview = new GroupOverview(world.clock);
-    const started = world.start({ stateMachine, zone, companion: overview.companion() });
+    const started = world.spawn({ stateMachine, zone, companion: overview.companion() });
     const replica = await started.instance.joined;
     const view = (): GroupUpdate[] => {
       const [updates, cursors] = [new Array<GroupUpdate>(), new Cursors()];
@@ -108,7 +108,7 @@ longTest("a standby that reaches no voter does not take the other standbys for d
   const [standby] = await join(world, "aa");
   const updates = standby?.view() ?? [];
   await shows(world, updates, "1:present 2:present 3:present 4:present 5:present");
-  for (const voter of voters) world.kill(voter);
+  for (const voter of voters) world.kill(voter.pid);
   const others = standby?.replica.id === 4 ? "4:present 5:unseen" : "4:unseen 5:present";
   await shows(world, updates, `1:down 2:down 3:down ${others}`);
   expect(updates.at(-1)?.members).toHaveLength(5);

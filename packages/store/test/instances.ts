@@ -21,7 +21,7 @@ export class Stores extends Instances {
     const store = new StoreMember({ clock: options.clock ?? this.clock, warn, ...own });
     const { stateMachine, companion } = store;
     // Long ticks make virtual minutes cheap.
-    const started = this.start({ tickMs: 250, ...options, stateMachine, companion });
+    const started = this.spawn({ tickMs: 250, ...options, stateMachine, companion });
     return Object.assign(started, { store });
   }
 

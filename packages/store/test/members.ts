@@ -1,8 +1,12 @@
 import { assert, type NodeId } from "@quorate/core";
 import { openReplica, type Replica, type ReplicaOptions } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
-import { MemoryDisk } from "@quorate/wal/testing";
-import { VirtualTime } from "../../runtime/test/virtual-time.ts";
+import type { ManualClock } from "@quorate/runtime/testing";
+import type { MemoryDisk } from "@quorate/wal/testing";
+import {
+  MemoryGroup,
+  type MemoryProcess,
+  replicaOptionsOf,
+} from "../../runtime/test/memory-group.ts";
 import type { KvAnswer, KvQuery } from "../src/machine/machine.ts";
 import { StoreMember } from "../src/member/member.ts";
 import type { StoreMemberOptions } from "../src/member/options.ts";
@@ -17,20 +21,23 @@ export interface Running {
   readonly disk: MemoryDisk;
 }
 
-/** Three members of a store in one thread, on a clock that moves only when a test says so. */
-export class Members extends VirtualTime {
-  readonly hub: LoopbackHub;
-  readonly #running = new Map<NodeId, Running>();
+/** Members of a store, by default three. A member that starts again keeps its disk, unless given another. */
+export class Members extends MemoryGroup<
+  Running,
+  [options?: Options, disk?: MemoryDisk | undefined]
+> {
   readonly #voters: readonly NodeId[];
-  #startCount = 0;
   /** The sizes of the logs of members that start from now on. */
   sizes: Pick<ReplicaOptions<KvQuery, KvAnswer>, "segmentBytes" | "logCountMax"> = {
     segmentBytes: 16 * 1024,
   };
 
-  constructor(clock: ManualClock = new ManualClock(), voters: readonly NodeId[] = [1, 2, 3]) {
-    super(clock);
-    this.hub = new LoopbackHub(clock);
+  constructor(clock?: ManualClock, voters: readonly NodeId[] = [1, 2, 3]) {
+    super((...args) => this.#open(...args), {
+      clock,
+      close: ({ store }) => store.close(),
+      statusOf: (member) => (isRunning(member) ? member.replica.status() : undefined),
+    });
     this.#voters = voters;
   }
 
@@ -41,49 +48,39 @@ export class Members extends VirtualTime {
     return members;
   }
 
-  /** Starts `id`, or stops it and starts it again: on `left`, if that is given. */
-  async start(id: NodeId, options: Options = {}, left?: MemoryDisk): Promise<Running> {
-    const { clock } = this;
-    const old = this.#running.get(id);
-    if (old !== undefined) await this.done(old.store.close());
-    const disk = left ?? old?.disk ?? new MemoryDisk();
+  /** The members that have not stopped. */
+  get all(): Running[] {
+    return this.nodes.filter(isRunning);
+  }
+
+  override get followers(): [Running, Running] {
+    const [one, other] = super.followers;
+    assert(one !== undefined && other !== undefined, "two members follow");
+    return [one, other];
+  }
+
+  async #open(
+    process: MemoryProcess,
+    options?: Options,
+    disk = process.disks.main,
+  ): Promise<Running> {
+    const { id, clock, disks } = process;
+    disks.main = disk;
     const store = new StoreMember({ clock, ...options });
-    const opening = openReplica({
-      id,
+    const replica = await openReplica({
+      ...replicaOptionsOf(process),
       voters: this.#voters,
-      clusterId: "test",
       stateMachine: store.stateMachine,
       companion: store.companion,
-      disk,
-      network: this.hub.network(id),
-      clock,
-      random: new SeededRandom(++this.#startCount),
       ...this.sizes,
       snapshotTailCount: 0,
       flightRecorderBytes: 0,
       handOverTimeoutMs: 0,
     });
-    const running = { id, store, disk, replica: await this.done(opening) };
-    this.#running.set(id, running);
-    return running;
+    return { id, store, disk, replica };
   }
+}
 
-  /** Those that have not stopped. */
-  get all(): Running[] {
-    return [...this.#running.values()].filter(
-      ({ replica }) => replica.status().state === "running",
-    );
-  }
-
-  get leader(): Running {
-    const leader = this.all.find(({ replica }) => replica.status().role === "leader");
-    assert(leader !== undefined, "somebody leads");
-    return leader;
-  }
-
-  get followers(): [Running, Running] {
-    const [one, other] = this.all.filter((member) => member !== this.leader);
-    assert(one !== undefined && other !== undefined, "two follow");
-    return [one, other];
-  }
+function isRunning({ replica }: Running): boolean {
+  return replica.status().state === "running";
 }

@@ -165,7 +165,7 @@ longTest("survivors that continue share one bump, and then make the writes that 
   const heard = follow(await world.done(store.watch(all)));
   await world.done(store.write(put("kept")));
   await world.run(100);
-  for (const voter of voters) world.kill(voter);
+  for (const voter of voters) world.kill(voter.pid);
   await world.run(4000);
   const lostAt = world.clock.wall();
   const named = { ...longCall, idempotency: { kind: "once", key: "k" } } as const;

@@ -24,7 +24,7 @@ test("instances that have stopped or were killed leave no session", async () => 
 
   const killed = at(await world.ready(1, { tickMs: 1000 }), 0);
   await world.done(killed.store.write(put));
-  world.kill(killed);
+  world.kill(killed.pid);
   expect(sessionBytesOf(first)).toBeGreaterThan(own);
   world.clock.setWall(121_000);
   await world.done(first.store.write(put));

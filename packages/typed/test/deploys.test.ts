@@ -23,7 +23,7 @@ class Deploys {
   async step(): Promise<void> {
     const { group } = this;
     const id = 1 + this.#below(3);
-    const { version, replica } = group.at(id);
+    const { version, replica } = group.node(id);
     const kind = this.#below(13);
     if (kind < 2) await this.#deploy(id);
     else if (kind === 2) await group.stop(id);
@@ -53,12 +53,15 @@ class Deploys {
   /** An upgrade happens amid all faults. A rollback is calm, and must be safe if the command is unused. */
   async #deploy(id: NodeId): Promise<void> {
     const { group } = this;
-    const { version } = group.at(id);
+    const { version } = group.node(id);
     const had = version.commands;
     const name = newNames[this.#below(newNames.length)] ?? "";
-    if (!had.includes(name)) return group.start(id, { ...version, commands: [...had, name] });
+    if (!had.includes(name)) {
+      await group.start(id, { ...version, commands: [...had, name] });
+      return;
+    }
     await this.calm();
-    const isUsed = (await group.done(group.at(id).counts()))[name] !== undefined;
+    const isUsed = (await group.done(group.node(id).counts()))[name] !== undefined;
     await group.start(id, { ...version, commands: had.filter((each) => each !== name) });
     await group.run(1500);
     // Unless a snapshot covers every use, the way back is closed.
@@ -68,10 +71,13 @@ class Deploys {
   /** The same for a version of Quorate with another format, which must be safe until the switch. */
   async #deployLibrary(id: NodeId): Promise<void> {
     const { group } = this;
-    const { commands, formats } = group.at(id).version;
-    if (formats === undefined) return group.start(id, { commands, formats: nextFormats });
+    const { commands, formats } = group.node(id).version;
+    if (formats === undefined) {
+      await group.start(id, { commands, formats: nextFormats });
+      return;
+    }
     await this.calm();
-    if (group.at(id).replica.status().format?.used === 1) await group.start(id, { commands });
+    if (group.node(id).replica.status().format?.used === 1) await group.start(id, { commands });
     await group.run(1500);
   }
 
@@ -80,7 +86,7 @@ class Deploys {
     const { group } = this;
     this.#heal();
     for (const id of ids) {
-      const { version, replica } = group.at(id);
+      const { version, replica } = group.node(id);
       if (replica.status().state !== "running") await group.start(id, version);
     }
     await group.done(Promise.all(this.ends.map(({ end }) => end)));
@@ -89,7 +95,7 @@ class Deploys {
   }
 
   #call(id: NodeId, name: string): void {
-    this.ends.push({ name, end: endOf(this.group.at(id).call(name)) });
+    this.ends.push({ name, end: endOf(this.group.node(id).call(name)) });
   }
 
   #heal(): void {
@@ -117,8 +123,8 @@ test.for(seeds)("deploys and rollbacks amid faults stop no member: seed %i", asy
   await deploys.finish();
   for (const name of newest.commands) expect(await group.call(1, name)).toBe("done");
   await group.run(1500);
-  for (const id of ids) expect(group.at(id).replica.status().format?.used).toBe(2);
-  const counts = await group.done(group.at(2).counts());
+  for (const id of ids) expect(group.node(id).replica.status().format?.used).toBe(2);
+  const counts = await group.done(group.node(2).counts());
   for (const name of newest.commands) {
     const calls = deploys.ends.filter((call) => call.name === name);
     const ends = await group.done(Promise.all(calls.map(({ end }) => end)));

@@ -11,21 +11,21 @@ const held: Version = { ...next, formatMax: 1 };
 const ids = [1, 2, 3];
 
 function formatAt(group: Group, id: NodeId) {
-  return group.at(id).replica.status().format;
+  return group.node(id).replica.status().format;
 }
 
 /** Calls the command at each of `at`, often enough for a digest, and checks results and digests. */
 async function expectAgreement(group: Group, at: readonly NodeId[]): Promise<void> {
   for (const id of at) {
-    let count = (await group.done(group.at(id).counts()))["add"] ?? 0;
+    let count = (await group.done(group.node(id).counts()))["add"] ?? 0;
     for (let call = 0; call < 3; call++) {
-      expect(await group.done(group.at(id).call("add"))).toBe(++count);
+      expect(await group.done(group.node(id).call("add"))).toBe(++count);
     }
   }
   await group.run(200);
   for (const id of at) {
     const agree: unknown = expect.arrayContaining(at.filter((other) => other !== id));
-    expect(group.at(id).replica.status()).toMatchObject({ digest: { agree, differ: [] } });
+    expect(group.node(id).replica.status()).toMatchObject({ digest: { agree, differ: [] } });
   }
 }
 
@@ -71,7 +71,7 @@ test.for([
   for (const id of ids) await group.start(id, held);
   await expectAgreement(group, ids);
   expect(formatAt(group, 2)).toEqual({ used: 2, newest: 1, waitsFor: [] });
-  expect(await group.done(group.at(2).counts())).toEqual({ add: 19 });
+  expect(await group.done(group.node(2).counts())).toEqual({ add: 19 });
 });
 
 test("commands have the format of the group, also from a caller that began before the switch", async () => {
@@ -92,7 +92,7 @@ test("a command that is repeated across the switch takes effect once, and its re
   await group.call(2, "add");
   // The leader hears node 2, which hears nothing.
   group.hub.meddle(({ to }) => (to === 2 ? 0 : 1));
-  const call = group.at(2).call("add");
+  const call = group.node(2).call("add");
   await group.run(100);
   await group.start(3, next);
   await group.run(500);
@@ -101,7 +101,7 @@ test("a command that is repeated across the switch takes effect once, and its re
   group.hub.meddle(() => 1);
   await group.elect(3);
   expect(await group.done(call)).toBe(2);
-  expect(await group.done(group.at(2).counts())).toEqual({ add: 2 });
+  expect(await group.done(group.node(2).counts())).toEqual({ add: 2 });
 });
 
 test("a member that is down holds the switch up, whatever it has said, until it is removed", async () => {
@@ -112,7 +112,7 @@ test("a member that is down holds the switch up, whatever it has said, until it 
   await group.start(2, next);
   await group.run(3000);
   expect(formatAt(group, 2)).toEqual({ used: 1, newest: 2, waitsFor: [{ id: 3, newest: 0 }] });
-  await group.done(group.at(1).replica.members.remove(3));
+  await group.done(group.node(1).replica.members.remove(3));
   await expectAgreement(group, [1, 2]);
   expect(formatAt(group, 2)?.used).toBe(2);
 });
@@ -120,9 +120,9 @@ test("a member that is down holds the switch up, whatever it has said, until it 
 test("a learner holds it up too, and so no switch is logged, whoever proposes it", async () => {
   const group = await Group.of(next, next, held);
   await group.start(4, released);
-  await group.done(group.at(1).replica.members.add({ id: 4, address: "d:1", as: "learner" }));
+  await group.done(group.node(1).replica.members.add({ id: 4, address: "d:1", as: "learner" }));
   await group.start(3, next);
-  expect(await group.done(endOf(group.at(1).replica.propose(switchEntry())))).toMatch(
+  expect(await group.done(endOf(group.node(1).replica.propose(switchEntry())))).toMatch(
     /^not-applied/,
   );
   await expectAgreement(group, [1, 2, 3, 4]);
@@ -132,7 +132,7 @@ test("a learner holds it up too, and so no switch is logged, whoever proposes it
 test("a switch that is logged twice does no harm", async () => {
   const group = await Group.of(next, next, next);
   await group.call(1, "add");
-  await group.done(group.at(2).replica.propose(switchEntry()));
+  await group.done(group.node(2).replica.propose(switchEntry()));
   await expectAgreement(group, ids);
 });
 
@@ -171,7 +171,7 @@ test.for([
   await group.call(1, "add");
   await group.compact(...ids);
   await group.start(4, old);
-  const { members } = group.at(1).replica;
+  const { members } = group.node(1).replica;
   const adding = members.add({ id: 4, address: "d:1" }, { timeoutMs: 2000 });
   expect(await group.done(endOf(adding))).toMatch(refusal);
   await group.run(1000);
@@ -186,12 +186,12 @@ test.for([present, released])(
   async (old) => {
     const group = await Group.of(next, next, next);
     await group.start(4, old);
-    const { members } = group.at(1).replica;
+    const { members } = group.node(1).replica;
     const adding = members.add({ id: 4, address: "d:1" }, { timeoutMs: 2000 });
     expect(await group.done(endOf(adding))).toContain("it stays a learner");
     await group.run(1000);
     expect(group.failureOf(4)).toContain("the command has format 2");
-    expect(group.at(1).replica.status().confState).toMatchObject({ voters: ids, learners: [4] });
+    expect(group.node(1).replica.status().confState).toMatchObject({ voters: ids, learners: [4] });
   },
 );
 
@@ -225,7 +225,7 @@ test("a joiner without a migration stops at the snapshot, even if that was calle
   await expectAgreement(group, ids);
   await group.compact(...ids);
   await group.start(4, present);
-  const adding = group.at(1).replica.members.add({ id: 4, address: "d:1" });
+  const adding = group.node(1).replica.members.add({ id: 4, address: "d:1" });
   expect(await group.done(endOf(adding))).toContain(`node 4 ${lacksMigration}`);
   await group.run(1000);
   expect(group.failureOf(4)).toContain(lacksMigration);

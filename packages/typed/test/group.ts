@@ -1,8 +1,11 @@
-import { assert, type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, RaftError } from "@quorate/core";
 import { openReplica, registryOf, type ReplicaOptions, type StateMachine } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
-import { MemoryDisk } from "@quorate/wal/testing";
-import { promiseJobsDone } from "../../runtime/test/promise-jobs.ts";
+import {
+  foundingOrJoining,
+  MemoryGroup,
+  type MemoryProcess,
+  replicaOptionsOf,
+} from "../../runtime/test/memory-group.ts";
 import type { ReplicatedReplica } from "../src/machine/caller.ts";
 import { type Formats, ownFormats } from "../src/machine/format.ts";
 import type { ReplicatedQuery } from "../src/machine/machine.ts";
@@ -30,16 +33,12 @@ export interface Running {
   readonly warnings: readonly string[];
 }
 
-/** Replicas of typed state in one thread, on a clock that moves only when a test says so. */
-export class Group {
-  readonly clock: ManualClock = new ManualClock();
-  readonly hub: LoopbackHub = new LoopbackHub(this.clock);
-  readonly #processes = new Map<NodeId, Running>();
-  readonly #disks = new Map<NodeId, MemoryDisk>();
-  #seed: number;
+type Options = Partial<ReplicaOptions<ReplicatedQuery, unknown>>;
 
+/** Replicas of typed state, each with its own version of a program. Nodes 1 to 3 found the group. */
+export class Group extends MemoryGroup<Running, [version: Version, options?: Options]> {
   constructor(seed = 0) {
-    this.#seed = 1000 * seed;
+    super(open, { seed, close: ({ replica }) => replica.close(), stepMs: 25, waitMsMax: 120_000 });
   }
 
   /** A group of three with a leader. Node 1 runs the first version, and so on; a node without one is down. */
@@ -50,107 +49,57 @@ export class Group {
     return group;
   }
 
-  /** Starts `id`, after stopping it if it runs. */
-  async start(
-    id: NodeId,
-    version: Version,
-    options: Partial<ReplicaOptions<ReplicatedQuery, unknown>> = {},
-  ): Promise<void> {
-    await this.stop(id);
-    const { clock } = this;
-    const platform = { clock, isDevelopment: false, findImpurity: () => undefined, warn() {} };
-    const counter = replicatedWith(version.formats ?? ownFormats, platform, {
-      initial: (): Record<string, number> => ({}),
-      commands: Object.fromEntries(version.commands.map((name) => [name, counting(name)])),
-      queries: { counts: (state) => state },
-      formatMax: version.formatMax,
-      migrations: version.migrations,
-    });
-    const machine = counter.newStateMachine();
-    const warnings: string[] = [];
-    const registry = registryOf(machine);
-    if (registry !== undefined) registry.warn = ({ reason }) => warnings.push(reason);
-    const disk = this.#disks.get(id) ?? new MemoryDisk();
-    this.#disks.set(id, disk);
-    const opening = openReplica({
-      id,
-      ...(id > 3 ? { join: true, voters: [] } : { voters: [1, 2, 3] }),
-      clusterId: "test",
-      stateMachine: version.hasOldLibrary === true ? withoutRegistry(machine) : machine,
-      disk,
-      network: this.hub.network(id),
-      clock,
-      random: new SeededRandom(++this.#seed),
-      tickMs: 50,
-      segmentBytes: 16 * 1024,
-      reserveBytes: 0,
-      snapshotTailCount: 0,
-      digestEveryCount: 4,
-      flightRecorderBytes: 0,
-      handOverTimeoutMs: 0,
-      ...options,
-    });
-    const replica = await this.done(opening);
-    const calls = counter.on(replica);
-    const call = async (name: string): Promise<unknown> => calls[name]?.();
-    this.#processes.set(id, { version, replica, warnings, call, counts: calls.counts });
-  }
-
-  async stop(...ids: readonly NodeId[]): Promise<void> {
-    for (const id of ids) await this.done(this.#processes.get(id)?.replica.close());
-  }
-
-  /** The last process of `id`. */
-  at(id: NodeId): Running {
-    const running = this.#processes.get(id);
-    assert(running !== undefined, "the node was started");
-    return running;
-  }
-
   /** Why `id` has stopped by itself, if it has. */
   failureOf(id: NodeId): string | undefined {
-    return this.at(id).replica.status().failure;
+    return this.node(id).replica.status().failure;
   }
 
   /** Calls the command `name` at `id`: "done", or the outcome and the message of its error. */
   call(id: NodeId, name: string): Promise<string> {
-    return this.done(endOf(this.at(id).call(name)));
+    return this.done(endOf(this.node(id).call(name)));
   }
 
   async elect(id: NodeId): Promise<void> {
-    await this.done(this.at(id).replica.transferLeadership(id));
+    await this.done(this.node(id).replica.transferLeadership(id));
   }
 
   /** Lets each of `ids` replace its log with a snapshot. */
   async compact(...ids: readonly NodeId[]): Promise<void> {
     await this.run(200);
-    for (const id of ids) await this.done(this.at(id).replica.snapshot());
+    for (const id of ids) await this.done(this.node(id).replica.snapshot());
   }
+}
 
-  async run(ms: number): Promise<void> {
-    const end = this.clock.now() + ms;
-    await this.#until(() => this.clock.now() >= end);
-  }
-
-  /** Lets time pass until `work` has settled. */
-  async done<T>(work: T): Promise<Awaited<T>> {
-    let isSettled = false;
-    const settled = (): void => void (isSettled = true);
-    Promise.resolve(work).then(settled, settled);
-    await this.#until(() => isSettled);
-    return await work;
-  }
-
-  async #until(condition: () => boolean): Promise<void> {
-    for (const end = this.clock.now() + 120_000; ; this.clock.advance(25)) {
-      do {
-        this.clock.runDeferred();
-        await promiseJobsDone();
-      } while (this.clock.hasDeferred);
-      if (condition()) return;
-      assert(this.clock.now() < end, "it ends within two minutes");
-    }
-  }
+async function open(process: MemoryProcess, version: Version, options?: Options): Promise<Running> {
+  const { id, clock } = process;
+  const platform = { clock, isDevelopment: false, findImpurity: () => undefined, warn() {} };
+  const counter = replicatedWith(version.formats ?? ownFormats, platform, {
+    initial: (): Record<string, number> => ({}),
+    commands: Object.fromEntries(version.commands.map((name) => [name, counting(name)])),
+    queries: { counts: (state) => state },
+    formatMax: version.formatMax,
+    migrations: version.migrations,
+  });
+  const machine = counter.newStateMachine();
+  const warnings: string[] = [];
+  const registry = registryOf(machine);
+  if (registry !== undefined) registry.warn = ({ reason }) => warnings.push(reason);
+  const replica = await openReplica({
+    ...replicaOptionsOf(process),
+    ...foundingOrJoining(id, [1, 2, 3]),
+    stateMachine: version.hasOldLibrary === true ? withoutRegistry(machine) : machine,
+    tickMs: 50,
+    segmentBytes: 16 * 1024,
+    reserveBytes: 0,
+    snapshotTailCount: 0,
+    digestEveryCount: 4,
+    flightRecorderBytes: 0,
+    handOverTimeoutMs: 0,
+    ...options,
+  });
+  const calls = counter.on(replica);
+  const call = async (name: string): Promise<unknown> => calls[name]?.();
+  return { version, replica, warnings, call, counts: calls.counts };
 }
 
 /** How `call` ends: "done", or the outcome and the message of its error. */

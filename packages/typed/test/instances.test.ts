@@ -32,7 +32,7 @@ async function start(world: Instances, count: number, options: Version & { expec
   const list = listOn(world, options);
   const all = Array.from({ length: count }, () => {
     const stateMachine = list.newStateMachine();
-    return { stateMachine, ...world.start({ expect: options.expect, tickMs: 250, stateMachine }) };
+    return { stateMachine, ...world.spawn({ expect: options.expect, tickMs: 250, stateMachine }) };
   });
   const replicas = await world.done(Promise.all(all.map(({ instance }) => instance.joined)));
   return all.map((one, place) => {
@@ -90,7 +90,7 @@ test("a version that lacks the format of the state is told so, and does not join
   const world = new Instances();
   const { replica } = at(await start(world, 1, { expect: 1, formats: nextFormats }), 0);
   await world.until(() => replica.status().format?.used === 2, 50);
-  const old = world.start({ stateMachine: listOn(world).newStateMachine() });
+  const old = world.spawn({ stateMachine: listOn(world).newStateMachine() });
   await world.until(() => old.warnings.length > 0, 50);
   expect(String(old.warnings[0])).toContain("uses format 2, and this version reads only 1");
   expect(replica.members.list().members).toHaveLength(1);

@@ -24,7 +24,7 @@ test.for([1, 2, 3])(
     expect(await group.call(2, "reset")).toContain("node 3 lacks the command reset:");
     await group.start(3, young);
     expect(await group.call(1, "reset")).toBe("done");
-    expect(await group.done(group.at(3).counts())).toEqual({ add: 2, reset: 1 });
+    expect(await group.done(group.node(3).counts())).toEqual({ add: 2, reset: 1 });
   },
 );
 
@@ -32,19 +32,19 @@ test("once all have the same commands, a call is not looked at, and nothing else
   const group = await Group.of(young, young, young);
   await group.call(1, "add");
   await group.run(200);
-  const lastIndex = group.at(1).replica.status().last.index;
+  const lastIndex = group.node(1).replica.status().last.index;
   const nameOf = vi.spyOn(TypedRegistry.prototype, "nameOf");
   onTestFinished(() => nameOf.mockRestore());
   expect([await group.call(1, "reset"), await group.call(1, "add")]).toEqual(["done", "done"]);
   await group.run(5000);
   expect(nameOf).not.toHaveBeenCalled();
-  expect(group.at(1).replica.status().last.index).toBe(lastIndex + 2);
+  expect(group.node(1).replica.status().last.index).toBe(lastIndex + 2);
 });
 
 test("a new group works with a bare majority, and warns of nothing", async () => {
   const group = await Group.of(young, young);
   expect(await group.call(2, "reset")).toBe("done");
-  expect([...group.at(1).warnings, ...group.at(2).warnings]).toEqual([]);
+  expect([...group.node(1).warnings, ...group.node(2).warnings]).toEqual([]);
 });
 
 test.for([
@@ -61,7 +61,7 @@ test.for([
     `${refused}node 3 lacks the command undo (node 3: not connected, as last seen)`,
   );
   expect(await group.call(2, "reset")).toBe("done");
-  await group.done(group.at(1).replica.members.remove(3));
+  await group.done(group.node(1).replica.members.remove(3));
   expect(await group.call(2, "undo")).toBe("done");
 });
 
@@ -84,7 +84,7 @@ test("a first use waits for an answer that was lost, and other commands do not",
   await group.call(1, "add");
   group.hub.meddle(({ from }) => (from === 3 ? 0 : 1));
   await group.start(3, old);
-  const reset = endOf(group.at(1).call("reset"));
+  const reset = endOf(group.node(1).call("reset"));
   const before = group.clock.now();
   expect([await group.call(1, "add"), group.clock.now()]).toEqual(["done", before]);
   await group.run(300);
@@ -114,14 +114,14 @@ test("a member that goes back after the first use says what it lacks, and stops 
   }
   expect(await group.call(2, "reset")).toBe("done");
   await group.start(3, young);
-  expect(await group.done(group.at(3).counts())).toEqual({ reset: 5 });
+  expect(await group.done(group.node(3).counts())).toEqual({ reset: 5 });
 });
 
 test("a report is overruled by a use that its member has not got past", async () => {
   const group = await Group.of(young, young, young);
   await group.elect(1);
   await group.stop(3);
-  const { replica } = group.at(1);
+  const { replica } = group.node(1);
   const report = { names: new Set(old.commands), index: replica.status().appliedIndex };
   await group.call(1, "reset");
   await group.done(replica.propose(new TypedRegistry([]).encodeReports(new Map([[3, report]]))));
@@ -137,7 +137,7 @@ test("a command that a version has removed is refused to those that still call i
   await group.start(3, renamed);
   expect(await group.call(1, "reset")).toMatch(/node 3 lacks the command reset.*stop calling it/);
   expect(await group.call(3, "clear")).toContain("nodes 1 and 2 lack the command clear");
-  expect(group.at(3).warnings).toEqual([
+  expect(group.node(3).warnings).toEqual([
     expect.stringContaining("adds the command clear"),
     expect.stringContaining("lacks the command reset, which the group has used"),
   ]);
@@ -162,12 +162,12 @@ test("a learner that joins with old code counts, and is warned of the snapshot t
   await group.call(1, "reset");
   await group.compact(1, 2, 3);
   await group.start(4, old);
-  await group.done(group.at(1).replica.members.add({ id: 4, address: "d:1", as: "learner" }));
+  await group.done(group.node(1).replica.members.add({ id: 4, address: "d:1", as: "learner" }));
   expect(await group.call(2, "undo")).toContain(`${refused}node 4 lacks the command undo`);
   expect(await group.call(2, "reset")).toContain(`${refused}node 4 lacks the command reset`);
-  expect(await group.done(group.at(4).counts())).toEqual({ reset: 1 });
+  expect(await group.done(group.node(4).counts())).toEqual({ reset: 1 });
   await group.run(200);
-  expect(group.at(4).warnings).toEqual([expect.stringContaining("it may misread the state")]);
+  expect(group.node(4).warnings).toEqual([expect.stringContaining("it may misread the state")]);
 });
 
 test("a version with a new command says once, before its first use, that there is no way back", async () => {
@@ -175,14 +175,14 @@ test("a version with a new command says once, before its first use, that there i
   for (const id of [1, 2, 3]) {
     await group.start(id, young);
     await group.run(1500);
-    expect(group.at(id).warnings).toEqual([
+    expect(group.node(id).warnings).toEqual([
       "this version of the program adds the command reset. A new command is refused until every member " +
         "has it, and after its first use no member can go back to a version without it",
     ]);
   }
   await group.start(1, young);
   await group.run(1500);
-  expect(group.at(1).warnings).toEqual([]);
+  expect(group.node(1).warnings).toEqual([]);
 });
 
 test.for([1, 2, 3])("members with Quorate 0.2.0 are asked too, with leader %i", async (leader) => {
@@ -198,7 +198,7 @@ test.for([1, 2, 3])("members with Quorate 0.2.0 are asked too, with leader %i", 
   expect(await group.call(1, "reset")).toContain(`${refused}node 2 lacks`);
   await group.start(2, onOldLibrary(young));
   expect(await group.call(1, "reset")).toBe("done");
-  expect(await group.done(group.at(2).counts())).toEqual({ add: 1, reset: 1 });
+  expect(await group.done(group.node(2).counts())).toEqual({ add: 1, reset: 1 });
 });
 
 test("the leader refuses for a caller that does not check", async () => {

@@ -1,25 +1,31 @@
 import { openReplica, whenAborted } from "@quorate/runtime";
-import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
-import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
-import { VirtualTime } from "../../../runtime/test/virtual-time.ts";
+import {
+  MemoryGroup,
+  type MemoryProcess,
+  replicaOptionsOf,
+} from "../../../runtime/test/memory-group.ts";
 import { storeOn } from "../facade/view.ts";
 import { beforeClose } from "../front/close-hooks.ts";
 import { assembleStore, type StoreAssembly, type StorePorts, type StoreProgram } from "./store.ts";
 
 /** A process whose store is a group of one. A job's expression is its period in milliseconds. */
-class Process extends VirtualTime {
+class Process extends MemoryGroup<StoreAssembly, [Partial<StorePorts>]> {
   /** The warnings and the steps of the shutdown, in order. */
   readonly log: string[] = [];
   program: StoreProgram | undefined;
 
   constructor() {
-    super(new ManualClock());
+    super((process, ports) => this.#assemble(process, ports));
   }
 
   open(ports: Partial<StorePorts> = {}): Promise<StoreAssembly> {
-    const { clock, log } = this;
-    const random = new SeededRandom(1);
+    return this.start(1, ports);
+  }
+
+  #assemble(process: MemoryProcess, ports: Partial<StorePorts>): Promise<StoreAssembly> {
+    const { log } = this;
+    const { clock, random } = process;
     const warn = (error: unknown): void => void log.push(String(error));
     const platform: StorePorts["platform"] = {
       clock,
@@ -34,24 +40,18 @@ class Process extends VirtualTime {
         print: warn,
       },
     };
-    const opening = assembleStore({ platform, applicationId: 1, ...ports }, async (program) => {
+    return assembleStore({ platform, applicationId: 1, ...ports }, async (program) => {
       this.program = program;
       const inner = await openReplica({
         ...program,
-        id: 1,
+        ...replicaOptionsOf(process),
         voters: [1],
-        clusterId: "test",
-        disk: new MemoryDisk(),
-        network: new LoopbackHub(clock).network(1),
-        clock,
-        random,
         segmentBytes: 16 * 1024,
       });
       const close = (): Promise<void> => inner.close().then(() => void log.push("released"));
       const wrapper = { id: 1, status: () => inner.status(), close };
       return { replica: wrapper as typeof inner, isAlone: true };
     });
-    return this.done(opening);
   }
 }
 
