@@ -1,7 +1,7 @@
 import { expected, type NodeId, RaftError } from "@quorate/core";
 import type { MembersView, ReplicaMembers } from "@quorate/runtime";
 import { instanceCountMax } from "./rules/limits.ts";
-import type { SeenMember } from "./rules/seats.ts";
+import type { SeenMember } from "./rules/voters.ts";
 
 type Reply = (result: NodeId | RaftError) => void;
 

@@ -12,7 +12,7 @@ import { Admissions, lastIdOf } from "./admissions.ts";
 import { Health, instanceViewOf } from "./health.ts";
 import { encodeMessage, type Receipt, type Report, type Roster } from "./messages.ts";
 import { times } from "./rules/limits.ts";
-import { mayGo, planSeats, type SeenMember } from "./rules/seats.ts";
+import { mayGo, planSeats, type SeenMember } from "./rules/voters.ts";
 
 /** What the autopilot works with. */
 export interface AutopilotDeps extends Pick<

@@ -1,7 +1,7 @@
 import { membersOf, type NodeId } from "@quorate/core";
 import { type InstanceView, type ReplicaStatus, usualSilenceMs } from "@quorate/runtime";
 import type { Report } from "./messages.ts";
-import type { SeenMember } from "./rules/seats.ts";
+import type { SeenMember } from "./rules/voters.ts";
 
 interface Watched {
   /** From when on its silence counts. */

@@ -12,12 +12,12 @@ import { Folder } from "./folder.ts";
 import type { Member } from "./member.ts";
 import { Notices } from "./notices.ts";
 import { type FormingSettings, type InstanceOptions, validateInstanceOptions } from "./options.ts";
-import { OwnCard } from "./own-card.ts";
+import { OwnCard } from "./announcer.ts";
 import type { InstanceParts } from "./parts.ts";
 import { Replicas } from "./replicas.ts";
 import { times } from "./rules/limits.ts";
-import { Steps } from "./steps.ts";
-import { Survey } from "./survey.ts";
+import { Steps } from "./reconciler.ts";
+import { Survey } from "./prober.ts";
 
 /** What an instance waits for while nothing is in its way. */
 const usualWaits = {

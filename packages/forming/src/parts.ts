@@ -1,9 +1,9 @@
 import type { Folder } from "./folder.ts";
 import type { Notices } from "./notices.ts";
 import type { FormingSettings, InstanceOptions } from "./options.ts";
-import type { OwnCard } from "./own-card.ts";
+import type { OwnCard } from "./announcer.ts";
 import type { Replicas } from "./replicas.ts";
-import type { Survey } from "./survey.ts";
+import type { Survey } from "./prober.ts";
 
 /** The parts of an instance on which its steps act. */
 export interface InstanceParts<Query, Reply> {

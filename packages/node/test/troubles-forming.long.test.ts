@@ -2,7 +2,7 @@ import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { Instances } from "../../forming/test/instances.ts";
-import { Troubles } from "../src/replica/troubles.ts";
+import { Troubles } from "../src/replica/warnings.ts";
 
 const stateMachine: StateMachine<undefined, undefined> = {
   apply: (entries) => entries.map(() => new Uint8Array(0)),

@@ -3,7 +3,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
-import { Troubles } from "../src/replica/troubles.ts";
+import { Troubles } from "../src/replica/warnings.ts";
 import { warnThrough } from "../src/system/warnings.ts";
 
 const slow = { tickMs: 200 };

@@ -56,7 +56,7 @@ export const foundingMutants: readonly Mutant[] = [
     ...catchers,
     patches: [
       patch(
-        "survey",
+        "prober",
         "if (named.has(address)) candidate.namedAt = now;",
         "candidate.namedAt = -Infinity;",
       ),

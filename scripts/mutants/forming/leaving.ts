@@ -22,7 +22,7 @@ export const leavingMutants: readonly Mutant[] = [
     ...catchers,
     patches: [
       patch(
-        "rules/seats",
+        "rules/voters",
         "if (leaver.lasts || !seats.voters.includes(leaver.id)) return true;",
         "return true;",
       ),
@@ -35,7 +35,7 @@ export const leavingMutants: readonly Mutant[] = [
     property: "AVAIL",
     ...catchers,
     patches: [
-      patch("rules/seats", "return [...forGood, ...", "return [...forGood.slice(0, 1), ..."),
+      patch("rules/voters", "return [...forGood, ...", "return [...forGood.slice(0, 1), ..."),
     ],
     why: "Each leaver needs a change of its own.",
   },
@@ -44,7 +44,7 @@ export const leavingMutants: readonly Mutant[] = [
     rows: ["F10"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "isUrgent || isProven(spare)", "isProven(spare)")],
+    patches: [patch("rules/voters", "isUrgent || isProven(spare)", "isProven(spare)")],
     why: "A learner that has just caught up does not get the seat of a leaver.",
   },
   {
@@ -62,7 +62,7 @@ export const leavingMutants: readonly Mutant[] = [
     ...catchers,
     patches: [
       patch(
-        "rules/seats",
+        "rules/voters",
         "returning.slice(0, Math.max(0, spareCount - forGood.length))",
         "returning",
       ),
@@ -74,7 +74,7 @@ export const leavingMutants: readonly Mutant[] = [
     rows: ["F14"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("steps", "member.network.seenAt(fellow.id, address);", ";")],
+    patches: [patch("reconciler", "member.network.seenAt(fellow.id, address);", ";")],
     why: "Members that have all moved seek one another where they were.",
   },
   {

@@ -29,7 +29,7 @@ import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
 import { type CopySetup, OpenCopy, type OpenCopyDeps } from "./open-copy.ts";
-import type { Troubles } from "./troubles.ts";
+import type { Troubles } from "./warnings.ts";
 
 /** What the program has said about a group. */
 export interface Definition {

@@ -14,7 +14,7 @@ import { CatalogMachine } from "../catalog/machine.ts";
 import { Copies } from "../copies/copies.ts";
 import { Directories } from "../copies/directories.ts";
 import { SharedMemory } from "../copies/memory.ts";
-import { Troubles } from "../copies/troubles.ts";
+import { Troubles } from "../copies/warnings.ts";
 import { openLinks } from "../links/links.ts";
 import { Journals } from "../observe/journals.ts";
 import { Router } from "../routing/router.ts";

@@ -6,7 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { hasLostMajority, isRetired } from "../catalog/retirement.ts";
 import { copyOn, type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
-import type { Troubles } from "../copies/troubles.ts";
+import type { Troubles } from "../copies/warnings.ts";
 import { encodeRouted } from "../routing/codec.ts";
 
 /** What removals work with. */

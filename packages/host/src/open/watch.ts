@@ -6,7 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { isRetired } from "../catalog/retirement.ts";
 import { nameOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
-import type { Troubles } from "../copies/troubles.ts";
+import type { Troubles } from "../copies/warnings.ts";
 import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
 import type { Removals } from "./removals.ts";

@@ -15,7 +15,7 @@ import { recordFailure } from "../disk/flight-files.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
-import { Troubles } from "../replica/troubles.ts";
+import { Troubles } from "../replica/warnings.ts";
 import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../replica/validate.ts";
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";

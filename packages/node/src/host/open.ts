@@ -7,7 +7,7 @@ import { openNodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
 import { TcpNetwork } from "../network/tcp.ts";
-import { Troubles } from "../replica/troubles.ts";
+import { Troubles } from "../replica/warnings.ts";
 import {
   ownAddressIn,
   validateCluster,

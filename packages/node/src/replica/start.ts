@@ -28,7 +28,7 @@ import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
 import type { AnyStartOptions } from "./options.ts";
-import { Troubles } from "./troubles.ts";
+import { Troubles } from "./warnings.ts";
 import {
   ownAddressIn,
   stateMachineOf,

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { times } from "./limits.ts";
-import { mayGo, planSeats, type SeenMember } from "./seats.ts";
+import { mayGo, planSeats, type SeenMember } from "./voters.ts";
 
 const numRuns = sized(100, 3000);
 const away = { isConnected: false, isHeard: false, healthyMs: undefined } as const;

@@ -12,7 +12,7 @@ export const seatMutants: readonly Mutant[] = [
     ...catchers,
     patches: [
       patch(
-        "rules/seats",
+        "rules/voters",
         "doubtful.length > 0) return voters;",
         "doubtful.length > 0) return [...voters, ...healthy];",
       ),
@@ -24,7 +24,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F7"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "voter.silentMs < times.dead", "true")],
+    patches: [patch("rules/voters", "voter.silentMs < times.dead", "true")],
     why: "A dead voter keeps its seat, so the next death costs the majority.",
   },
   {
@@ -32,7 +32,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F8"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "next.length < Math.min(3, voters.length)", "false")],
+    patches: [patch("rules/voters", "next.length < Math.min(3, voters.length)", "false")],
     why: "Slow deaths leave fewer than three voters.",
   },
   {
@@ -40,7 +40,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F8", "F21"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "voter.silentMs < times.dead", "voter.isHeard")],
+    patches: [patch("rules/voters", "voter.silentMs < times.dead", "voter.isHeard")],
     why: "A second of silence costs a seat.",
   },
   {
@@ -48,7 +48,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F11"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "counted.length >= 5 ? 5 : 3", "3")],
+    patches: [patch("rules/voters", "counted.length >= 5 ? 5 : 3", "3")],
     why: "Of five instances three vote, so two deaths can stop the group.",
   },
   {
@@ -58,7 +58,7 @@ export const seatMutants: readonly Mutant[] = [
     ...catchers,
     patches: [
       patch(
-        "rules/seats",
+        "rules/voters",
         "voterCount >= 5 ? available : available.filter(isLasting)",
         "available",
       ),
@@ -70,7 +70,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F15"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "healthyMs >= times.proven", "true")],
+    patches: [patch("rules/voters", "healthyMs >= times.proven", "true")],
     why: "An instance that crashes in a loop gets a seat each time.",
   },
   {
@@ -78,7 +78,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F15"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("rules/seats", "silentMs >= goneMs", "false")],
+    patches: [patch("rules/voters", "silentMs >= goneMs", "false")],
     why: "Dead learners fill the table of members.",
   },
   {
@@ -121,7 +121,7 @@ export const seatMutants: readonly Mutant[] = [
     rows: ["F22"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/seats", "isSame ? spread(voters, spares) : next", "next")],
+    patches: [patch("rules/voters", "isSame ? spread(voters, spares) : next", "next")],
     why: "One zone keeps a majority of the seats.",
   },
 ];
