@@ -9,7 +9,7 @@ import { failoverMutants } from "./failover-mutants.ts";
 import { foundingMutants } from "./forming/founding.ts";
 import { leavingMutants } from "./forming/leaving.ts";
 import { lossMutants } from "./forming/loss.ts";
-import { seatMutants } from "./forming/voters.ts";
+import { voterMutants } from "./forming/voters.ts";
 import { fullDiskMutants } from "./full-disk-mutants.ts";
 import { hostMutants } from "./hosts/hosts.ts";
 import { identityMutants } from "./identity-mutants.ts";
@@ -83,7 +83,7 @@ export const catalogue: readonly Mutant[] = [
   ...ruleMutants,
   ...counterMutants,
   ...foundingMutants,
-  ...seatMutants,
+  ...voterMutants,
   ...leavingMutants,
   ...lossMutants,
   ...hostMutants,

@@ -8,7 +8,7 @@ import { newMachine } from "./instances.ts";
 const local = { QUORATE_DISCOVER: "local" };
 
 describe.concurrent("an instance", { timeout: 360_000 }, () => {
-  test("gives up its seat at a signal, which then ends the process", async (context) => {
+  test("gives up its vote at a signal, which then ends the process", async (context) => {
     const { start } = await newMachine(context);
     const leaver = await start(local, "passive", "job").ready();
     const other = await start(local).ready();
@@ -33,7 +33,7 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     context.expect(await other.process.closed).toEqual([0, null]);
   });
 
-  test("gives up its seat before the server of Next.js exits", async (context) => {
+  test("gives up its vote before the server of Next.js exits", async (context) => {
     const { start } = await newMachine(context);
     const leaver = await start(local, "next").ready();
     const other = await start(local).ready();

@@ -4,7 +4,7 @@ import { formingGroup } from "../../cli/test/served-instances.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { overflows, press, sees, verdict } from "./live-page.ts";
 
-test("a standby's page shows who votes, who comes and goes, and what the next loss would cost", async () => {
+test("a learner's page shows who votes, who comes and goes, and what the next loss would cost", async () => {
   const start = await formingGroup();
   const zone = `<img src="x"> ${"long".repeat(20)}`;
   const first = await start(zone, "<b>host</b>");
@@ -20,10 +20,10 @@ test("a standby's page shows who votes, who comes and goes, and what the next lo
   await sees(page.locator('.tile[data-node="1"]'), "<b>host</b>");
   expect(await page.locator("main img").count()).toBe(0);
 
-  // Four never get five seats, and one more in this zone spreads nothing.
-  const standby = await start(zone, "four");
+  // Four never get five voters, and one more in this zone spreads nothing.
+  const learner = await start(zone, "four");
   await page.close();
-  page = await openPage(standby.url);
+  page = await openPage(learner.url);
   await verdict(page, /4 of 4 up\. 3 voters, 1 standby\./);
   await sees(loss(), "1 standby is ready to take a seat.");
   expect(await page.locator(".log[data-node]").count()).toBe(3);

@@ -2,10 +2,10 @@ import type { Folder } from "./folder.ts";
 import { formatsOf, type InstanceOptions } from "./options.ts";
 import type { Replicas } from "./replicas.ts";
 import { randomHex } from "./rules/origin.ts";
-import type { Card, Standing } from "./rules/view.ts";
+import type { Announcement, InstanceMembership } from "./rules/view.ts";
 
 /** What an instance says about itself. */
-export class OwnCard<Query, Reply> {
+export class Announcer<Query, Reply> {
   readonly #options: InstanceOptions<Query, Reply>;
   readonly #folder: Folder;
   readonly #replicas: Replicas<Query, Reply>;
@@ -31,7 +31,7 @@ export class OwnCard<Query, Reply> {
     return this.#token;
   }
 
-  get card(): Card {
+  get announcement(): Announcement {
     const { clusterId, endpoint, onLoss } = this.#options;
     const { state } = this.#folder;
     const { member } = this.#replicas;
@@ -43,7 +43,7 @@ export class OwnCard<Query, Reply> {
       continues: onLoss === "continue",
       known: member?.isInTouch === true ? member.network.addresses : this.#answering(),
       accepted: state.kind === "accepted" ? state.founding.origin : undefined,
-      member: member?.standing ?? this.#unopened(),
+      member: member?.membership ?? this.#unopened(),
     };
   }
 
@@ -53,7 +53,7 @@ export class OwnCard<Query, Reply> {
   }
 
   /** Until a log has been read, it forbids a founding, and is taken for the best one. */
-  #unopened(): Standing | undefined {
+  #unopened(): InstanceMembership | undefined {
     const { state } = this.#folder;
     if (!this.#folder.hasLog) return undefined;
     return {

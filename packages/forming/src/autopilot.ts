@@ -12,7 +12,7 @@ import { Admissions, lastIdOf } from "./admissions.ts";
 import { Health, instanceViewOf } from "./health.ts";
 import { encodeMessage, type Receipt, type Report, type Roster } from "./messages.ts";
 import { times } from "./rules/limits.ts";
-import { mayGo, planSeats, type SeenMember } from "./rules/voters.ts";
+import { mayGo, planVoters, type SeenMember } from "./rules/voters.ts";
 
 /** What the autopilot works with. */
 export interface AutopilotDeps extends Pick<
@@ -51,7 +51,7 @@ export class Autopilot {
   readonly #startIndex: LogIndex;
   readonly #startedAt: number;
   /** The leavers that may go, and the reports of others that wait for the end of a turn. */
-  readonly #released = new Map<NodeId, { isTold: boolean }>();
+  readonly #released = new Map<NodeId, { isNotified: boolean }>();
   readonly #held = new Map<NodeId, () => void>();
   #roster: Roster;
   #checksum: number;
@@ -119,7 +119,7 @@ export class Autopilot {
     const { clock, node } = this.#deps;
     const { id, isLeaving } = report;
     this.#health.onReport(report, clock.now());
-    const asksAgain = this.#released.get(id)?.isTold === true && !report.mayGo;
+    const asksAgain = this.#released.get(id)?.isNotified === true && !report.mayGo;
     if (!isLeaving || asksAgain) this.#released.delete(id);
     if (isLeaving && !this.#released.has(id) && this.#scope.isRunning) {
       this.#held.get(id)?.();
@@ -133,7 +133,7 @@ export class Autopilot {
     if (commitIndex < this.#startIndex) throw notLeading();
     const roster = report.checksum === this.#checksum ? undefined : this.#roster;
     const release = this.#released.get(id);
-    if (release !== undefined) release.isTold = true;
+    if (release !== undefined) release.isNotified = true;
     return { commitIndex, mayGo: release !== undefined, checksum: this.#checksum, roster };
   }
 
@@ -149,10 +149,10 @@ export class Autopilot {
       ({ healthyMs = 0, isLeaving }) => healthyMs > times.proven && !isLeaving,
     );
     if (!this.#mayDecide(status, members)) return now - this.#startedAt < firstReportsMs;
-    const seats = planSeats(members);
+    const plan = planVoters(members);
     const leavers = members.filter(
       (member) =>
-        member.isLeaving && !this.#released.has(member.id) && mayGo(member, seats, members),
+        member.isLeaving && !this.#released.has(member.id) && mayGo(member, plan, members),
     );
     const timeoutMs = changeTimeouts * status.electionTimeoutMs;
     if (leavers.length === 0 && !this.#admissions.isEmpty) {
@@ -160,12 +160,11 @@ export class Autopilot {
       return true;
     }
     const { voters, learners } = status.confState;
-    const isSame =
-      seats.voters.join() === voters.join() && seats.learners.join() === learners.join();
+    const isSame = plan.voters.join() === voters.join() && plan.learners.join() === learners.join();
     if (isSame && leavers.length === 0) return false;
     // Even if it changes nothing, its end proves that a majority knows who votes.
-    await replica.members.set(seats, { ifIndex: status.appliedIndex, timeoutMs });
-    for (const { id } of leavers) this.#released.set(id, { isTold: false });
+    await replica.members.set(plan, { ifIndex: status.appliedIndex, timeoutMs });
+    for (const { id } of leavers) this.#released.set(id, { isNotified: false });
     return true;
   }
 

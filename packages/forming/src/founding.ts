@@ -10,7 +10,7 @@ import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How long the user's `mayFound` may take, and how often a wait looks up, in milliseconds. */
 const hookMs = 10_000;
-const glanceMs = 250;
+const pollMs = 250;
 
 /** The instance as the rules for one without a log see it. */
 export function seekerOf<Query, Reply>({
@@ -20,7 +20,7 @@ export function seekerOf<Query, Reply>({
 }: InstanceParts<Query, Reply>): Seeker {
   const accepted = folder.state.kind === "accepted" ? folder.state.founding : undefined;
   return {
-    own: own.card,
+    own: own.announcement,
     accepted,
     expect: settings.expect,
     mayFound: settings.mayFound !== false,
@@ -32,7 +32,7 @@ export async function propose<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founders: Founding["founders"],
 ): Promise<Wait | undefined> {
-  const { options, folder, survey, own } = parts;
+  const { options, folder, prober, own } = parts;
   const { accepted } = seekerOf(parts);
   const founding = accepted ?? {
     origin: newOriginId(options.random, options.clock.wall()),
@@ -42,7 +42,7 @@ export async function propose<Query, Reply>(
   const refusal = await refusalOf(parts, founding);
   const verdict = refusal === undefined && (await verdictOn(parts, founding.origin));
   // A member may have come in sight meanwhile. The next step sees it.
-  if (!parts.isRunning() || membersIn(survey.view()).length > 0) return undefined;
+  if (!parts.isRunning() || membersIn(prober.view()).length > 0) return undefined;
   if (typeof verdict === "string") {
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
   }
@@ -57,9 +57,9 @@ export async function accept<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
 ): Promise<string | undefined> {
-  const { folder, survey, own } = parts;
+  const { folder, prober, own } = parts;
   if (folder.hasLog) return "it belongs to a group";
-  const objection = objectionTo(founding, seekerOf(parts), survey.view());
+  const objection = objectionTo(founding, seekerOf(parts), prober.view());
   if (objection === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
   return objection;
 }
@@ -69,7 +69,7 @@ export async function begin<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
 ): Promise<void> {
-  const { options, folder, replicas, survey, notices, own } = parts;
+  const { options, folder, replicas, prober, notices, own } = parts;
   const id = founding.founders.findIndex(({ token }) => token === own.token) + 1;
   assert(id > 0, "an instance accepts only a founding that names it");
   const { origin } = founding;
@@ -77,23 +77,23 @@ export async function begin<Query, Reply>(
     writeFounderLog(options, id, founding).then(() => ({ id, origin })),
   );
   await replicas.open(id);
-  notices.tell({ kind: "founded", origin, id });
+  notices.emit({ kind: "founded", origin, id });
   // The other founders wait for this, and may look only rarely.
-  if (id === 1) survey.hurry();
+  if (id === 1) prober.hurry();
 }
 
 /** Asks the other founders. Returns why one of them does not accept. */
 async function refusalOf<Query, Reply>(
-  { options, survey, notices, own }: InstanceParts<Query, Reply>,
+  { options, prober, notices, own }: InstanceParts<Query, Reply>,
   founding: Founding,
 ): Promise<string | undefined> {
-  const question: Question = { kind: "found", card: own.card, founding };
+  const question: Question = { kind: "found", card: own.announcement, founding };
   const owing = new Set(founding.founders.slice(1));
   const scope = new Scope(options.clock);
   const refusals = Promise.all(
     Array.from(owing, async (founder) => {
       const { address } = founder;
-      const answer = await survey.ask(address, question).catch(expected);
+      const answer = await prober.ask(address, question).catch(expected);
       owing.delete(founder);
       const refusal = answer instanceof RaftError ? answer : answer.refusal;
       return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
@@ -103,7 +103,7 @@ async function refusalOf<Query, Reply>(
   while (scope.isRunning) {
     const [slow] = owing;
     notices.onWait(slow && acceptanceOf(slow.address));
-    await scope.sleep(glanceMs);
+    await scope.sleep(pollMs);
   }
   return (await refusals).find((each) => each !== undefined);
 }
@@ -136,12 +136,8 @@ async function verdictOn<Query, Reply>(
     scope.stop();
   };
   void ask();
-  for (
-    let leftMs = hookMs;
-    leftMs > 0 && scope.isRunning && parts.isRunning();
-    leftMs -= glanceMs
-  ) {
-    await scope.sleep(glanceMs);
+  for (let leftMs = hookMs; leftMs > 0 && scope.isRunning && parts.isRunning(); leftMs -= pollMs) {
+    await scope.sleep(pollMs);
   }
   return verdict;
 }

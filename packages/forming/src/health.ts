@@ -50,10 +50,12 @@ export class Health {
     const isConnected = isLeader || contact?.connected === true;
     const quietMs = isLeader ? 0 : (contact?.heardAgoMs ?? Number.POSITIVE_INFINITY);
     const stalledMs = contact?.stalledMs ?? 0;
-    const isHeard = isConnected && quietMs < status.electionTimeoutMs + usualSilenceMs(status, id);
+    const isResponsive =
+      isConnected && quietMs < status.electionTimeoutMs + usualSilenceMs(status, id);
     const isFed = status.progress.find((peer) => peer.id === id)?.kind === "replicate";
     const isStalled = stalledMs >= status.electionTimeoutMs;
-    const keepsUp = isHeard && (isLeader || (isFed && !isStalled)) && report?.isCaughtUp === true;
+    const keepsUp =
+      isResponsive && (isLeader || (isFed && !isStalled)) && report?.isCaughtUp === true;
     const isHealthy = keepsUp && (isVoter || !this.#isUnfit(id));
     watched.healthySince = isHealthy ? (watched.healthySince ?? now) : undefined;
     return {
@@ -64,7 +66,7 @@ export class Health {
       host: report?.host ?? "",
       ageMs: report === undefined ? 0 : report.ageMs + now - report.at,
       isConnected,
-      isHeard,
+      isResponsive,
       isStalled,
       hasReported: report !== undefined,
       // A voter that answers but stores nothing is as good as dead. A learner may be getting a snapshot.
@@ -88,7 +90,7 @@ export class Health {
 
 /** The same member, for a status. */
 export function instanceViewOf(member: SeenMember): InstanceView {
-  const { id, zone, host, isHeard, healthyMs, isLeaving } = member;
-  const health = healthyMs === undefined ? (isHeard ? "behind" : "silent") : "healthy";
+  const { id, zone, host, isResponsive, healthyMs, isLeaving } = member;
+  const health = healthyMs === undefined ? (isResponsive ? "behind" : "silent") : "healthy";
   return { id, zone, host, health, isLeaving };
 }

@@ -12,12 +12,12 @@ import { Folder } from "./folder.ts";
 import type { Member } from "./member.ts";
 import { Notices } from "./notices.ts";
 import { type FormingSettings, type InstanceOptions, validateInstanceOptions } from "./options.ts";
-import { OwnCard } from "./announcer.ts";
+import { Announcer } from "./announcer.ts";
 import type { InstanceParts } from "./parts.ts";
 import { Replicas } from "./replicas.ts";
 import { times } from "./rules/limits.ts";
-import { Steps } from "./reconciler.ts";
-import { Survey } from "./prober.ts";
+import { Reconciler } from "./reconciler.ts";
+import { Prober } from "./prober.ts";
 
 /** What an instance waits for while nothing is in its way. */
 const usualWaits = {
@@ -42,7 +42,7 @@ export class Instance<Query, Answer> {
   /** Ends what a step waits for: an answer, or the start of a replica. */
   readonly #stopped = new StopSignal();
   readonly #running: Promise<void>;
-  #steps: Steps<Query, Answer> | undefined;
+  #reconciler: Reconciler<Query, Answer> | undefined;
   /** Settle `joined`. */
   #onJoined: (replica: Replica<Query, Answer>) => void = () => {};
   #onEnded: (error: unknown) => void = () => {};
@@ -73,7 +73,7 @@ export class Instance<Query, Answer> {
       clock,
       address: () => endpoint.address,
       about: () => ({ zone, host, lasts, isLeaving: this.#isLeaving }),
-      otherOrigin: () => this.#steps?.otherOrigin,
+      otherOrigin: () => this.#reconciler?.otherOrigin,
       onReceipt: () => this.#onReceipt(),
       onBroken: (error) => this.#fail(error),
     });
@@ -90,14 +90,14 @@ export class Instance<Query, Answer> {
     const { instances = [], otherOrigin } = member?.roster ?? {};
     let phase: FormingStatus["phase"] = member?.reporter.isCaughtUp === true ? "joined" : "joining";
     if (member === undefined) phase = "seeking";
-    else if (member.isStranded) phase = "stranded";
+    else if (member.isLeaderless) phase = "stranded";
     return {
       phase,
       waitsFor: phase === "joined" ? undefined : (this.#notices.waitsFor ?? usualWaits[phase]),
       isLeaving: this.#isLeaving,
       onLoss: this.#settings.onLoss,
       instances,
-      otherOrigin: this.#steps?.otherOrigin ?? otherOrigin,
+      otherOrigin: this.#reconciler?.otherOrigin ?? otherOrigin,
       eventCounts: this.#notices.eventCounts,
     };
   }
@@ -133,12 +133,12 @@ export class Instance<Query, Answer> {
     try {
       const folder = await Folder.open(disk);
       if (signal?.aborted === true) abort();
-      const steps = (this.#steps = new Steps(this.#partsWith(folder), (error) =>
+      const reconciler = (this.#reconciler = new Reconciler(this.#partsWith(folder), (error) =>
         this.#fail(error),
       ));
-      await endpoint.open((question) => steps.answer(question));
+      await endpoint.open((question) => reconciler.answer(question));
       while (this.#scope.isRunning) {
-        const pauseMs = await steps.next();
+        const pauseMs = await reconciler.next();
         await this.#observe(folder);
         await this.#scope.idle(pauseMs);
       }
@@ -152,8 +152,13 @@ export class Instance<Query, Answer> {
   #partsWith(folder: Folder): InstanceParts<Query, Answer> {
     const [options, replicas, scope] = [this.#options, this.#replicas, this.#scope];
     const { clock, endpoint } = options;
-    const own: OwnCard<Query, Answer> = new OwnCard(options, folder, replicas, () => survey.known);
-    const survey = new Survey({
+    const own: Announcer<Query, Answer> = new Announcer(
+      options,
+      folder,
+      replicas,
+      () => prober.known,
+    );
+    const prober = new Prober({
       clock,
       endpoint,
       own,
@@ -167,7 +172,7 @@ export class Instance<Query, Answer> {
       folder,
       replicas,
       notices: this.#notices,
-      survey,
+      prober,
       own,
       isRunning,
     };
@@ -180,7 +185,7 @@ export class Instance<Query, Answer> {
     if (!this.#scope.isRunning) return;
     this.#caughtUp = member;
     this.#replicas.resume();
-    this.#tell("joined");
+    this.#emit("joined");
     this.#onJoined(this.#facade);
   }
 
@@ -189,11 +194,11 @@ export class Instance<Query, Answer> {
     if (member?.reporter.isCaughtUp === true && member !== this.#caughtUp) this.#scope.wake();
   }
 
-  #tell(kind: "joined" | "left"): void {
+  #emit(kind: "joined" | "left"): void {
     const { member } = this.#replicas;
     if (member === undefined) return;
     const event: FormingEvent = { kind, origin: member.network.origin, id: member.replica.id };
-    this.#notices.tell(event);
+    this.#notices.emit(event);
   }
 
   async #leave(): Promise<void> {
@@ -204,13 +209,13 @@ export class Instance<Query, Answer> {
     // Unless its log outlasts it, the others are lost without this one: it waits for them to come back.
     const pooledMs = this.#options.pool === undefined ? times.leave : times.deserted;
     const desertedMs = this.#settings.dataDirLasts ? 0 : pooledMs;
-    if (await this.#release(member, desertedMs)) this.#tell("left");
+    if (await this.#release(member, desertedMs)) this.#emit("left");
   }
 
   /** One that was free to go with its seat, since nobody stayed, may have been joined since. */
   async #leaveAgain(): Promise<void> {
     const { member } = this.#replicas;
-    if (member?.reporter.mayGo !== true || !member.hasSeat || this.#settings.dataDirLasts) return;
+    if (member?.reporter.mayGo !== true || !member.isVoter || this.#settings.dataDirLasts) return;
     member.reporter.askAgain();
     await this.#release(member, 0);
   }
@@ -221,7 +226,11 @@ export class Instance<Query, Answer> {
     const { reporter } = member;
     const beganAt = clock.now();
     // It may be promoted until the leader has heard that it leaves, but not before it has caught up.
-    while (this.#scope.isRunning && !member.isStranded && (reporter.isCaughtUp || member.hasSeat)) {
+    while (
+      this.#scope.isRunning &&
+      !member.isLeaderless &&
+      (reporter.isCaughtUp || member.isVoter)
+    ) {
       if (reporter.mayGo) return true;
       if (clock.now() - beganAt >= desertedMs && !member.reachesMajority) break;
       if (clock.now() - beganAt >= times.leave) {
@@ -262,7 +271,7 @@ export class Instance<Query, Answer> {
   }
 
   async #end(): Promise<void> {
-    await this.#steps?.idle();
+    await this.#reconciler?.idle();
     await this.#replicas.close();
     await this.#options.endpoint.close();
     await this.#options.onEnded?.();

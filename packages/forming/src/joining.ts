@@ -5,7 +5,13 @@ import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
 import { isOlder } from "./rules/origin.ts";
-import { isOneGroup, type Join, type Standing, type Wait, waitFor } from "./rules/view.ts";
+import {
+  isOneGroup,
+  type Join,
+  type InstanceMembership,
+  type Wait,
+  waitFor,
+} from "./rules/view.ts";
 
 /**
  * Asks a leader for an id, for up to `timeoutMs`. If it gets a new one, it gives up any log that it has.
@@ -16,32 +22,32 @@ export async function join<Query, Reply>(
   { address, origin }: Join,
   timeoutMs: number,
 ): Promise<Wait | undefined> {
-  const { options, folder, replicas, survey, own } = parts;
-  const { card } = own;
-  const answer = await survey
-    .ask(address, { kind: "join", card, origin }, timeoutMs)
+  const { options, folder, replicas, prober, own } = parts;
+  const { announcement } = own;
+  const answer = await prober
+    .ask(address, { kind: "join", card: announcement, origin }, timeoutMs)
     .catch(expected);
   if (answer instanceof RaftError) return refused(address, answer);
-  survey.meet(answer.card);
+  prober.receive(answer.card);
   const {
     id,
     card: { member: leader },
   } = answer;
   if (id === undefined || leader === undefined) return refused(address, answer.refusal);
-  const old = card.member;
+  const old = announcement.member;
   if (old !== undefined && isOneGroup(old.origin, leader.origin) && id === old.id) {
     replicas.member?.network.seenAt(leader.id, answer.card.address);
     return waitFor(
       "unlinked",
       10_000,
-      `the leader at ${address} answers, but cannot reach ${card.address}`,
+      `the leader at ${address} answers, but cannot reach ${announcement.address}`,
     );
   }
   // Its own group has found a leader meanwhile, and the younger one may be about to join that.
   const isBack = replicas.member?.isInTouch === true && isOlder(old?.origin ?? "", leader.origin);
   if (isBack || !parts.isRunning()) return undefined;
   // Its log may have got entries while the question was under way.
-  if (old !== undefined) await giveUp(parts, own.card.member ?? old, leader.origin);
+  if (old !== undefined) await giveUp(parts, own.announcement.member ?? old, leader.origin);
   const owner = { id, origin: leader.origin };
   await folder.becomeMember(() => writeJoinerLog(options, id, owner.origin).then(() => owner));
   const member = await replicas.open(id);
@@ -52,20 +58,20 @@ export async function join<Query, Reply>(
 /** The id of the asker in this instance's group, or why it has none. */
 export async function admit<Query, Reply>(
   { options, replicas }: InstanceParts<Query, Reply>,
-  { card, origin: wanted }: Question & { readonly kind: "join" },
+  { card: announcement, origin: wanted }: Question & { readonly kind: "join" },
 ): Promise<NodeId | RaftError> {
   const { member } = replicas;
   const origin = member?.network.origin ?? "";
   // The address may have passed to another group since the asker chose it.
   if (member === undefined || origin === "" || !isOneGroup(origin, wanted)) return elsewhere();
   const { used } = formatsOf(options);
-  if (card.format < used) {
-    const reason = `the group uses format ${used}, and this version reads only ${card.format}`;
+  if (announcement.format < used) {
+    const reason = `the group uses format ${used}, and this version reads only ${announcement.format}`;
     return new RaftError("unsupported_version", `${reason}: deploy a newer one`);
   }
-  const asker = card.member;
+  const asker = announcement.member;
   const id = await member.admit(
-    card.address,
+    announcement.address,
     asker && isOneGroup(asker.origin, origin) ? asker.id : undefined,
   );
   // The card in the answer must be that of the group which gave the id.
@@ -74,12 +80,12 @@ export async function admit<Query, Reply>(
 
 async function giveUp<Query, Reply>(
   { folder, replicas, notices, own }: InstanceParts<Query, Reply>,
-  { origin, id, last }: Standing,
+  { origin, id, last }: InstanceMembership,
   other: string,
 ): Promise<void> {
   // A log without an origin may be that of another group, and must not be deleted.
   const reason = origin === other ? "removed" : "yielded";
-  notices.tell(
+  notices.emit(
     reason === "removed" ? { kind: reason, origin, id } : { kind: reason, origin, id, other },
   );
   if (replicas.member !== undefined) await replicas.replace();

@@ -3,7 +3,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { Links } from "./links.ts";
 
-test("Links leaves out other standbys, and misses one only since it got a seat", () => {
+test("Links leaves out other learners, and misses one only since it was promoted", () => {
   const clock = new ManualClock();
   const links = new Links(clock, 2);
   const away = { connected: false, forMs: 60_000, lostReason: undefined, heardAgoMs: undefined };

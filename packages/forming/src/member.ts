@@ -3,12 +3,12 @@ import { type Clock, type InnerHost, isOneOfMany, type Replica } from "@quorate/
 import { Autopilot, notLeading } from "./autopilot.ts";
 import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
 import type { InstanceNetwork } from "./network.ts";
-import { Reporter, type ReporterDeps } from "./reporter.ts";
+import { HealthReporter, type HealthReporterDeps } from "./reporter.ts";
 import { times } from "./rules/limits.ts";
-import type { Standing } from "./rules/view.ts";
+import type { InstanceMembership } from "./rules/view.ts";
 
 /** The instance around a member. */
-export interface MemberDeps extends Pick<ReporterDeps, "about" | "onReceipt"> {
+export interface MemberDeps extends Pick<HealthReporterDeps, "about" | "onReceipt"> {
   readonly clock: Clock;
   address(): string;
   otherOrigin(): string | undefined;
@@ -20,7 +20,7 @@ export interface MemberDeps extends Pick<ReporterDeps, "about" | "onReceipt"> {
 export class Member<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
   readonly network: InstanceNetwork;
-  readonly reporter: Reporter;
+  readonly reporter: HealthReporter;
   readonly #link: InnerHost<Query, Answer>;
   readonly #deps: MemberDeps;
   #autopilot: Autopilot | undefined;
@@ -36,7 +36,7 @@ export class Member<Query, Answer> {
     this.#link = link;
     this.#deps = deps;
     this.#countedAt = deps.clock.now();
-    this.reporter = new Reporter({
+    this.reporter = new HealthReporter({
       ...deps,
       node,
       ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
@@ -80,22 +80,22 @@ export class Member<Query, Answer> {
   /** Whether a leader has answered lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
-    return !this.#isStopped && this.#deps.clock.now() - answeredAt < times.stranded;
+    return !this.#isStopped && this.#deps.clock.now() - answeredAt < times.leaderless;
   }
 
   /** Whether a leader has just let it in, and has yet to answer it: it need not look for another. */
   get awaitsLeader(): boolean {
-    const isNew = this.#deps.clock.now() - this.#admittedAt < times.stranded;
+    const isNew = this.#deps.clock.now() - this.#admittedAt < times.leaderless;
     return isNew && !this.#isStopped && this.reporter.answeredAt === undefined;
   }
 
   /** Whether it has run without a leader for some seconds. A pause of its own does not make it so. */
-  get isStranded(): boolean {
+  get isLeaderless(): boolean {
     return this.#isStopped || this.#leaderlessMs > times.step;
   }
 
   /** Whether it votes, as far as it knows. */
-  get hasSeat(): boolean {
+  get isVoter(): boolean {
     const { id, confState } = this.#link.node;
     return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
   }
@@ -113,7 +113,7 @@ export class Member<Query, Answer> {
     return reached.length >= quorum(confState.voters.length);
   }
 
-  get standing(): Standing {
+  get membership(): InstanceMembership {
     const { id, leader, commitIndex, confState } = this.#link.node;
     // Founders take no command before their first commit, and any later entry comes with news of that.
     const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;

@@ -20,10 +20,10 @@ import {
   whole,
 } from "@quorate/wire";
 import { instanceCountMax } from "./rules/limits.ts";
-import type { Card, Founding, Standing } from "./rules/view.ts";
+import type { Announcement, Founding, InstanceMembership } from "./rules/view.ts";
 
 /** A question to the instance at an address. Every one carries the card of the asker. */
-export type Question = { readonly card: Card } & (
+export type Question = { readonly card: Announcement } & (
   | { readonly kind: "look" }
   | { readonly kind: "join"; readonly origin: string }
   | { readonly kind: "found"; readonly founding: Founding }
@@ -31,7 +31,7 @@ export type Question = { readonly card: Card } & (
 
 /** The answer to any question. */
 export interface Answer {
-  readonly card: Card;
+  readonly card: Announcement;
   /** The id of the asker in the group of `card`, if it asked to join. */
   readonly id?: NodeId | undefined;
   /** Why it may not join, or the founding is not accepted. */
@@ -109,7 +109,7 @@ function itemsOf<Item>(shape: Shape<Item>, countMax?: number): Shape<readonly It
     list(typeof value === "object" && value !== null ? Object.values(value) : value, name);
 }
 
-const standing = objectOf<Standing>({
+const membership = objectOf<InstanceMembership>({
   origin: originOrEmpty,
   id: nodeId,
   last: objectOf({ term: whole, index: whole }),
@@ -118,7 +118,7 @@ const standing = objectOf<Standing>({
   confState: optional(objectOf({ voters: itemsOf(nodeId), votersOutgoing: itemsOf(nodeId) })),
 });
 
-const card = objectOf<Card>({
+const announcement = objectOf<Announcement>({
   clusterId: text,
   token: text,
   address: text,
@@ -126,7 +126,7 @@ const card = objectOf<Card>({
   continues: lenientFlag,
   known: itemsOf(text),
   accepted: optional(origin),
-  member: optional(standing),
+  member: optional(membership),
 });
 
 const founders: Shape<Founding["founders"]> = itemsOf(
@@ -143,7 +143,10 @@ const founding = objectOf<Founding>({
 });
 
 /** The fields that a question has in every version. */
-const questionHead = objectOf<{ kind: string; card: Card }>({ kind: text, card });
+const questionHead = objectOf<{ kind: string; card: Announcement }>({
+  kind: text,
+  card: announcement,
+});
 const joinFields = objectOf<{ origin: string }>({ origin: text });
 const foundFields = objectOf<{ founding: Founding }>({ founding });
 
@@ -156,7 +159,7 @@ const question: Shape<Question> = (value, name) => {
 };
 
 const answer = objectOf<Answer>({
-  card,
+  card: announcement,
   id: optional(nodeId),
   refusal: optional(objectOf({ code: errorCode, reason: text })),
 });

@@ -40,7 +40,7 @@ export class InstanceNetwork extends WrappedNetwork {
   }
 
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void> {
-    return this.#network.open(this.#tellingMoves(receiver), incarnation);
+    return this.#network.open(this.#reportingMoves(receiver), incarnation);
   }
 
   send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
@@ -51,14 +51,14 @@ export class InstanceNetwork extends WrappedNetwork {
     const confState = this.#confState?.();
     this.#isJoining &&=
       confState === undefined ? peers.length === 0 : !isMember(confState, this.#self);
-    if (this.#isJoining) return this.#tell();
+    if (this.#isJoining) return this.#updatePeers();
     for (const id of this.#seenAt.keys()) {
       const [before, now] = [this.#peers, peers].map((all) => all.find((peer) => peer.id === id));
       const isNews = now === undefined || (before !== undefined && now.address !== before.address);
       if (peers.length > 0 && isNews) this.#seenAt.delete(id);
     }
     this.#peers = peers;
-    this.#tell();
+    this.#updatePeers();
   }
 
   override setOrigin(origin: Origin): void {
@@ -69,7 +69,7 @@ export class InstanceNetwork extends WrappedNetwork {
   /** From now on, the replica's configuration decides whom it connects to. */
   follow(confState: () => ConfState): void {
     this.#confState = confState;
-    this.#tell();
+    this.#updatePeers();
   }
 
   /** The member `id` has answered at `address`. */
@@ -77,14 +77,14 @@ export class InstanceNetwork extends WrappedNetwork {
     const isPeer = this.#peers.length === 0 || this.#peers.some((peer) => peer.id === id);
     if (id === this.#self || !isPeer || this.addressOf(id) === address) return;
     this.#seenAt.set(id, address);
-    this.#tell();
+    this.#updatePeers();
   }
 
   /**
    * The network below takes the address at which a peer was seen for the one in the log, and so for no news.
    * But the log must learn it, or the old address stays taken.
    */
-  #tellingMoves(receiver: Receiver): Receiver {
+  #reportingMoves(receiver: Receiver): Receiver {
     return {
       onFrame: (from, frame) => receiver.onFrame(from, frame),
       onConnected: (id, incarnation) => {
@@ -105,7 +105,7 @@ export class InstanceNetwork extends WrappedNetwork {
     };
   }
 
-  #tell(): void {
+  #updatePeers(): void {
     const learners = this.#confState?.().learners ?? [];
     // A joiner calls its leader, which would otherwise take a while to try again.
     const peers =

@@ -11,10 +11,10 @@ test("the time without a leader in one group does not count against the next", (
     ({ code }) => codes.push(code),
     () => {},
   );
-  notices.onWait(waitFor("stranded", 5000, "the old group has no leader"));
+  notices.onWait(waitFor("no-majority", 5000, "the old group has no leader"));
   clock.advance(5000);
-  notices.tell({ kind: "continued", origin: "new", id: 4, other: "old" });
-  notices.onWait(waitFor("stranded", 5000, "the new group has no leader"));
+  notices.emit({ kind: "continued", origin: "new", id: 4, other: "old" });
+  notices.onWait(waitFor("no-majority", 5000, "the new group has no leader"));
   expect(codes).toEqual(["log_lost"]);
 });
 

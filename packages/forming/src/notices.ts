@@ -59,7 +59,7 @@ export class Notices {
   }
 
   /** Of two groups that have met, it tells only once, whichever of them the instance belongs to by then. */
-  tell(event: FormingEvent, isHarmless: boolean = false): void {
+  emit(event: FormingEvent, isHarmless: boolean = false): void {
     if ("other" in event) {
       const pair = [event.origin, event.other].toSorted().join();
       if (event.kind === "met" && this.#pairs.includes(pair)) return;

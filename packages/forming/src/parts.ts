@@ -1,9 +1,9 @@
 import type { Folder } from "./folder.ts";
 import type { Notices } from "./notices.ts";
 import type { FormingSettings, InstanceOptions } from "./options.ts";
-import type { OwnCard } from "./announcer.ts";
+import type { Announcer } from "./announcer.ts";
 import type { Replicas } from "./replicas.ts";
-import type { Survey } from "./prober.ts";
+import type { Prober } from "./prober.ts";
 
 /** The parts of an instance on which its steps act. */
 export interface InstanceParts<Query, Reply> {
@@ -12,8 +12,8 @@ export interface InstanceParts<Query, Reply> {
   readonly folder: Folder;
   readonly replicas: Replicas<Query, Reply>;
   readonly notices: Notices;
-  readonly survey: Survey;
-  readonly own: OwnCard<Query, Reply>;
+  readonly prober: Prober;
+  readonly own: Announcer<Query, Reply>;
   /** False once the instance is closing: nothing more is begun. */
   readonly isRunning: () => boolean;
 }

@@ -3,14 +3,14 @@ import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime"
 import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messages.ts";
 import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
-import type { Card, Outcome, View } from "./rules/view.ts";
+import type { Announcement, ProbeOutcome, View } from "./rules/view.ts";
 
 /** What a survey works with. */
-export interface SurveyDeps {
+export interface ProberDeps {
   readonly clock: Clock;
   readonly endpoint: Endpoint;
   /** This instance. */
-  readonly own: { readonly token: string; readonly card: Card };
+  readonly own: { readonly token: string; readonly announcement: Announcement };
   /** Ends all questions. */
   readonly signal: AbortSignalLike;
   /** There is something new to see. */
@@ -18,7 +18,7 @@ export interface SurveyDeps {
 }
 
 /** Where to look, apart from what discovery and the others name. */
-export interface Scope {
+export interface ProbeScope {
   readonly also: readonly string[];
   readonly except: readonly string[];
   /** How often to look at least, in milliseconds. With many candidates it takes longer. */
@@ -28,7 +28,7 @@ export interface Scope {
 }
 
 interface Candidate {
-  outcome: Outcome;
+  outcome: ProbeOutcome;
   /** For how long it has owed an answer; once it is silent, for how long it has been that. */
   quietMs: number;
   /** How long its answers take. One late answer adds little: that may have been a pause. */
@@ -44,7 +44,7 @@ interface Candidate {
 
 /** Who has answered at an address that is not its own, and when. */
 interface Alias {
-  readonly card: Card;
+  readonly announcement: Announcement;
   readonly at: number;
 }
 
@@ -62,8 +62,8 @@ const stepMsMax = 2000;
 const aliasMs = 30_000;
 
 /** Keeps asking the candidates for their cards. Whoever asks this instance is a candidate too. */
-export class Survey {
-  readonly #deps: SurveyDeps;
+export class Prober {
+  readonly #deps: ProberDeps;
   readonly #candidates = new Map<string, Candidate>();
   /** Other addresses of instances that are known by their own, or of this one. */
   readonly #aliases = new Map<string, Alias>();
@@ -73,9 +73,9 @@ export class Survey {
   #isDiscovering = false;
   #hasDiscovered = false;
   #stillSince: number;
-  #lookedAt = 0;
+  #polledAt = 0;
 
-  constructor(deps: SurveyDeps) {
+  constructor(deps: ProberDeps) {
     this.#deps = deps;
     this.#stillSince = deps.clock.now();
   }
@@ -95,24 +95,24 @@ export class Survey {
 
   view(): View {
     const now = this.#deps.clock.now();
-    const sightings = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
+    const probes = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
       ...outcome,
       address,
       forMs: quietMs,
     }));
-    return { sightings, undiscovered: this.#undiscovered, stillMs: now - this.#stillSince };
+    return { probes, undiscovered: this.#undiscovered, stillMs: now - this.#stillSince };
   }
 
   /** Asks whoever is due, without waiting for the answers. */
-  look({ also, except, everyMs, isGradual = false }: Scope): void {
+  poll({ also, except, everyMs, isGradual = false }: ProbeScope): void {
     const now = this.#deps.clock.now();
     if (!this.#isDiscovering && now - this.#discoveredAt >= everyMs) void this.#discover();
     if (!this.#hasDiscovered) return;
     this.#countSilence(now);
-    const told = [...this.#candidates.values()].flatMap(({ outcome }) =>
-      outcome.kind === "answered" ? outcome.card.known : [],
+    const announced = [...this.#candidates.values()].flatMap(({ outcome }) =>
+      outcome.kind === "answered" ? outcome.announcement.known : [],
     );
-    const named = new Set([...also, ...this.#discovered, ...told]);
+    const named = new Set([...also, ...this.#discovered, ...announced]);
     this.#reviewAliases(now);
     const skipped = new Set([...except, ...this.#aliases.keys(), this.#deps.endpoint.address, ""]);
     for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
@@ -129,7 +129,7 @@ export class Survey {
         !candidate.isAsked &&
         now - candidate.askedAt >= pauseOf(candidate, size, everyMs)
       ) {
-        if (candidate.noteCount > 0 || newCount-- > 0) void this.#look(address, candidate);
+        if (candidate.noteCount > 0 || newCount-- > 0) void this.#probe(address, candidate);
       }
     }
   }
@@ -149,14 +149,15 @@ export class Survey {
   }
 
   /** An instance of this group's name has shown its card. */
-  meet(card: Card): void {
-    if (card.token === this.#deps.own.token) return;
+  receive(announcement: Announcement): void {
+    if (announcement.token === this.#deps.own.token) return;
     for (const [address, { outcome }] of this.#candidates) {
-      const hasMoved = outcome.kind === "answered" && outcome.card.token === card.token;
-      if (hasMoved && address !== card.address) this.#candidates.delete(address);
+      const hasMoved =
+        outcome.kind === "answered" && outcome.announcement.token === announcement.token;
+      if (hasMoved && address !== announcement.address) this.#candidates.delete(address);
     }
-    const candidate = this.#candidateAt(card.address);
-    if (candidate !== undefined) this.#note(candidate, { kind: "answered", card });
+    const candidate = this.#candidateAt(announcement.address);
+    if (candidate !== undefined) this.#note(candidate, { kind: "answered", announcement });
   }
 
   /** Asks the instance at `address`. Rejects as `Endpoint.ask` does. */
@@ -201,21 +202,21 @@ export class Survey {
 
   /** An instance that does not answer at its own address must not drop out of sight: it may have a group. */
   #reviewAliases(now: number): void {
-    for (const [alias, { card, at }] of this.#aliases) {
-      const proper = this.#candidates.get(card.address);
-      const isLost = proper !== undefined && tokenOf(proper.outcome) !== card.token;
+    for (const [alias, { announcement, at }] of this.#aliases) {
+      const proper = this.#candidates.get(announcement.address);
+      const isLost = proper !== undefined && tokenOf(proper.outcome) !== announcement.token;
       if (isLost || now - at >= aliasMs) this.#aliases.delete(alias);
       const candidate = isLost ? this.#candidateAt(alias) : undefined;
       if (candidate === undefined) continue;
       candidate.askedAt = at;
-      this.#note(candidate, { kind: "answered", card });
+      this.#note(candidate, { kind: "answered", announcement });
     }
   }
 
   /** A question stays open when its candidate falls silent: asking again would only slow that down more. */
   #countSilence(now: number): void {
-    const stepMs = Math.min(now - this.#lookedAt, stepMsMax);
-    this.#lookedAt = now;
+    const stepMs = Math.min(now - this.#polledAt, stepMsMax);
+    this.#polledAt = now;
     for (const candidate of this.#candidates.values()) {
       const { outcome, isAsked, noteCount, answerMs } = candidate;
       const isSilent = outcome.kind === "silent";
@@ -226,12 +227,12 @@ export class Survey {
     }
   }
 
-  async #look(address: string, candidate: Candidate): Promise<void> {
+  async #probe(address: string, candidate: Candidate): Promise<void> {
     const { noteCount } = candidate;
     candidate.isAsked = true;
     const beganAt = (candidate.askedAt = this.#deps.clock.now());
-    const { card } = this.#deps.own;
-    const answer = await this.ask(address, { kind: "look", card }).catch(expected);
+    const { announcement } = this.#deps.own;
+    const answer = await this.ask(address, { kind: "look", card: announcement }).catch(expected);
     candidate.isAsked = false;
     candidate.askedAt = this.#deps.clock.now();
     if (!(answer instanceof RaftError)) {
@@ -243,16 +244,16 @@ export class Survey {
       return;
     }
     const { token, address: proper } = answer.card;
-    const isOwn = token === card.token || token === this.#deps.own.token;
-    if (!isOwn && proper === card.address) {
+    const isOwn = token === announcement.token || token === this.#deps.own.token;
+    if (!isOwn && proper === announcement.address) {
       this.#note(candidate, { kind: "stranger", error: twin(proper) });
       return;
     }
     if (isOwn || proper !== address) {
-      this.#aliases.set(address, { card: answer.card, at: candidate.askedAt });
+      this.#aliases.set(address, { announcement: answer.card, at: candidate.askedAt });
       this.#candidates.delete(address);
     }
-    this.meet(answer.card);
+    this.receive(answer.card);
   }
 
   #candidateAt(address: string): Candidate | undefined {
@@ -272,17 +273,17 @@ export class Survey {
     return candidate;
   }
 
-  #note(candidate: Candidate, outcome: Outcome): void {
+  #note(candidate: Candidate, outcome: ProbeOutcome): void {
     candidate.noteCount += 1;
     this.#show(candidate, outcome);
   }
 
-  #show(candidate: Candidate, outcome: Outcome): void {
+  #show(candidate: Candidate, outcome: ProbeOutcome): void {
     const before = candidate.outcome;
     if (tokenOf(before) !== tokenOf(outcome)) this.#stillSince = this.#deps.clock.now();
     if (before.kind !== "silent" || outcome.kind !== "silent") candidate.quietMs = 0;
     candidate.outcome = outcome;
-    if (gistOf(before) !== gistOf(outcome)) this.#deps.onChanged();
+    if (summaryOf(before) !== summaryOf(outcome)) this.#deps.onChanged();
   }
 }
 
@@ -303,7 +304,7 @@ function isOver({ outcome: { kind }, quietMs, namedAt }: Candidate, now: number)
   return Math.min(quietMs, now - namedAt) >= times.silentCandidate;
 }
 
-function outcomeOf(error: RaftError): Outcome {
+function outcomeOf(error: RaftError): ProbeOutcome {
   if (error.code === "unavailable") return { kind: "refused" };
   return error.code === "deadline_exceeded" ? { kind: "silent" } : { kind: "stranger", error };
 }
@@ -315,13 +316,13 @@ function twin(address: string): RaftError {
   );
 }
 
-function tokenOf(outcome: Outcome): string | undefined {
-  return outcome.kind === "answered" ? outcome.card.token : undefined;
+function tokenOf(outcome: ProbeOutcome): string | undefined {
+  return outcome.kind === "answered" ? outcome.announcement.token : undefined;
 }
 
 /** What is worth acting on at once. */
-function gistOf(outcome: Outcome): string {
+function summaryOf(outcome: ProbeOutcome): string {
   if (outcome.kind !== "answered") return outcome.kind;
-  const { token, accepted, member } = outcome.card;
+  const { token, accepted, member } = outcome.announcement;
   return [token, accepted, member?.origin, member?.leader].join();
 }

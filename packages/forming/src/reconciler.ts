@@ -9,7 +9,7 @@ import { times } from "./rules/limits.ts";
 import { otherIn, stepOfMember, stepOfReturner } from "./rules/member.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
-import { type Card, type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
+import { type Announcement, type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How often an instance looks at the others while it waits, after a long wait, and as a leader. */
 const eagerMs = 250;
@@ -27,7 +27,7 @@ const behind = waitFor(
 );
 
 /** Carries out what the rules say of one instance, and answers the others. One thing happens at a time. */
-export class Steps<Query, Reply> {
+export class Reconciler<Query, Reply> {
   /** The origin of another group that is in sight. */
   otherOrigin: string | undefined;
   readonly #parts: InstanceParts<Query, Reply>;
@@ -52,14 +52,14 @@ export class Steps<Query, Reply> {
 
   /** Takes a step if there is one. Resolves with how long the next can wait, in milliseconds. */
   async next(): Promise<number> {
-    const { options, replicas, folder, survey, notices } = this.#parts;
+    const { options, replicas, folder, prober, notices } = this.#parts;
     const [{ member }, { state }, now] = [replicas, folder, options.clock.now()];
     const isSettled = member?.isInTouch === true;
     if (isSettled) this.#waitingSince = now;
     const pauseMs = isSettled || now - this.#waitingSince > longWaitMs ? calmMs : eagerMs;
     if (this.#work !== undefined || member?.awaitsLeader === true) return eagerMs;
-    this.#look(member, pauseMs);
-    if (!survey.hasDiscovered) return pauseMs;
+    this.#poll(member, pauseMs);
+    if (!prober.hasDiscovered) return pauseMs;
     if (member !== undefined) notices.onWait(await this.#stay(member));
     else if (folder.hasLog) notices.onWait(await this.#return());
     else notices.onWait(await this.#seek());
@@ -69,15 +69,20 @@ export class Steps<Query, Reply> {
 
   /** Answers the question of another instance. Rejects with `malformed` or `unknown_message`. */
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
-    const { options, survey, own } = this.#parts;
+    const { options, prober, own } = this.#parts;
     const question = decodeQuestion(bytes);
     // Its card would give an address that nobody can use.
-    if (!survey.hasDiscovered) throw new RaftError("deadline_exceeded", "it is starting");
-    if (question.card.clusterId !== options.clusterId) return encodeMessage({ card: own.card });
-    if (!this.#mayBeStale(question.card)) survey.meet(question.card);
+    if (!prober.hasDiscovered) throw new RaftError("deadline_exceeded", "it is starting");
+    if (question.card.clusterId !== options.clusterId)
+      return encodeMessage({ card: own.announcement });
+    if (!this.#mayBeStale(question.card)) prober.receive(question.card);
     const result = await this.#resultOf(question);
-    if (!(result instanceof RaftError)) return encodeMessage({ card: own.card, id: result });
-    return encodeMessage({ card: own.card, refusal: { code: result.code, reason: result.reason } });
+    if (!(result instanceof RaftError))
+      return encodeMessage({ card: own.announcement, id: result });
+    return encodeMessage({
+      card: own.announcement,
+      refusal: { code: result.code, reason: result.reason },
+    });
   }
 
   /** Resolves once nothing is changing the folder. */
@@ -86,27 +91,27 @@ export class Steps<Query, Reply> {
   }
 
   /** A follower in touch with its leader looks at nobody, and a leader only at those that are no members. */
-  #look(member: Member<Query, Reply> | undefined, everyMs: number): void {
-    const { survey, folder } = this.#parts;
+  #poll(member: Member<Query, Reply> | undefined, everyMs: number): void {
+    const { prober, folder } = this.#parts;
     if (member?.isInTouch !== true) {
       const founders = folder.state.kind === "accepted" ? folder.state.founding.founders : [];
       const also = member?.network.addresses ?? founders.map(({ address }) => address);
-      survey.look({ also, except: [], everyMs, isGradual: !folder.hasLog });
+      prober.poll({ also, except: [], everyMs, isGradual: !folder.hasLog });
     } else if (member.isLeader) {
       const except = member.connected.flatMap((id) => member.network.addressOf(id) ?? []);
-      survey.look({ also: [], except, everyMs: leaderMs });
+      prober.poll({ also: [], except, everyMs: leaderMs });
     }
   }
 
   async #seek(): Promise<Wait | undefined> {
     const parts = this.#parts;
     const { pool } = parts.options;
-    if (pool !== undefined && mayTakeFreeLog(parts.survey.view()) && (await pool.hasFreeLog())) {
+    if (pool !== undefined && mayTakeFreeLog(parts.prober.view()) && (await pool.hasFreeLog())) {
       return this.#work === undefined ? this.#exchange() : undefined;
     }
     // An answer may have begun to change the folder meanwhile.
     if (this.#work !== undefined) return undefined;
-    const step = stepOfSeeker(seekerOf(parts), parts.survey.view());
+    const step = stepOfSeeker(seekerOf(parts), parts.prober.view());
     if (step.kind === "wait") return step;
     if (step.kind === "join") return this.#join(step);
     if (step.kind === "propose") return this.#attempt(() => propose(parts, step.founders));
@@ -117,23 +122,23 @@ export class Steps<Query, Reply> {
   }
 
   async #stay(member: Member<Query, Reply>): Promise<Wait | undefined> {
-    const { options, settings, folder, replicas, notices, survey, own } = this.#parts;
+    const { options, settings, folder, replicas, notices, prober, own } = this.#parts;
     member.count();
-    const view = survey.view();
-    if (member.isInTouch && !member.isLeader) survey.clear();
+    const view = prober.view();
+    if (member.isInTouch && !member.isLeader) prober.clear();
     this.otherOrigin = undefined;
     const usual = member.reporter.isCaughtUp ? undefined : behind;
-    if (member.isInTouch && view.sightings.length === 0) return usual;
-    const { standing } = member;
-    const { origin, id } = standing;
+    if (member.isInTouch && view.probes.length === 0) return usual;
+    const { membership } = member;
+    const { origin, id } = membership;
     for (const { address, member: fellow } of membersIn(view)) {
       if (fellow.origin === origin) member.network.seenAt(fellow.id, address);
     }
     const other = (this.otherOrigin = otherIn(view, origin)?.member.origin);
-    if (other !== undefined) notices.tell({ kind: "met", origin, id, other });
+    if (other !== undefined) notices.emit({ kind: "met", origin, id, other });
     const step =
-      (options.pool && poolStepOfMember(standing, view)) ??
-      stepOfMember({ ...own.card, member: standing }, settings.lossWaitMs, view);
+      (options.pool && poolStepOfMember(membership, view)) ??
+      stepOfMember({ ...own.announcement, member: membership }, settings.lossWaitMs, view);
     if (step.kind === "exchange") return this.#exchange();
     if (step.kind === "stay") return usual;
     // After a pause of its process, a leader has had no answer to its own report, but needs no election.
@@ -150,13 +155,13 @@ export class Steps<Query, Reply> {
 
   /** Goes on with whichever folder the pool gives it. */
   #exchange(): Promise<undefined> {
-    const { options, folder, replicas, survey, own, isRunning } = this.#parts;
+    const { options, folder, replicas, prober, own, isRunning } = this.#parts;
     return this.#exclusively(async () => {
       if (replicas.member !== undefined) await replicas.replace();
       await options.pool?.exchange(isRunning);
       if (!isRunning()) return undefined;
       await folder.reload();
-      survey.clear();
+      prober.clear();
       own.renew();
       await (folder.hasLog ? this.#resume() : folder.set({ kind: "empty" }));
       return undefined;
@@ -164,10 +169,10 @@ export class Steps<Query, Reply> {
   }
 
   async #return(): Promise<Wait | undefined> {
-    const { options, survey, own } = this.#parts;
+    const { options, prober, own } = this.#parts;
     const now = options.clock.now();
     const waitedMs = now - (this.#returnedAt ??= now);
-    const step = stepOfReturner(own.card.member?.origin ?? "", waitedMs, survey.view());
+    const step = stepOfReturner(own.announcement.member?.origin ?? "", waitedMs, prober.view());
     if (step.kind === "wait") return step;
     if (step.kind === "join") return this.#join(step);
     await this.#exclusively(() => this.#resume());
@@ -189,11 +194,11 @@ export class Steps<Query, Reply> {
     } = await folder.becomeMember(() => writeContinuedLog(options, folder.abandoned, next));
     await replicas.open(id);
     // A pool continues from the best of all logs, so nothing is lost.
-    notices.tell({ kind: "continued", origin, id, other }, options.pool !== undefined);
+    notices.emit({ kind: "continued", origin, id, other }, options.pool !== undefined);
   }
 
   /** Whether this is its proposer's card, perhaps from before the proposal. Only an answer can tell. */
-  #mayBeStale({ token, accepted, member }: Card): boolean {
+  #mayBeStale({ token, accepted, member }: Announcement): boolean {
     const [proposer] = seekerOf(this.#parts).accepted?.founders ?? [];
     return token === proposer?.token && accepted === undefined && member === undefined;
   }

@@ -10,7 +10,7 @@ import {
 import { times } from "./rules/limits.ts";
 
 /** What a reporter works with. */
-export interface ReporterDeps extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
+export interface HealthReporterDeps extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
   readonly clock: Clock;
   /** What the instance is like, and whether it is leaving. */
   about(): Pick<Report, "zone" | "host" | "lasts" | "isLeaving">;
@@ -27,7 +27,7 @@ const roundMsMax = 1000;
 const idleCount = 5;
 
 /** Keeps the leader informed about this member, and learns from it what only the leader knows. */
-export class Reporter {
+export class HealthReporter {
   /** Once true, it stays so. */
   isCaughtUp = false;
   /** The same, until `askAgain`. */
@@ -37,7 +37,7 @@ export class Reporter {
   /** Whether the roster has all members healthy, and none leaving. */
   isCalm = false;
   roster: Roster = { instances: [] };
-  readonly #deps: ReporterDeps;
+  readonly #deps: HealthReporterDeps;
   readonly #scope: Scope;
   readonly #startedAt: number;
   #checksum = 0;
@@ -45,7 +45,7 @@ export class Reporter {
   #sameCount = 0;
   #round: { readonly index: LogIndex; readonly beganAt: number } | undefined;
 
-  constructor(deps: ReporterDeps) {
+  constructor(deps: HealthReporterDeps) {
     this.#deps = deps;
     this.#scope = new Scope(deps.clock);
     this.#startedAt = deps.clock.now();

@@ -49,7 +49,7 @@ test("an idle learner answers two heartbeats a second, and a voter ten", async (
   expect(all.map((member) => member.status().counters.leaderChanges)).toEqual([1, 1, 1, 1]);
 });
 
-test("whenever the leader leaves, a learner has its seat at once, and no write waits long", async () => {
+test("whenever the leader leaves, a learner has its vote at once, and no write waits long", async () => {
   const world = new Instances();
   let all = await joined(world, 3);
   const [leaves, writes]: [number[], number[]] = [[], []];

@@ -144,7 +144,7 @@ longTest(
   },
 );
 
-test("one that was free to go with its seat hands that to a newcomer before it closes", async () => {
+test("one that was free to go with its vote hands that to a newcomer before it closes", async () => {
   const world = new World();
   const [old] = await world.joined(1, { expect: 1 });
   assert(old !== undefined, "there is one");

@@ -77,33 +77,39 @@ class Watched extends Instances {
   }
 }
 
-longTest("deploys cause no warning, also when standbys that never met get all seats", async () => {
-  const world = new Watched();
-  const first = await world.join("abc");
-  const second = await world.join("abc");
-  const endMs = world.clock.now() + 16_000;
-  await world.until(() => world.clock.now() > endMs, 250);
-  expect(world.findings).toEqual([]);
-  const standby = second[0]?.replica?.status();
-  expect([standby?.peers, standby?.links].map((all) => all?.map(({ id }) => id))).toEqual([
-    [1, 2, 3],
-    [1, 2, 3],
-  ]);
-  await world.leave(first);
-  // The new leader has not heard from everybody yet.
-  const zones = world.statuses.flatMap(({ forming }) => forming?.instances ?? []);
-  expect(zones.filter(({ zone }) => zone === "")).toEqual([]);
-  for (const old of second) {
-    await world.leave([old]);
-    await world.join(
-      old.replica?.status().forming?.instances.find(({ id }) => id === old.replica?.id)?.zone ?? "",
+longTest(
+  "deploys cause no warning, also when learners that never met replace all voters",
+  async () => {
+    const world = new Watched();
+    const first = await world.join("abc");
+    const second = await world.join("abc");
+    const endMs = world.clock.now() + 16_000;
+    await world.until(() => world.clock.now() > endMs, 250);
+    expect(world.findings).toEqual([]);
+    const learner = second[0]?.replica?.status();
+    expect([learner?.peers, learner?.links].map((all) => all?.map(({ id }) => id))).toEqual([
+      [1, 2, 3],
+      [1, 2, 3],
+    ]);
+    await world.leave(first);
+    // The new leader has not heard from everybody yet.
+    const zones = world.statuses.flatMap(({ forming }) => forming?.instances ?? []);
+    expect(zones.filter(({ zone }) => zone === "")).toEqual([]);
+    for (const old of second) {
+      await world.leave([old]);
+      await world.join(
+        old.replica?.status().forming?.instances.find(({ id }) => id === old.replica?.id)?.zone ??
+          "",
+      );
+    }
+    await world.until(() => world.findings.length === 0, 250);
+    expect([...world.alarms]).toEqual([]);
+    expect([...world.codes]).toEqual(
+      expect.arrayContaining(["instance_leaving", "no_spare_voter"]),
     );
-  }
-  await world.until(() => world.findings.length === 0, 250);
-  expect([...world.alarms]).toEqual([]);
-  expect([...world.codes]).toEqual(expect.arrayContaining(["instance_leaving", "no_spare_voter"]));
-  expect(world.statuses.map((status) => nextLoss(status)?.spareCount)).toEqual([1, 1, 1]);
-});
+    expect(world.statuses.map((status) => nextLoss(status)?.spareCount)).toEqual([1, 1, 1]);
+  },
+);
 
 longTest("a zone, then a voter, then the majority is what the next loss costs", async () => {
   const world = new Watched();

@@ -1,7 +1,7 @@
 import { at } from "@quorate/core";
 import { type Clock, explain } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
-import { type Process, replicaOf, seatsOf, votersIn, World } from "./world.ts";
+import { type Process, replicaOf, countsOf, votersIn, World } from "./world.ts";
 
 /** Five voters and five learners that have long had nothing to do, each with a count of its timers. */
 async function idleGroup() {
@@ -19,7 +19,7 @@ async function idleGroup() {
   }
   const all = [...timerCounts.keys()];
   await world.until(() => all.every(({ replica }) => replica !== undefined), 50);
-  await world.until(() => all.every((one) => seatsOf(one) === "5+5"), 250);
+  await world.until(() => all.every((one) => countsOf(one) === "5+5"), 250);
   await world.run(8000, 100);
   const voters = votersIn(all);
   const leader = at(
@@ -31,7 +31,7 @@ async function idleGroup() {
   return { world, all, leader, followers, learners, timerCounts };
 }
 
-test("an idle group sends and wakes seldom, finds no trouble in that, and moves a seat at once", async () => {
+test("an idle group sends and wakes seldom, finds no trouble in that, and replaces a voter at once", async () => {
   const { world, all, leader, followers, learners, timerCounts } = await idleGroup();
   const counts = (): number[] =>
     [leader, at(followers, 0), at(learners, 0)].flatMap((one) => {
@@ -52,7 +52,7 @@ test("an idle group sends and wakes seldom, finds no trouble in that, and moves 
   expect([...codes]).toEqual([]);
 
   expect(await world.leave([at(followers, 0)])).toBeLessThan(300);
-  expect(seatsOf(leader)).toMatch(/^5\+/);
+  expect(countsOf(leader)).toMatch(/^5\+/);
   expect(
     all.flatMap(({ warnings }) => warnings).filter(({ reason }) => !reason.includes("founded")),
   ).toEqual([]);

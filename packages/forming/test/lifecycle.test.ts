@@ -1,7 +1,7 @@
 import { assert } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { kindsOf, replicaOf, seatsOf, votersIn, World } from "./world.ts";
+import { kindsOf, replicaOf, countsOf, votersIn, World } from "./world.ts";
 
 test("three instances found one group within five seconds, and a fourth joins within one", async () => {
   const world = new World();
@@ -18,7 +18,7 @@ test("three instances found one group within five seconds, and a fourth joins wi
   expect(
     (await world.done(replicaOf(fourth).read(undefined, { consistency: "local" }))).answer,
   ).toBe("a");
-  expect([replicaOf(fourth).id, seatsOf(fourth), fourth?.warnings]).toEqual([4, "3+1", []]);
+  expect([replicaOf(fourth).id, countsOf(fourth), fourth?.warnings]).toEqual([4, "3+1", []]);
 });
 
 test("two instances wait, and say once what for", async () => {
@@ -39,33 +39,33 @@ test("the state outlives a deploy of all instances at once, and of the only one"
   expect(await world.leave(old)).toBeLessThan(1000);
   await world.write(next[0], "b");
   await world.run(1000);
-  expect(seatsOf(next[0])).toBe("3+0");
+  expect(countsOf(next[0])).toBe("3+0");
   expect(await world.leave(next.slice(1))).toBeLessThan(1000);
   const [last] = await world.joined(1);
   expect(await world.leave(next.slice(0, 1))).toBeLessThan(1000);
   await world.write(last, "c");
   await world.run(1000);
-  expect([await world.read(last), seatsOf(last)]).toEqual(["abc", "1+0"]);
+  expect([await world.read(last), countsOf(last)]).toEqual(["abc", "1+0"]);
   expect(await world.leave(last ? [last] : [])).toBeLessThan(1000);
 });
 
 longTest("seven instances have five voters, and outlive three deaths in turn", async () => {
   const world = new World();
   let all = await world.joined(7);
-  expect(seatsOf(all[0])).toBe("3+4");
+  expect(countsOf(all[0])).toBe("3+4");
   await world.run(21_000);
-  const seats = [seatsOf(all[0])];
+  const counts = [countsOf(all[0])];
   for (let death = 0; death < 3; death++) {
     const [dead] = votersIn(all);
     assert(dead !== undefined, "somebody votes");
     world.kill(dead.pid);
     all = all.filter((one) => one !== dead);
     await world.run(15_000);
-    seats.push(`${votersIn(all).length} of ${replicaOf(all[0]).status().voters.length}`);
+    counts.push(`${votersIn(all).length} of ${replicaOf(all[0]).status().voters.length}`);
   }
-  expect(seats).toEqual(["5+2", "5 of 5", "5 of 5", "3 of 3"]);
+  expect(counts).toEqual(["5+2", "5 of 5", "5 of 5", "3 of 3"]);
   await world.run(60_000);
-  expect(seatsOf(all[0])).toBe("3+1");
+  expect(countsOf(all[0])).toBe("3+1");
 });
 
 test("all stop at once, and return with their folders", async () => {
@@ -113,7 +113,7 @@ longTest(
     await world.write(survivor, "b");
     expect(await world.read(told)).toBe("ab");
     await world.run(6000);
-    expect(seatsOf(told)).toBe("3+2");
+    expect(countsOf(told)).toBe("3+2");
   },
 );
 

@@ -2,10 +2,10 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { decodeAnswer, encodeMessage, type Question } from "../src/messages.ts";
-import type { Card } from "../src/rules/view.ts";
+import type { Announcement } from "../src/rules/view.ts";
 import { World } from "./world.ts";
 
-const proposer: Card = {
+const proposer: Announcement = {
   clusterId: "test",
   token: "0",
   address: "proposer:7001",
@@ -14,11 +14,11 @@ const proposer: Card = {
   known: [],
 };
 
-test("a founder stays bound if an older card of its proposer arrives late", async () => {
+test("a founder stays bound if an older announcement of its proposer arrives late", async () => {
   const world = new World();
   const { address } = at(world.add(1), 0);
   await world.run(100);
-  const ask = async (question: Question): Promise<Card> =>
+  const ask = async (question: Question): Promise<Announcement> =>
     decodeAnswer(await world.done(world.put(address, encodeMessage(question)))).card;
   const own = await ask({ kind: "look", card: proposer });
   world.split([proposer.address]);

@@ -40,7 +40,7 @@ longTest(
   },
 );
 
-test("one of two voters does not leave with its seat because their link is down for a moment", async () => {
+test("one of two voters does not leave with its vote because their link is down for a moment", async () => {
   const world = new World();
   const [leaver, staying] = await world.joined(2, { expect: 2 });
   world.split([staying?.address ?? ""]);

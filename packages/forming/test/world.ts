@@ -61,7 +61,7 @@ export function replicaOf(process: Process | undefined) {
 }
 
 /** How many voters and learners it knows of, such as `3+1`. */
-export function seatsOf(process: Process | undefined): string {
+export function countsOf(process: Process | undefined): string {
   const { voters, learners } = replicaOf(process).status().confState;
   return `${voters.length}+${learners.length}`;
 }

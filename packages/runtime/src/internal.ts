@@ -11,7 +11,7 @@ export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { noMemory } from "./calls/memory-guard.ts";
-export { instancesOf, type NextLoss, nextLoss, type SeatedInstance } from "./explain/loss.ts";
+export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { overdueMs, shortOrigin } from "./explain/words.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";

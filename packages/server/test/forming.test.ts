@@ -43,20 +43,20 @@ async function linesOf(metrics: NodeMetrics): Promise<string[]> {
   return (await metrics.text()).text.split("\n").filter((line) => line.startsWith("quorate_"));
 }
 
-test("a standby shows and measures the whole group, and forgets who has left", async () => {
+test("a learner shows and measures the whole group, and forgets who has left", async () => {
   const world = new Instances();
   const [voter] = await join(world, "aab");
-  const [standby] = await join(world, "a");
+  const [learner] = await join(world, "a");
   const [other] = await join(world, "b");
-  if (!voter || !standby || !other) throw new Error("five have joined");
-  const [ofVoter, ofStandby] = [new NodeMetrics(), new NodeMetrics()];
+  if (!voter || !learner || !other) throw new Error("five have joined");
+  const [ofVoter, ofLearner] = [new NodeMetrics(), new NodeMetrics()];
   ofVoter.watch(voter.replica);
-  ofStandby.watch(standby.replica);
-  const updates = standby.view();
+  ofLearner.watch(learner.replica);
+  const updates = learner.view();
   await shows(world, updates, "1:present 2:present 3:present 4:present 5:present");
   await world.run(2500);
   expect(updates.at(-1)?.findings.map(({ code }) => code)).toEqual(["voters_not_spread"]);
-  const lines = await linesOf(ofStandby);
+  const lines = await linesOf(ofLearner);
   expect(lines).toEqual(
     expect.arrayContaining([
       'quorate_instance_phase{phase="joined"} 1',
@@ -86,11 +86,11 @@ test("a standby shows and measures the whole group, and forgets who has left", a
 longTest("an instance that joins anew shows and measures under its new id", async () => {
   const world = new Instances();
   const [voter] = await join(world, "abc");
-  const [standby] = await join(world, "a");
-  if (!voter || !standby) throw new Error("four have joined");
+  const [learner] = await join(world, "a");
+  if (!voter || !learner) throw new Error("four have joined");
   const metrics = new NodeMetrics();
-  metrics.watch(standby.replica);
-  const updates = standby.view();
+  metrics.watch(learner.replica);
+  const updates = learner.view();
   await world.done(voter.replica.members.remove(4));
   await shows(world, updates, "1:present 2:present 3:present 5:present");
   expect(updates.at(-1)?.reporter).toBe(5);
@@ -102,14 +102,14 @@ longTest("an instance that joins anew shows and measures under its new id", asyn
   expect(text).toContain('quorate_instance_events_total{event="removed"} 1');
 });
 
-longTest("a standby that reaches no voter does not take the other standbys for down", async () => {
+longTest("a learner that reaches no voter does not take the other learners for down", async () => {
   const world = new Instances();
   const voters = await join(world, "abc");
-  const [standby] = await join(world, "aa");
-  const updates = standby?.view() ?? [];
+  const [learner] = await join(world, "aa");
+  const updates = learner?.view() ?? [];
   await shows(world, updates, "1:present 2:present 3:present 4:present 5:present");
   for (const voter of voters) world.kill(voter.pid);
-  const others = standby?.replica.id === 4 ? "4:present 5:unseen" : "4:unseen 5:present";
+  const others = learner?.replica.id === 4 ? "4:present 5:unseen" : "4:unseen 5:present";
   await shows(world, updates, `1:down 2:down 3:down ${others}`);
   expect(updates.at(-1)?.members).toHaveLength(5);
 });

@@ -76,15 +76,18 @@ test("a group that is yielded to gets the initial fields before the first comman
   expect(await world.done(older.calls.items())).toEqual(["a"]);
 });
 
-longTest("a version that cannot read the state gets no seat, though one is free", async () => {
-  const world = new Instances();
-  const { calls, replica } = at(await start(world, 1, { expect: 1 }), 0);
-  await world.done(calls.reshape());
-  await expect(start(world, 1, { isOld: true })).rejects.toThrow("has no command reshape");
-  await world.run(5000);
-  expect(replica.status().voters).toEqual([1]);
-  expect(await world.done(calls.add("a"))).toBe(1);
-});
+longTest(
+  "a version that cannot read the state is not promoted, though a voter is lacking",
+  async () => {
+    const world = new Instances();
+    const { calls, replica } = at(await start(world, 1, { expect: 1 }), 0);
+    await world.done(calls.reshape());
+    await expect(start(world, 1, { isOld: true })).rejects.toThrow("has no command reshape");
+    await world.run(5000);
+    expect(replica.status().voters).toEqual([1]);
+    expect(await world.done(calls.add("a"))).toBe(1);
+  },
+);
 
 test("a version that lacks the format of the state is told so, and does not join", async () => {
   const world = new Instances();

@@ -98,7 +98,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F6"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("rules/seeker", "if (!isAtIt) return", "if (false) return")],
+    patches: [patch("rules/seeker", "if (!isProposing) return", "if (false) return")],
     why: "Founders wait for a dead proposer.",
   },
   {
@@ -114,7 +114,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F23"],
     property: "CRASH",
     ...catchers,
-    patches: [patch("joining", "card.format < used", "false")],
+    patches: [patch("joining", "announcement.format < used", "false")],
     why: "A version that cannot read the log becomes a member.",
   },
 ];

@@ -23,7 +23,7 @@ export const leavingMutants: readonly Mutant[] = [
     patches: [
       patch(
         "rules/voters",
-        "if (leaver.lasts || !seats.voters.includes(leaver.id)) return true;",
+        "if (leaver.lasts || !plan.voters.includes(leaver.id)) return true;",
         "return true;",
       ),
     ],
@@ -45,7 +45,7 @@ export const leavingMutants: readonly Mutant[] = [
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "isUrgent || isProven(spare)", "isProven(spare)")],
-    why: "A learner that has just caught up does not get the seat of a leaver.",
+    why: "A learner that has just caught up does not replace a leaver.",
   },
   {
     id: "F12-removed-never-asks",
@@ -56,7 +56,7 @@ export const leavingMutants: readonly Mutant[] = [
     why: "An instance that was removed waits for a leader with its old log.",
   },
   {
-    id: "F13-lasting-folder-loses-seat",
+    id: "F13-lasting-folder-demoted",
     rows: ["F13"],
     property: "AVAIL",
     ...catchers,
@@ -82,7 +82,7 @@ export const leavingMutants: readonly Mutant[] = [
     rows: ["F14"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("network", "this.#tellingMoves(receiver)", "receiver")],
+    patches: [patch("network", "this.#reportingMoves(receiver)", "receiver")],
     why: "The log keeps the old address of a member, and no instance can join from there.",
   },
 ];

@@ -13,8 +13,8 @@ export const lossMutants: readonly Mutant[] = [
     patches: [
       patch(
         "rules/view",
-        'sighting.kind === "answered" ? [sighting.card]',
-        'sighting.kind === "answered" && !(sighting.card.member?.leaderlessMs > 1000) ? [sighting.card]',
+        'probe.kind === "answered" ? [probe.announcement]',
+        'probe.kind === "answered" && !(probe.announcement.member?.leaderlessMs > 1000) ? [probe.announcement]',
       ),
     ],
     why: "Empty instances found a group beside the survivor of one that has no leader.",
@@ -68,7 +68,7 @@ export const lossMutants: readonly Mutant[] = [
       patch(
         "rules/member",
         "!continues || leaderlessMs < lossWaitMs",
-        "leaderlessMs < times.stranded",
+        "leaderlessMs < times.leaderless",
       ),
     ],
     why: "A stale machine that wakes up first leads a group of its own.",

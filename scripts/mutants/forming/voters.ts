@@ -4,9 +4,9 @@ import { patch, scenarios } from "./parts.ts";
 const catchers = scenarios("seats");
 
 /** Bugs in who votes, and who stays a member. */
-export const seatMutants: readonly Mutant[] = [
+export const voterMutants: readonly Mutant[] = [
   {
-    id: "F7-seats-beside-dead-voter",
+    id: "F7-promoted-beside-dead-voter",
     rows: ["F7"],
     property: "AVAIL",
     ...catchers,
@@ -25,7 +25,7 @@ export const seatMutants: readonly Mutant[] = [
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "voter.silentMs < times.dead", "true")],
-    why: "A dead voter keeps its seat, so the next death costs the majority.",
+    why: "A dead voter keeps its vote, so the next death costs the majority.",
   },
   {
     id: "F8-silence-shrinks-voters",
@@ -36,12 +36,12 @@ export const seatMutants: readonly Mutant[] = [
     why: "Slow deaths leave fewer than three voters.",
   },
   {
-    id: "F8-seat-lost-at-once",
+    id: "F8-demoted-at-once",
     rows: ["F8", "F21"],
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/voters", "voter.silentMs < times.dead", "voter.isHeard")],
-    why: "A second of silence costs a seat.",
+    patches: [patch("rules/voters", "voter.silentMs < times.dead", "voter.isResponsive")],
+    why: "A second of silence demotes a voter.",
   },
   {
     id: "F11-never-five",
@@ -63,15 +63,15 @@ export const seatMutants: readonly Mutant[] = [
         "available",
       ),
     ],
-    why: "The surge of every deploy changes the number of seats.",
+    why: "The surge of every deploy changes the number of voters.",
   },
   {
-    id: "F15-unproven-gets-seat",
+    id: "F15-unproven-promoted",
     rows: ["F15"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "healthyMs >= times.proven", "true")],
-    why: "An instance that crashes in a loop gets a seat each time.",
+    why: "An instance that crashes in a loop is promoted each time.",
   },
   {
     id: "F15-silent-learner-stays",
@@ -97,8 +97,8 @@ export const seatMutants: readonly Mutant[] = [
     patches: [
       patch(
         "autopilot",
-        "await replica.members.set(seats,",
-        "await Promise.race([0, replica.members.set(seats,",
+        "await replica.members.set(plan,",
+        "await Promise.race([0, replica.members.set(plan,",
       ),
       patch(
         "autopilot",
@@ -117,11 +117,11 @@ export const seatMutants: readonly Mutant[] = [
     why: "A leader takes its own pause for the silence of others.",
   },
   {
-    id: "F22-seats-not-spread",
+    id: "F22-voters-not-spread",
     rows: ["F22"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "isSame ? spread(voters, spares) : next", "next")],
-    why: "One zone keeps a majority of the seats.",
+    why: "One zone keeps a majority of the voters.",
   },
 ];

@@ -1,5 +1,5 @@
 import type { NodeStatus } from "@quorate/client";
-import { instancesOf, nextLoss, type SeatedInstance } from "@quorate/runtime";
+import { instancesOf, nextLoss, type InstanceWithRole } from "@quorate/runtime";
 import Table from "cli-table3";
 import colors from "picocolors";
 import { printable } from "../shell/printable.ts";
@@ -7,7 +7,7 @@ import type { NodeReport } from "./node-report.ts";
 
 type Said = Pick<NodeStatus, "id" | "role" | "term" | "leader" | "confState" | "forming">;
 
-const healthText: Record<SeatedInstance["health"], () => string> = {
+const healthText: Record<InstanceWithRole["health"], () => string> = {
   healthy: () => "healthy",
   behind: () => colors.yellow("catching up"),
   silent: () => colors.red("silent"),

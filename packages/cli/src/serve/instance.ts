@@ -82,7 +82,7 @@ export class InstanceNode {
     return starting;
   }
 
-  /** Gives up the start once the node is to stop. A founder has a seat before it has caught up. */
+  /** Gives up the start once the node is to stop. A founder is a voter before it has caught up. */
   #abortedAt(stop: Promise<string>): AbortSignal {
     const aborting = new AbortController();
     void stop.then(async (reason) => {

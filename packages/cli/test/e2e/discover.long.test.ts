@@ -40,7 +40,7 @@ test.concurrent("an instance says what it waits for, and outlasts its removal", 
   expect(founded.filter(({ event }) => event !== "founded")).toEqual([]);
   expect(group.log(1)[0]).not.toHaveProperty("node");
 
-  const standby = group.start(4);
+  const learner = group.start(4);
   await group.ready(4);
   const client = new Client({ endpoints: [group.url(1)], timeoutMs });
   context.onTestFinished(() => client.close());
@@ -58,7 +58,7 @@ test.concurrent("an instance says what it waits for, and outlasts its removal", 
   expect(stdout).toMatch(new RegExp(`${id} │ (leads|votes) .* east `));
   expect(stdout).toMatch(new RegExp(`${next} │ stands by `));
   expect(stdout).toMatch(/ west [^]*\nnext loss: /);
-  expect(standby.exit).toBeUndefined();
+  expect(learner.exit).toBeUndefined();
   expect(await group.stop(4)).toEqual({ status: 0, signal: null });
   const told = group.log(4).filter((line) => "origin" in line);
   expect(told.map(({ event, node }) => [event, node])).toEqual([

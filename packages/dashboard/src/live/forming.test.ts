@@ -44,9 +44,9 @@ test("the verdict is good amid a deploy, and each instance is shown as the leade
 });
 
 test("without a leader, its last word counts for nothing", () => {
-  const stranded = instance(2, "stranded", [{}, {}, {}]);
+  const leaderless = instance(2, "stranded", [{}, {}, {}]);
   const { troubles, forming } = verdictOf(
-    historyOf(update(0, { ...instance(1, "joined"), ...down }, stranded)),
+    historyOf(update(0, { ...instance(1, "joined"), ...down }, leaderless)),
   );
   expect(troubles).toEqual([{ id: 1, text: "is down" }]);
   expect(forming?.loss).toBeUndefined();

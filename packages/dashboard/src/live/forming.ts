@@ -6,7 +6,7 @@ import {
   type MemberUpdate,
   type NextLoss,
   nextLoss,
-  type SeatedInstance,
+  type InstanceWithRole,
 } from "@quorate/runtime";
 import { presentStatuses } from "./history.ts";
 
@@ -19,7 +19,7 @@ export interface FormingGroup {
 }
 
 /** One of its members. */
-export interface ShownInstance extends Omit<SeatedInstance, "health"> {
+export interface ShownInstance extends Omit<InstanceWithRole, "health"> {
   /** Undefined if all is well with it. */
   readonly state: "leaving" | "silent" | "stranded" | "catching up" | undefined;
   /** Without the remedy, which is among the findings. */
@@ -54,7 +54,7 @@ export function formingOf(update: GroupUpdate): FormingGroup | undefined {
 /** What a member says of itself is newer than what is `told` of it, which is old unless the group `isLed`. */
 function shown(
   { id, role, status, silence }: MemberUpdate,
-  told: SeatedInstance | undefined,
+  told: InstanceWithRole | undefined,
   isLed: boolean,
 ): ShownInstance {
   const { zone = "", host = "", isVoter = role === "voter" } = told ?? {};
@@ -69,7 +69,7 @@ function shown(
 function stateOf(
   phase: FormingStatus["phase"] | undefined,
   silence: MemberUpdate["silence"],
-  health: SeatedInstance["health"] = "healthy",
+  health: InstanceWithRole["health"] = "healthy",
 ): ShownInstance["state"] {
   if (phase === "stranded") return phase;
   if (silence?.kind === "down" || (phase === undefined && health === "silent")) return "silent";

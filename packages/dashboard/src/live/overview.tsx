@@ -34,7 +34,7 @@ export function Overview({ history, verdict, mayWrite }: OverviewProps): VNode {
   const { update, events } = history;
   const { forming, leader } = verdict;
   const onSelect = (id: NodeId): void => setSelected(id === selected ? undefined : id);
-  // Fifty logs or lines would tell nothing: of the standbys, only the selected one is drawn.
+  // Fifty logs or lines would tell nothing: of the learners, only the selected one is drawn.
   const { map, detailed, scene } = useMemo(() => {
     const votes = (id: NodeId): boolean => forming?.instances.get(id)?.isVoter ?? true;
     const hasVoters = update.members.some(({ id }) => votes(id));

@@ -24,7 +24,7 @@ export const times = {
   /** How often a member reports to its leader. */
   report: 2000,
   /** How long without an answer from a leader until a member looks for its group. */
-  stranded: 5000,
+  leaderless: 5000,
   /** How much of the time between two looks counts as waiting. During the rest, the process did not run. */
   step: 2000,
   /** How long a member that starts waits for the cards of the others, before it opens its log. */

@@ -4,17 +4,17 @@ import { times } from "./limits.ts";
 import { isContinuationOf, isOlder } from "./origin.ts";
 import {
   awaitsFounder,
-  cardsIn,
+  announcementsIn,
   electionOf,
   foundingOf,
   hasMajority,
   isOneGroup,
   type Join,
   joinsIn,
-  type MemberCard,
+  type MemberAnnouncement,
   membersIn,
   silentIn,
-  type Standing,
+  type InstanceMembership,
   strangerIn,
   type View,
   type Wait,
@@ -32,7 +32,7 @@ export type MemberStep =
   | { readonly kind: "continue" };
 
 /** Stays with its group if it can. `lossWaitMs` is how long it must be without a leader to give that up. */
-export function stepOfMember(own: MemberCard, lossWaitMs: number, view: View): MemberStep {
+export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: View): MemberStep {
   const { origin, leader, leaderlessMs, last } = own.member;
   const joins = joinsIn(view);
   const older = joins.find(
@@ -47,18 +47,18 @@ export function stepOfMember(own: MemberCard, lossWaitMs: number, view: View): M
   const same = joins.find((join) => isOneGroup(join.origin, origin));
   if (same !== undefined) return same;
   const successor = joins.find((join) => isContinuationOf(join.origin, origin));
-  if (successor !== undefined && leaderlessMs >= times.stranded) return successor;
+  if (successor !== undefined && leaderlessMs >= times.leaderless) return successor;
   if (last.index === none) {
     return isDeserted(own.member, view) ? { kind: "discard" } : foundingOf(origin);
   }
-  const continues = [own, ...cardsIn(view)].some((card) => card.continues);
+  const continues = [own, ...announcementsIn(view)].some((announcement) => announcement.continues);
   if (!continues || leaderlessMs < lossWaitMs) {
     if (hasMajority(own.member, view)) return electionOf(origin);
-    return stranded(origin, continues ? lossWaitMs : undefined, otherIn(view, origin));
+    return lostMajority(origin, continues ? lossWaitMs : undefined, otherIn(view, origin));
   }
   const [younger] = joins;
   if (younger !== undefined) return younger;
-  const better = membersIn(view).find((card) => goesFirst(card, own, lossWaitMs));
+  const better = membersIn(view).find((announcement) => goesFirst(announcement, own, lossWaitMs));
   if (better === undefined) return silenceIn(view, lossWaitMs) ?? { kind: "continue" };
   return waitFor(
     "better",
@@ -80,14 +80,14 @@ export function stepOfReturner(
   if (joins.some((join) => isOneGroup(join.origin, origin))) return { kind: "stay" };
   const successor = joins.find((join) => isContinuationOf(join.origin, origin));
   if (successor !== undefined) return successor;
-  if (waitedMs >= times.returning || view.sightings.every(({ kind }) => kind !== "silent")) {
+  if (waitedMs >= times.returning || view.probes.every(({ kind }) => kind !== "silent")) {
     return { kind: "stay" };
   }
   return waitFor("returning", 10_000, "it is asking the others what has become of its group");
 }
 
 /** An instance in sight that belongs to another group than `origin`. */
-export function otherIn(view: View, origin: string): MemberCard | undefined {
+export function otherIn(view: View, origin: string): MemberAnnouncement | undefined {
   return membersIn(view).find(({ member }) => !isOneGroup(member.origin, origin));
 }
 
@@ -95,13 +95,17 @@ export function otherIn(view: View, origin: string): MemberCard | undefined {
  * Whether the group of a member with an empty log will not get a leader. Time alone does not show that, and
  * founders that start over too soon strand the one that has seen their first commit.
  */
-function isDeserted(standing: Standing, view: View): boolean {
-  if (standing.leaderlessMs < times.unfinished || hasMajority(standing, view)) return false;
-  return !awaitsFounder(standing.origin, view) && silentIn(view) === undefined;
+function isDeserted(membership: InstanceMembership, view: View): boolean {
+  if (membership.leaderlessMs < times.unfinished || hasMajority(membership, view)) return false;
+  return !awaitsFounder(membership.origin, view) && silentIn(view) === undefined;
 }
 
 /** Whether `own` leaves it to `other` to continue. Of all that see one another, one leaves it to nobody. */
-function goesFirst(other: MemberCard, own: MemberCard, lossWaitMs: number): boolean {
+function goesFirst(
+  other: MemberAnnouncement,
+  own: MemberAnnouncement,
+  lossWaitMs: number,
+): boolean {
   const [theirs, ours] = [other.member, own.member];
   if (!isOneGroup(theirs.origin, ours.origin)) {
     // It may have continued a moment ago, and be about to lead.
@@ -124,11 +128,15 @@ function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
   );
 }
 
-function stranded(origin: string, lossWaitMs: number | undefined, other?: MemberCard): Wait {
+function lostMajority(
+  origin: string,
+  lossWaitMs: number | undefined,
+  other?: MemberAnnouncement,
+): Wait {
   const lost = `the group ${shortOrigin(origin)} has no leader: a majority of its voters is gone or cut off`;
   if (lossWaitMs !== undefined) {
     const next = `Unless it is back within ${lossWaitMs / 1000} s, the others continue without it`;
-    return waitFor("stranded", 5000, `${lost}. ${next}`);
+    return waitFor("no-majority", 5000, `${lost}. ${next}`);
   }
   const remedy =
     other === undefined
@@ -136,5 +144,5 @@ function stranded(origin: string, lossWaitMs: number | undefined, other?: Member
         "QUORATE_ON_LOSS=continue"
       : `${other.address} belongs to the group ${shortOrigin(other.member.origin)}: to join that one and ` +
         "give up the data here, start this instance with an empty data directory";
-  return waitFor(other === undefined ? "stranded" : "beside", 5000, `${lost}. ${remedy}`);
+  return waitFor(other === undefined ? "no-majority" : "beside", 5000, `${lost}. ${remedy}`);
 }

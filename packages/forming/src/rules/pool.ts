@@ -6,7 +6,7 @@ import {
   joinsIn,
   membersIn,
   silentIn,
-  type Standing,
+  type InstanceMembership,
   type View,
   type Wait,
   waitFor,
@@ -16,13 +16,13 @@ import {
 export type PoolStep = Wait | Join | { readonly kind: "exchange" };
 
 /** For a member; undefined if the usual rules apply. */
-export function poolStepOfMember(standing: Standing, view: View): PoolStep | undefined {
-  const { origin, leaderlessMs } = standing;
+export function poolStepOfMember(membership: InstanceMembership, view: View): PoolStep | undefined {
+  const { origin, leaderlessMs } = membership;
   if (leaderlessMs < times.regroup) return undefined;
   // Only one group of a pool can have a leader: this one's log was left over.
   const [join] = joinsIn(view);
   if (join !== undefined) return join;
-  const mayElect = hasMajority(standing, view) || awaitsFounder(origin, view);
+  const mayElect = hasMajority(membership, view) || awaitsFounder(origin, view);
   if (mayElect && leaderlessMs < times.silentCandidate) return undefined;
   return silenceIn(view) ?? { kind: "exchange" };
 }

@@ -2,8 +2,8 @@ import { at, none } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { instanceCountMax, times } from "./limits.ts";
 import {
-  type Card,
-  cardsIn,
+  type Announcement,
+  announcementsIn,
   electionOf,
   type Founding,
   foundingOf,
@@ -20,7 +20,7 @@ import {
 
 /** An instance without a log. */
 export interface Seeker {
-  readonly own: Pick<Card, "token" | "address">;
+  readonly own: Pick<Announcement, "token" | "address">;
   readonly accepted: Founding | undefined;
   readonly expect: number;
   readonly mayFound: boolean;
@@ -45,7 +45,7 @@ export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
   if (join !== undefined) return join;
   const obstacle = obstacleOf(seeker, view);
   if (obstacle !== undefined) return obstacle;
-  const founders = [own, ...cardsIn(view)]
+  const founders = [own, ...announcementsIn(view)]
     .map(({ token, address }) => ({ token, address }))
     .toSorted((a, b) => (a.token < b.token ? -1 : 1))
     .slice(0, instanceCountMax);
@@ -76,7 +76,7 @@ export function objectionTo(founding: Founding, seeker: Seeker, view: View): str
   }
   const tokens = new Set(founding.founders.map(({ token }) => token));
   if (!tokens.has(own.token)) return "it is not the instance that was meant";
-  const omitted = cardsIn(view).find(({ token }) => !tokens.has(token));
+  const omitted = announcementsIn(view).find(({ token }) => !tokens.has(token));
   const isWhole = omitted === undefined || tokens.size === instanceCountMax;
   return (
     obstacleOf(seeker, view)?.reason ?? (isWhole ? undefined : `it also sees ${omitted.address}`)
@@ -90,11 +90,11 @@ function stepOfFounder(token: string, founding: Founding, view: View): SeekerSte
   if (members.length > 0) return { kind: "withdraw" };
   const proposer = at(founders, 0);
   if (proposer.token === token) return { kind: "propose", founders };
-  const seen = view.sightings.find(({ address }) => address === proposer.address);
-  const isAtIt =
-    (seen?.kind === "answered" && seen.card.accepted === origin) ||
+  const seen = view.probes.find(({ address }) => address === proposer.address);
+  const isProposing =
+    (seen?.kind === "answered" && seen.announcement.accepted === origin) ||
     (seen?.kind === "silent" && seen.forMs < times.unfinished);
-  if (!isAtIt) return { kind: "withdraw" };
+  if (!isProposing) return { kind: "withdraw" };
   return waitFor(
     "proposer",
     10_000,
@@ -129,20 +129,19 @@ function leaderlessIn(view: View): Wait | undefined {
   if (first === undefined) return undefined;
   const able = members.find(({ member }) => hasMajority(member, view));
   if (able !== undefined) return electionOf(able.member.origin);
-  const stranded = members.find(({ member }) => member.confState && member.last.index !== none);
-  if (stranded === undefined) return foundingOf(first.member.origin);
+  const leaderless = members.find(({ member }) => member.confState && member.last.index !== none);
+  if (leaderless === undefined) return foundingOf(first.member.origin);
   return waitFor(
     "leaderless",
     5000,
-    `${stranded.address} belongs to the group ${shortOrigin(stranded.member.origin)}, which has no leader, ` +
+    `${leaderless.address} belongs to the group ${shortOrigin(leaderless.member.origin)}, which has no leader, ` +
       "so this instance can neither join nor found one. Bring back a majority of its voters; or accept " +
       "a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
   );
 }
 
-function tooFew(count: number, expect: number, { sightings }: View): Wait {
-  const others =
-    sightings.length === 0 ? "no other address" : `${sightings.length} other addresses`;
+function tooFew(count: number, expect: number, { probes }: View): Wait {
+  const others = probes.length === 0 ? "no other address" : `${probes.length} other addresses`;
   return waitFor(
     "too-few",
     5000,

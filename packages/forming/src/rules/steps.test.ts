@@ -6,7 +6,13 @@ import { times } from "./limits.ts";
 import { type MemberStep, stepOfMember, stepOfReturner } from "./member.ts";
 import { continuedOriginId, isContinuationOf, isOlder, newOriginId } from "./origin.ts";
 import { objectionTo, type Seeker, type SeekerStep, stepOfSeeker } from "./seeker.ts";
-import type { Card, MemberCard, Sighting, Standing, View } from "./view.ts";
+import type {
+  Announcement,
+  MemberAnnouncement,
+  ProbeResult,
+  InstanceMembership,
+  View,
+} from "./view.ts";
 
 const random = new SeededRandom(1);
 const older = newOriginId(random, 1000);
@@ -16,30 +22,39 @@ const continued = continuedOriginId(random, 3000, ours);
 const lossWaitMs = 60_000;
 
 /** An instance whose token and address are `name`. */
-function empty(name: string, rest: Partial<Card> = {}): Card {
-  const card = { clusterId: "c", token: name, address: name, format: 0, continues: false };
-  return { ...card, known: [], ...rest };
+function empty(name: string, rest: Partial<Announcement> = {}): Announcement {
+  const announcement = { clusterId: "c", token: name, address: name, format: 0, continues: false };
+  return { ...announcement, known: [], ...rest };
 }
 
-function member(name: string, standing: Partial<Standing> = {}, continues = false): MemberCard {
+function member(
+  name: string,
+  membership: Partial<InstanceMembership> = {},
+  continues = false,
+): MemberAnnouncement {
   const place = { origin: ours, id: 1, last: { term: 2, index: 9 }, leaderlessMs: lossWaitMs };
   const confState = { voters: [1, 2, 3], votersOutgoing: [] };
-  return { ...empty(name, { continues }), member: { ...place, confState, ...standing } };
+  return { ...empty(name, { continues }), member: { ...place, confState, ...membership } };
 }
 
-function led(name: string, origin: string): MemberCard {
+function led(name: string, origin: string): MemberAnnouncement {
   return member(name, { origin, leader: name, leaderlessMs: 0 });
 }
 
-function silent(address: string, forMs: number): Sighting {
+function silent(address: string, forMs: number): ProbeResult {
   return { kind: "silent", address, forMs };
 }
 
-function viewOf(seen: readonly (Card | Sighting)[], stillMs: number = times.still): View {
-  const sightings = seen.map((one): Sighting => {
-    return "kind" in one ? one : { kind: "answered", card: one, address: one.address, forMs: 0 };
+function viewOf(
+  seen: readonly (Announcement | ProbeResult)[],
+  stillMs: number = times.still,
+): View {
+  const probes = seen.map((one): ProbeResult => {
+    return "kind" in one
+      ? one
+      : { kind: "answered", announcement: one, address: one.address, forMs: 0 };
   });
-  return { sightings, undiscovered: undefined, stillMs };
+  return { probes, undiscovered: undefined, stillMs };
 }
 
 function textOf(step: SeekerStep | MemberStep): string {
@@ -52,9 +67,9 @@ function seeker(name: string, rest: Partial<Seeker> = {}): Seeker {
 }
 
 const [a, b, c] = [empty("a"), empty("b"), empty("c")];
-const refused: Sighting = { kind: "refused", address: "a", forMs: 0 };
+const refused: ProbeResult = { kind: "refused", address: "a", forMs: 0 };
 const error = new RaftError("unauthenticated", "it has another secret");
-const stranger: Sighting = { kind: "stranger", error, address: "x", forMs: 0 };
+const stranger: ProbeResult = { kind: "stranger", error, address: "x", forMs: 0 };
 const nothing = { term: 0, index: 0 };
 const founding = { origin: ours, founders: [a, b, c] };
 
@@ -77,7 +92,7 @@ test.each<[string, Seeker, View]>([
   expect(textOf(stepOfSeeker(own, view))).toBe(expected);
 });
 
-test.each<[string, (Card | Sighting)[]]>([
+test.each<[string, (Announcement | ProbeResult)[]]>([
   ["wait: proposer", [empty("a", { accepted: ours })]],
   ["wait: proposer", [silent("a", times.unfinished - 1)]],
   ["begin", [member("c")]],
@@ -91,7 +106,7 @@ test.each<[string, (Card | Sighting)[]]>([
   expect(textOf(stepOfSeeker(seeker("b", { accepted: founding }), viewOf(seen)))).toBe(expected);
 });
 
-test.each<[string | undefined, Seeker, (Card | Sighting)[]]>([
+test.each<[string | undefined, Seeker, (Announcement | ProbeResult)[]]>([
   [undefined, seeker("b"), [a]],
   [undefined, seeker("b", { accepted: founding }), [a]],
   ["another founding", seeker("b", { accepted: { origin: older, founders: [c, b] } }), [a]],
@@ -109,7 +124,7 @@ test.each<[string | undefined, Seeker, (Card | Sighting)[]]>([
 const told = member("m", {}, true);
 const ahead = member("x", { last: { term: 3, index: 5 } });
 
-test.each<[string, MemberCard, (Card | Sighting)[]]>([
+test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
   ["stay", led("m", ours), [led("x", younger), led("y", continued)]],
   ["stay", led("m", ours), [member("x", { origin: older })]],
   ["wait: stranger unauthenticated", led("m", ours), [stranger]],
@@ -123,12 +138,12 @@ test.each<[string, MemberCard, (Card | Sighting)[]]>([
   ["wait: unfinished", member("m", { last: nothing }), [empty("x", { accepted: ours })]],
   ["wait: unfinished", member("m", { last: nothing }), [silent("x", 29_999)]],
   ["wait: electing", member("m"), [member("x", { id: 3 })]],
-  ["wait: stranded", member("m"), [member("x", { id: 4 })]],
-  ["wait: stranded", member("m"), [a, b, c]],
+  ["wait: no-majority", member("m"), [member("x", { id: 4 })]],
+  ["wait: no-majority", member("m"), [a, b, c]],
   ["wait: beside", member("m"), [led("x", younger)]],
-  ["join x", member("m", { leaderlessMs: times.stranded }), [led("x", continued)]],
+  ["join x", member("m", { leaderlessMs: times.leaderless }), [led("x", continued)]],
   ["wait: beside", member("m", { leaderlessMs: 0 }), [led("x", continued)]],
-  ["wait: stranded", member("m", { leaderlessMs: lossWaitMs - 1 }, true), []],
+  ["wait: no-majority", member("m", { leaderlessMs: lossWaitMs - 1 }, true), []],
   ["continue", told, [refused, silent("x", times.silentCandidate)]],
   ["continue", member("m"), [empty("a", { continues: true })]],
   ["join x", told, [led("x", younger)]],
@@ -139,7 +154,7 @@ test.each<[string, MemberCard, (Card | Sighting)[]]>([
   expect(textOf(stepOfMember(own, lossWaitMs, viewOf(seen)))).toBe(expected);
 });
 
-test.each<[string, number, (Card | Sighting)[]]>([
+test.each<[string, number, (Announcement | ProbeResult)[]]>([
   ["stay", 0, [refused, member("x"), led("y", younger)]],
   ["stay", 0, [led("x", continued), led("y", ours), silent("z", 0)]],
   ["join x", 0, [led("x", continued)]],

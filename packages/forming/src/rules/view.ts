@@ -11,7 +11,7 @@ import { times } from "./limits.ts";
 import { isOlder } from "./origin.ts";
 
 /** What an instance says about itself to any other that knows the secret. */
-export interface Card {
+export interface Announcement {
   readonly clusterId: string;
   /** Tells it from all other instances: drawn when it starts, and when it gives up a log. */
   readonly token: string;
@@ -25,11 +25,11 @@ export interface Card {
   /** The origin of the founding that it has accepted, while it has no log. */
   readonly accepted?: string | undefined;
   /** Undefined if it has no log. */
-  readonly member?: Standing | undefined;
+  readonly member?: InstanceMembership | undefined;
 }
 
 /** The place of an instance in its group. */
-export interface Standing {
+export interface InstanceMembership {
   /** Empty if its log is older than origins. */
   readonly origin: string;
   readonly id: NodeId;
@@ -47,12 +47,12 @@ export interface Standing {
 export interface Founding {
   readonly origin: string;
   /** The first one proposes it. */
-  readonly founders: readonly Pick<Card, "token" | "address">[];
+  readonly founders: readonly Pick<Announcement, "token" | "address">[];
 }
 
 /** What came of asking at an address. */
-export type Outcome =
-  | { readonly kind: "answered"; readonly card: Card }
+export type ProbeOutcome =
+  | { readonly kind: "answered"; readonly announcement: Announcement }
   /** Nothing listens there. */
   | { readonly kind: "refused" }
   /** It has not answered, or not yet. */
@@ -61,11 +61,11 @@ export type Outcome =
   | { readonly kind: "stranger"; readonly error: RaftError };
 
 /** A candidate, and if it is silent, for how many milliseconds this instance has seen that. */
-export type Sighting = Outcome & { readonly address: string; readonly forMs: number };
+export type ProbeResult = ProbeOutcome & { readonly address: string; readonly forMs: number };
 
 /** What an instance knows of the others. */
 export interface View {
-  readonly sightings: readonly Sighting[];
+  readonly probes: readonly ProbeResult[];
   /** Why discovery has given no candidates; undefined if its last attempt succeeded. */
   readonly undiscovered: string | undefined;
   /** For how long the same instances have been answering, in milliseconds. */
@@ -91,16 +91,18 @@ export interface Join {
 }
 
 /** A card of an instance that has a log. */
-export type MemberCard = Card & { readonly member: Standing };
+export type MemberAnnouncement = Announcement & { readonly member: InstanceMembership };
 
 /** The cards of all that answer. */
-export function cardsIn({ sightings }: View): Card[] {
-  return sightings.flatMap((sighting) => (sighting.kind === "answered" ? [sighting.card] : []));
+export function announcementsIn({ probes }: View): Announcement[] {
+  return probes.flatMap((probe) => (probe.kind === "answered" ? [probe.announcement] : []));
 }
 
 /** Those of them that have a log. */
-export function membersIn(view: View): MemberCard[] {
-  return cardsIn(view).filter((card): card is MemberCard => card.member !== undefined);
+export function membersIn(view: View): MemberAnnouncement[] {
+  return announcementsIn(view).filter(
+    (announcement): announcement is MemberAnnouncement => announcement.member !== undefined,
+  );
 }
 
 /** For each member in sight that has a leader, the step to its group: the oldest group first. */
@@ -118,7 +120,7 @@ export function isOneGroup(one: string, other: string): boolean {
 }
 
 /** Whether `member` and those in sight are a majority of its voters, which can elect a leader. */
-export function hasMajority({ origin, id, confState }: Standing, view: View): boolean {
+export function hasMajority({ origin, id, confState }: InstanceMembership, view: View): boolean {
   if (confState === undefined) return false;
   const fellows = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
   const present = [id, ...fellows.map(({ member }) => member.id)];
@@ -130,15 +132,15 @@ export function hasMajority({ origin, id, confState }: Standing, view: View): bo
 
 /** Whether an instance in sight has accepted the founding of `origin`, and has yet to write its log. */
 export function awaitsFounder(origin: string, view: View): boolean {
-  return cardsIn(view).some(({ accepted }) => accepted === origin);
+  return announcementsIn(view).some(({ accepted }) => accepted === origin);
 }
 
 /** A candidate that has been silent for less than `ms`, and may yet answer. */
 export function silentIn(
-  { sightings }: View,
+  { probes }: View,
   ms: number = times.silentCandidate,
-): Sighting | undefined {
-  return sightings.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
+): ProbeResult | undefined {
+  return probes.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
 }
 
 /** The wait for the group `origin`, whose voters are there but have no leader. */
@@ -162,8 +164,8 @@ export function foundingOf(origin: string): Wait {
 }
 
 /** The wait that a stranger among the candidates causes, if there is one. */
-export function strangerIn({ sightings }: View, consequence: string): Wait | undefined {
-  const stranger = sightings.find((sighting) => sighting.kind === "stranger");
+export function strangerIn({ probes }: View, consequence: string): Wait | undefined {
+  const stranger = probes.find((probe) => probe.kind === "stranger");
   if (stranger === undefined) return undefined;
   const { code, reason } = stranger.error;
   return {

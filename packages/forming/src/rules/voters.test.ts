@@ -3,10 +3,10 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { times } from "./limits.ts";
-import { mayGo, planSeats, type SeenMember } from "./voters.ts";
+import { mayGo, planVoters, type SeenMember } from "./voters.ts";
 
 const numRuns = sized(100, 3000);
-const away = { isConnected: false, isHeard: false, healthyMs: undefined } as const;
+const away = { isConnected: false, isResponsive: false, healthyMs: undefined } as const;
 const traits: Readonly<Record<string, Partial<SeenMember>>> = {
   voter: { isVoter: true },
   learner: {},
@@ -41,7 +41,7 @@ function membersOf(text: string): SeenMember[] {
       host: "",
       ageMs: times.lasting,
       isConnected: true,
-      isHeard: true,
+      isResponsive: true,
       isStalled: false,
       hasReported: true,
       silentMs: 0,
@@ -79,7 +79,7 @@ test.each([
   ["3 east voter, young west learner", "1,2,3 + 4"],
   ["2 east voter, behind east voter, west learner", "1,2,3 + 4"],
 ])("%s become %s", (text, expected) => {
-  const { voters, learners } = planSeats(membersOf(text));
+  const { voters, learners } = planVoters(membersOf(text));
   expect(`${voters.join()} + ${learners.join()}`.trim()).toBe(expected);
 });
 
@@ -95,7 +95,7 @@ test.each([
   ["2 leaving voter, blocked voter", false],
 ])("of %s, the first may go: %s", (text, expected) => {
   const members = membersOf(text);
-  expect(mayGo(at(members, 0), planSeats(members), members)).toBe(expected);
+  expect(mayGo(at(members, 0), planVoters(members), members)).toBe(expected);
 });
 
 const anyMember = fc
@@ -118,12 +118,12 @@ const anyGroup = fc
   .filter((members) => hasMajority(members.filter(({ isVoter }) => isVoter)));
 
 function hasMajority(voters: readonly SeenMember[]): boolean {
-  const able = voters.filter(({ isHeard, isStalled }) => isHeard && !isStalled);
+  const able = voters.filter(({ isResponsive, isStalled }) => isResponsive && !isStalled);
   return able.length >= quorum(voters.length);
 }
 
 function planned(members: readonly SeenMember[]): SeenMember[] {
-  const { voters, learners } = planSeats(members);
+  const { voters, learners } = planVoters(members);
   return members
     .filter(({ id }) => voters.includes(id) || learners.includes(id))
     .map((member) => ({ ...member, isVoter: voters.includes(member.id) }));
@@ -147,9 +147,9 @@ test("any plan keeps a majority, removes no voter, and promotes only healthy lea
 
 test("those that may go for good leave a majority behind, if anybody stays", () => {
   const property = fc.property(anyGroup, (before) => {
-    const seats = planSeats(before);
+    const plan = planVoters(before);
     const goes = (one: SeenMember): boolean =>
-      one.isLeaving && !one.lasts && mayGo(one, seats, before);
+      one.isLeaving && !one.lasts && mayGo(one, plan, before);
     fc.pre(before.some((one) => one.silentMs < times.dead && !one.isLeaving));
     const voters = planned(before).filter(({ isVoter }) => isVoter);
     expect(hasMajority(voters.map((one) => (goes(one) ? { ...one, ...away } : one)))).toBe(true);

@@ -12,7 +12,7 @@ export interface SeenMember {
   readonly ageMs: number;
   readonly isConnected: boolean;
   /** Whether it is connected, and no answer has been overdue for an election timeout. */
-  readonly isHeard: boolean;
+  readonly isResponsive: boolean;
   /** Whether it has been behind for an election timeout, without storing anything. */
   readonly isStalled: boolean;
   /** Whether it has told this leader about itself. Until then, `isLeaving` is a guess. */
@@ -27,7 +27,7 @@ export interface SeenMember {
 }
 
 /** The wanted members, ascending. Whoever is not named is removed. */
-export interface Seats {
+export interface VoterPlan {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
 }
@@ -35,7 +35,7 @@ export interface Seats {
 type Members = readonly SeenMember[];
 
 /** Who should vote, and who should stand by. A voter is only ever demoted, and removed as a learner. */
-export function planSeats(members: Members): Seats {
+export function planVoters(members: Members): VoterPlan {
   const voters = wantedVoters(members);
   const goneMs = members.length > instanceCountMax / 2 ? times.dead : times.gone;
   const isGone = ({ isVoter, silentMs, isLeaving, isConnected, lasts }: SeenMember): boolean =>
@@ -45,8 +45,8 @@ export function planSeats(members: Members): Seats {
 }
 
 /** Whether `leaver` may end once the group has `seats`. It waits for anybody who may yet take its seat. */
-export function mayGo(leaver: SeenMember, seats: Seats, members: Members): boolean {
-  if (leaver.lasts || !seats.voters.includes(leaver.id)) return true;
+export function mayGo(leaver: SeenMember, plan: VoterPlan, members: Members): boolean {
+  if (leaver.lasts || !plan.voters.includes(leaver.id)) return true;
   return !members.some(
     ({ isLeaving, isConnected, hasReported, silentMs }) =>
       !isLeaving && (isConnected || hasReported) && silentMs < times.dead,
@@ -61,12 +61,12 @@ function wantedVoters(members: Members): Members {
   const going = goingOf(voters, healthy.length);
   const isUrgent = going.length > 0;
   const staying = voters.filter((voter) => !going.includes(voter) && voter.silentMs < times.dead);
-  const able = staying.filter(({ isHeard, isStalled }) => isHeard && !isStalled);
+  const able = staying.filter(({ isResponsive, isStalled }) => isResponsive && !isStalled);
   const doubtful = staying.filter((voter) => !able.includes(voter));
   if (staying.length === voters.length && doubtful.length > 0) return voters;
 
   const spares = healthy.filter((spare) => isUrgent || isProven(spare));
-  const count = seatCount(voters.length, [...staying, ...spares]);
+  const count = wantedVoterCount(voters.length, [...staying, ...spares]);
   const sure = filled(filled([], able, count), spares, count);
   const all = filled(sure, doubtful, count);
   const next = sure.length >= quorum(all.length) ? all : sure;
@@ -84,7 +84,7 @@ function goingOf(voters: Members, spareCount: number): Members {
 }
 
 /** Five seats are taken only by instances that have lasted, so that the surge of a deploy changes nothing. */
-function seatCount(voterCount: number, available: Members): number {
+function wantedVoterCount(voterCount: number, available: Members): number {
   const counted = voterCount >= 5 ? available : available.filter(isLasting);
   return counted.length >= 5 ? 5 : 3;
 }

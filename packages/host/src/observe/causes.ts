@@ -21,7 +21,7 @@ export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
     ...failed(facts),
     ...lostLogs(facts),
     ...moves(facts),
-    ...stranded(facts),
+    ...unplaceable(facts),
     ...unevenSpread(facts),
   ];
 }
@@ -171,7 +171,7 @@ function moves({ groups }: HostFacts): Finding[] {
 }
 
 /** Copies that have to leave their host, and that no other can take. */
-function stranded({ hosts, groups }: HostFacts): Finding[] {
+function unplaceable({ hosts, groups }: HostFacts): Finding[] {
   const drained = hosts.filter(({ isDrained }) => isDrained).map(({ id }) => id);
   const able = hosts.filter(({ isAlive, isDrained }) => isAlive && !isDrained).map(({ id }) => id);
   const stuck = groups.filter(

@@ -73,13 +73,13 @@ export class Members implements HostMembers {
     const hosts = membersOf(catalog.replica.members.list().confState);
     const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
     const before = catalog.state.drains.get(id);
-    const stranded = held().filter(
+    const unplaceable = held().filter(
       (group) =>
         group.move === undefined && others.every((host) => copyOn(group, host) !== undefined),
     );
     if (others.length === 0) throw noOther(`host ${id} is the last that takes copies`);
-    if (drain === "drained" && before === undefined && stranded.length > 0) {
-      throw noOther(`no other host can take the copy of ${groupsNamed(stranded.map(nameOf))}`);
+    if (drain === "drained" && before === undefined && unplaceable.length > 0) {
+      throw noOther(`no other host can take the copy of ${groupsNamed(unplaceable.map(nameOf))}`);
     }
     if (before !== drain && before !== "leaving") {
       await submit(call, catalog, { kind: "drain", host: id, drain });

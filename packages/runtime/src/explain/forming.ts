@@ -4,7 +4,7 @@ import type { Finding, FindingCode } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainLeader } from "./leader.ts";
-import { instancesOf, type NextLoss, nextLoss, type SeatedInstance, stoppedBy } from "./loss.ts";
+import { instancesOf, type NextLoss, nextLoss, type InstanceWithRole, stoppedBy } from "./loss.ts";
 import { explainPeers } from "./peers.ts";
 import { contactOf, nodes, shortOrigin, span, votersIn } from "./words.ts";
 
@@ -96,7 +96,7 @@ function leader(status: InstanceStatus): readonly Finding[] {
 }
 
 /** Trouble with peers that the leader does not take for silent, and so does nothing about. */
-function links(status: InstanceStatus, instances: readonly SeatedInstance[]): readonly Finding[] {
+function links(status: InstanceStatus, instances: readonly InstanceWithRole[]): readonly Finding[] {
   if (status.forming.isLeaving) return [];
   const isLasting = (id: NodeId, code: FindingCode): boolean => {
     const { forMs = 0, stalledMs = 0 } = contactOf(status, id) ?? {};
@@ -115,7 +115,7 @@ function links(status: InstanceStatus, instances: readonly SeatedInstance[]): re
 
 function noSpare(
   status: InstanceStatus,
-  instances: readonly SeatedInstance[],
+  instances: readonly InstanceWithRole[],
   { spareCount, ready, sentences }: NextLoss,
 ): readonly Finding[] {
   if (spareCount !== 0) return [];
@@ -140,7 +140,7 @@ function noSpare(
 }
 
 /** Who runs all instances on one host, or in one zone, knows that. */
-function notSpread(instances: readonly SeatedInstance[], loss: NextLoss): readonly Finding[] {
+function notSpread(instances: readonly InstanceWithRole[], loss: NextLoss): readonly Finding[] {
   if (loss.spareCount <= 0) return [];
   return (["zone", "host"] as const).flatMap((place): Finding[] => {
     const [name] = place === "zone" ? loss.fatalZones : loss.fatalHosts;
@@ -163,7 +163,7 @@ function notSpread(instances: readonly SeatedInstance[], loss: NextLoss): readon
   });
 }
 
-function silent(instances: readonly SeatedInstance[]): readonly Finding[] {
+function silent(instances: readonly InstanceWithRole[]): readonly Finding[] {
   const peers = instances
     .filter(({ health, isLeaving }) => health === "silent" && !isLeaving)
     .map(({ id }) => id);
@@ -174,7 +174,7 @@ function silent(instances: readonly SeatedInstance[]): readonly Finding[] {
   return [{ code: "instance_silent", severity: "info", message, remedy: "", peers }];
 }
 
-function leaving(instances: readonly SeatedInstance[], loss: NextLoss): readonly Finding[] {
+function leaving(instances: readonly InstanceWithRole[], loss: NextLoss): readonly Finding[] {
   const peers = instances.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
   if (peers.length === 0) return [];
   const isHeldUp =
@@ -183,13 +183,13 @@ function leaving(instances: readonly SeatedInstance[], loss: NextLoss): readonly
     instances.every(
       ({ isVoter, isLeaving, health }) => !isVoter || isLeaving || health === "silent",
     );
-  const [, ofStandbys = ""] = loss.sentences;
+  const [, ofLearners = ""] = loss.sentences;
   return [
     {
       code: "instance_leaving",
       severity: isHeldUp ? "warning" : "info",
       message: isHeldUp
-        ? ofStandbys
+        ? ofLearners
         : `N${nodes(peers).slice(1)} ${peers.length === 1 ? "is" : "are"} leaving.`,
       remedy: isHeldUp
         ? "Let them run until then. Stop an instance only once its replacement is ready."

@@ -230,7 +230,7 @@ function partitions(
   const isShort = (has: (id: NodeId) => boolean): boolean =>
     majoritiesOf(confState).some(({ voters: ids }) => ids.filter(has).length < quorum(ids.length));
   const cutOff = present
-    // Standbys that have just got their seats are only now connecting to one another.
+    // Learners that have just been promoted are only now connecting to one another.
     .filter(({ forming }) => forming === undefined || forming.phase === "stranded")
     .filter(({ id, connected }) => isShort((voter) => voter === id || connected.includes(voter)));
   if (cutOff.length === 0 || isShort((voter) => answering.has(voter))) return [];

@@ -1,17 +1,17 @@
 import { confStateOf } from "@quorate/core";
 import { expect, test } from "vitest";
 import type { FormingStatus, InstanceView } from "../api/forming.ts";
-import { instancesOf, nextLoss, type SeatedStatus } from "./loss.ts";
+import { instancesOf, nextLoss, type StatusWithInstances } from "./loss.ts";
 
 type Given = readonly Partial<InstanceView>[];
 
-/** Voters and then standbys, numbered from 1. Each is healthy and has a host of its own, by default. */
+/** Voters and then learners, numbered from 1. Each is healthy and has a host of its own, by default. */
 function group(
   voters: Given,
-  standbys: Given = [],
+  learners: Given = [],
   own: Partial<FormingStatus> = {},
-): SeatedStatus {
-  const instances = [...voters, ...standbys].map((given, place): InstanceView => {
+): StatusWithInstances {
+  const instances = [...voters, ...learners].map((given, place): InstanceView => {
     const id = place + 1;
     return { id, zone: "", host: `h${id}`, health: "healthy", isLeaving: false, ...given };
   });
@@ -35,7 +35,7 @@ const nobody = "No standby is ready to take a seat.";
 test.each([
   ["three in three zones", group([a, b, c]), 1, [anyOne, nobody]],
   [
-    "five voters, and standbys of all kinds",
+    "five voters, and learners of all kinds",
     group([{}, {}, {}, {}, behind], [{}, behind, silent, leaving]),
     2,
     [

@@ -3,13 +3,13 @@ import type { FormingStatus, InstanceView } from "../api/forming.ts";
 import { counted, nodes, spareVoters, votersIn } from "./words.ts";
 
 /** The part of a status that says who is in a group that forms itself. */
-export interface SeatedStatus {
+export interface StatusWithInstances {
   readonly confState: ConfState;
   readonly forming?: Pick<FormingStatus, "phase" | "onLoss" | "instances"> | undefined;
 }
 
-/** A member of such a group. One that has no seat is a standby. */
-export interface SeatedInstance extends InstanceView {
+/** A member of a group that forms itself, and whether it is a voter or a learner. */
+export interface InstanceWithRole extends InstanceView {
   readonly isVoter: boolean;
 }
 
@@ -21,15 +21,18 @@ export interface NextLoss {
   readonly fatalVoters: readonly NodeId[];
   readonly fatalZones: readonly string[];
   readonly fatalHosts: readonly string[];
-  /** The standbys that could take a seat now, and those that are still catching up. */
+  /** The learners that could be promoted now, and those that are still catching up. */
   readonly ready: readonly NodeId[];
   readonly catchingUp: readonly NodeId[];
-  /** The same in whole sentences: about voters, about standbys, and then about zones and hosts, if any. */
+  /** The same in whole sentences: about voters, about learners, and then about zones and hosts, if any. */
   readonly sentences: readonly string[];
 }
 
 /** The members, by id. One that is newer than the leader's last word counts as catching up. */
-export function instancesOf({ confState, forming }: SeatedStatus): readonly SeatedInstance[] {
+export function instancesOf({
+  confState,
+  forming,
+}: StatusWithInstances): readonly InstanceWithRole[] {
   if (forming === undefined) return [];
   const voters = votersIn(confState);
   const told = new Map(forming.instances.map((instance) => [instance.id, instance]));
@@ -40,7 +43,7 @@ export function instancesOf({ confState, forming }: SeatedStatus): readonly Seat
 }
 
 /** Undefined unless the group forms itself, and a leader has lately told this member how the others are. */
-export function nextLoss(status: SeatedStatus): NextLoss | undefined {
+export function nextLoss(status: StatusWithInstances): NextLoss | undefined {
   const { confState, forming } = status;
   if (forming === undefined || forming.instances.length === 0) return undefined;
   if (forming.phase === "stranded" || forming.phase === "seeking") return undefined;
@@ -53,7 +56,7 @@ export function nextLoss(status: SeatedStatus): NextLoss | undefined {
     [...new Set(working.map((voter) => voter[key]))].filter(
       (value) => value !== "" && spareWithout((voter) => voter[key] === value) < 0,
     );
-  const standbys = (wanted: InstanceView["health"]): NodeId[] =>
+  const learners = (wanted: InstanceView["health"]): NodeId[] =>
     instances
       .filter(({ isVoter, isLeaving, health }) => !isVoter && !isLeaving && health === wanted)
       .map(({ id }) => id);
@@ -62,13 +65,13 @@ export function nextLoss(status: SeatedStatus): NextLoss | undefined {
     fatalVoters: fatal("id"),
     fatalZones: fatal("zone"),
     fatalHosts: fatal("host"),
-    ready: standbys("healthy"),
-    catchingUp: standbys("behind"),
+    ready: learners("healthy"),
+    catchingUp: learners("behind"),
   };
   const areAllLeaving = working.every(({ isLeaving }) => isLeaving);
   const sentences = [
     ofVoters(loss, forming.onLoss),
-    ofStandbys(loss, areAllLeaving),
+    ofLearners(loss, areAllLeaving),
     ...ofPlaces(loss),
   ];
   return { ...loss, sentences };
@@ -90,7 +93,7 @@ function ofVoters({ spareCount, fatalVoters }: Figures, onLoss: FormingStatus["o
   return `The loss of ${who} would stop the group ${until}.`;
 }
 
-function ofStandbys({ ready, catchingUp }: Figures, areAllLeaving: boolean): string {
+function ofLearners({ ready, catchingUp }: Figures, areAllLeaving: boolean): string {
   const late = `${nodes(catchingUp)} ${catchingUp.length === 1 ? "is" : "are"} still catching up`;
   if (ready.length > 0) {
     const are = counted(ready.length, "standby is", "standbys are");

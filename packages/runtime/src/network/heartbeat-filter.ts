@@ -1,5 +1,5 @@
 import type { Message, NodeId, RaftNode, Ticks } from "@quorate/core";
-import { isOneOfMany, standbyTimeouts } from "../time/idle.ts";
+import { isOneOfMany, idleLearnerTimeouts } from "../time/idle.ts";
 
 type Heartbeat = Extract<Message, { readonly kind: "heartbeat" }>;
 
@@ -9,7 +9,7 @@ type Heartbeat = Extract<Message, { readonly kind: "heartbeat" }>;
  *
  * - as a voter, one whenever the leader takes ticks, and those that confirm reads;
  * - as a learner, two in an election timeout: it neither campaigns nor confirms reads;
- * - as a learner of a large group in which all is well, one in `standbyTimeouts`.
+ * - as a learner of a large group in which all is well, one in `idleLearnerTimeouts`.
  */
 export class HeartbeatFilter {
   readonly #node: RaftNode;
@@ -58,7 +58,7 @@ export class HeartbeatFilter {
     this.#waitedTicks += count;
     const isDue =
       isCalm && isOneOfMany(this.#node.confState, learner)
-        ? this.#waitedTicks >= standbyTimeouts * this.#timeoutTicks
+        ? this.#waitedTicks >= idleLearnerTimeouts * this.#timeoutTicks
         : 2 * this.#waitedTicks > this.#timeoutTicks || this.#endsHalf(count);
     if (!isDue && this.#node.role === "leader") return;
     this.#toLearners.clear();
@@ -67,7 +67,7 @@ export class HeartbeatFilter {
 
   /**
    * Whether `count` ticks end a half of the period of the quorum check, which forgets who has answered: a
-   * learner that seemed inactive for long after that would have to wait for a seat.
+   * learner that seemed inactive for long after that would have to wait for its promotion.
    */
   #endsHalf(count: Ticks): boolean {
     const { electionElapsedTicks: elapsed } = this.#node.status();

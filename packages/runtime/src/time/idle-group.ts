@@ -69,7 +69,7 @@ export class IdleGroup implements TickSchedule {
       isSamePoint(point, this.#announced) &&
       // The core may have given up on a peer that returns, and only a tick looks at that.
       this.#vouching.every((peer) => before.includes(peer)) &&
-      (point === undefined ? this.#isStranded() : this.#isSupported(point));
+      (point === undefined ? this.#isIsolated() : this.#isSupported(point));
     return this.#isHolding ? Number.POSITIVE_INFINITY : 1;
   }
 
@@ -83,7 +83,7 @@ export class IdleGroup implements TickSchedule {
     const point = hasMoved ? undefined : this.#point();
     this.#findVouching(point);
     this.#isHolding =
-      point === undefined ? this.#isStranded() : this.#isSupported(point) && this.#mayBegin(point);
+      point === undefined ? this.#isIsolated() : this.#isSupported(point) && this.#mayBegin(point);
     const announced = leader === id || this.#isHolding ? point : undefined;
     if (!isSamePoint(announced, this.#announced)) this.#liveness.announce(announced);
     this.#announced = announced;
@@ -159,7 +159,7 @@ export class IdleGroup implements TickSchedule {
   }
 
   /** Whether it has campaigned in vain and can reach nobody. By then, it owes no leader a lease. */
-  #isStranded(): boolean {
+  #isIsolated(): boolean {
     const { id, leader } = this.#deps.node;
     if (leader !== none || this.#loneTicks <= 2 * this.#timeoutTicks) return false;
     const deps = this.#deps;

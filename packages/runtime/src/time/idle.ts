@@ -21,7 +21,7 @@ export interface TickSchedule {
 const learnerCountMax = 4;
 
 /** After how many election timeouts an idle learner of a large group gets its next heartbeat. */
-export const standbyTimeouts = 3;
+export const idleLearnerTimeouts = 3;
 
 /** Whether a group has so many learners that to look after them is most of an idle leader's work. */
 export function isLarge({ learners }: ConfState): boolean {
@@ -38,7 +38,7 @@ export function usualSilenceMs(
   { confState, electionTimeoutMs }: Pick<ReplicaStatus, "confState" | "electionTimeoutMs">,
   id: NodeId,
 ): number {
-  return isOneOfMany(confState, id) ? standbyTimeouts * electionTimeoutMs : 0;
+  return isOneOfMany(confState, id) ? idleLearnerTimeouts * electionTimeoutMs : 0;
 }
 
 /** The options that say how a replica counts time. */

@@ -87,9 +87,9 @@ function silenceIn(
   }
   if (source.present !== undefined) return undefined;
   const { voters, learners } = own.confState;
-  const areStandbys =
+  const areLearners =
     own.forming !== undefined && [own.id, source.id].every((id) => learners.includes(id));
-  if (areStandbys && !voters.some((id) => own.connected.includes(id))) {
+  if (areLearners && !voters.some((id) => own.connected.includes(id))) {
     const reason = `Node ${own.id} is connected to no voter through which it could ask node ${source.id}.`;
     return { kind: "unseen", reason };
   }

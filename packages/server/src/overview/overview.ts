@@ -143,7 +143,7 @@ async function refuse(): Promise<never> {
   throw new RaftError("unknown_message", "this node answers only questions for its report");
 }
 
-/** The voter through which one standby asks another; undefined if it asks `to` itself. */
+/** The voter through which one learner asks another; undefined if it asks `to` itself. */
 function goBetween({ replica, node }: Host, to: NodeId): NodeId | undefined {
   const { voters, learners } = node.confState;
   if (!learners.includes(node.id) || !learners.includes(to)) return undefined;
