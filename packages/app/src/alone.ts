@@ -5,7 +5,7 @@ import {
   openInDirectory,
   openOnDisk,
   type StartOptions,
-  Troubles,
+  ReplicaWarnings,
   warnOfWeakSync,
   warnThrough,
 } from "@quorate/node";
@@ -55,7 +55,7 @@ export async function startAlone<Query, Answer>(
   }
   const warn = warnThrough(options.onError);
   if (dataDir !== undefined) warnOfWeakSync(warn);
-  new Troubles(warn, clock).watch(replica);
+  new ReplicaWarnings(warn, clock).watch(replica);
   // A new member could never be reached, and would stay as a learner.
   Object.assign(replica.members, { add: refuse, replace: refuse, set: refuse, change: refuse });
   return replica;

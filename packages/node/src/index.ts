@@ -65,7 +65,7 @@ export {
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest } from "./replica/start.ts";
-export { Troubles } from "./replica/warnings.ts";
+export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";

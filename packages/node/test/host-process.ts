@@ -4,7 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import { until } from "./until.ts";
 
 /** What the clients of all hosts were told, and what the hosts have reported to `onError`. */
-export class Writes {
+export class WriteOutcomes {
   readonly acknowledged: string[] = [];
   readonly refused: string[] = [];
   readonly errors: string[] = [];
@@ -55,7 +55,10 @@ interface Told {
 }
 
 /** Starts `host-child.mjs`, which ends with the running test. */
-export function startHostProcess(settings: HostProcessSettings, writes: Writes): HostProcess {
+export function startHostProcess(
+  settings: HostProcessSettings,
+  writes: WriteOutcomes,
+): HostProcess {
   const program = new URL("host-child.mjs", import.meta.url);
   const child = fork(program, [JSON.stringify(settings)], { execArgv: [] });
   const exit = once(child, "close").then(([status]: unknown[]) => status);

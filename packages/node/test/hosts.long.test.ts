@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { freeRange } from "../src/addresses/free-ports.ts";
-import { startHostProcess, Writes } from "./host-process.ts";
+import { startHostProcess, WriteOutcomes } from "./host-process.ts";
 import { startProgram, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -11,7 +11,7 @@ import { until } from "./until.ts";
 test("a fourth host takes its share under load, across a kill, and no write is lost", async () => {
   const directory = await temporaryDirectory();
   const [a, b, c, d] = await freeAddresses(4);
-  const writes = new Writes();
+  const writes = new WriteOutcomes();
   const start = (id: number, run: string, more?: object) => {
     const options = { id, cluster: { 1: a, 2: b, 3: c }, dataDir: join(directory, `${id}`) };
     return startHostProcess({ ...options, ...more, run, count: 12 }, writes);

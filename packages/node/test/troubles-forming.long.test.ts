@@ -2,7 +2,7 @@ import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { Instances } from "../../forming/test/instances.ts";
-import { Troubles } from "../src/replica/warnings.ts";
+import { ReplicaWarnings } from "../src/replica/warnings.ts";
 
 const stateMachine: StateMachine<undefined, undefined> = {
   apply: (entries) => entries.map(() => new Uint8Array(0)),
@@ -16,7 +16,9 @@ test("an instance prints nothing during a deploy, and each loss after it once", 
   const join = async (count: number) => {
     const all = Array.from({ length: count }, () => world.spawn({ stateMachine }));
     for (const { instance, warnings } of all) {
-      new Troubles((error) => warnings.push(error), looks).watch(await world.done(instance.joined));
+      new ReplicaWarnings((error) => warnings.push(error), looks).watch(
+        await world.done(instance.joined),
+      );
     }
     return all;
   };

@@ -3,7 +3,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
-import { Troubles } from "../src/replica/warnings.ts";
+import { ReplicaWarnings } from "../src/replica/warnings.ts";
 import { warnThrough } from "../src/system/warnings.ts";
 
 const slow = { tickMs: 200 };
@@ -12,7 +12,7 @@ const slow = { tickMs: 200 };
 function watched(cluster: Cluster, { replica }: Member) {
   const told: string[] = [];
   const looks = new ManualClock();
-  new Troubles((error) => told.push(error.message), looks).watch(replica);
+  new ReplicaWarnings((error) => told.push(error.message), looks).watch(replica);
   const run = async (seconds: number): Promise<string[]> => {
     for (let count = 0; count < seconds; count++) {
       await cluster.run(1000);
@@ -79,7 +79,7 @@ test("a replica that stops by itself says so at once, and one that is closed say
   const cluster = await Cluster.ready(3, slow);
   const told: RaftError[] = [];
   for (const { replica } of cluster.nodes) {
-    new Troubles((error) => told.push(error)).watch(replica);
+    new ReplicaWarnings((error) => told.push(error)).watch(replica);
   }
   const cause = new Error("a bug");
   cluster.leader.journal.failure = cause;
@@ -93,7 +93,7 @@ test("a replica that stops by itself says so at once, and one that is closed say
 test("a reason for refusals is told once, until its peers have connected", async () => {
   const cluster = await Cluster.ready(2, slow);
   const told: string[] = [];
-  const troubles = new Troubles((error) => told.push(error.message));
+  const troubles = new ReplicaWarnings((error) => told.push(error.message));
   troubles.watch(cluster.node(1).replica);
   const refuse = (peer: number, code: RaftError["code"]): void =>
     troubles.onRefused({

@@ -3,7 +3,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { HostStatus } from "quorate";
 import { expect, test } from "vitest";
-import { type HostProcess, startHostProcess, Writes } from "../../../node/test/host-process.ts";
+import {
+  type HostProcess,
+  startHostProcess,
+  WriteOutcomes,
+} from "../../../node/test/host-process.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { freeAddresses } from "../../../node/test/tcp-nodes.ts";
 import { until } from "../instances.ts";
@@ -49,7 +53,7 @@ class Hosts {
   readonly #directory: string;
   readonly #cluster: Readonly<Record<number, string | undefined>>;
   readonly #running = new Map<number, HostProcess>();
-  readonly #writes = new Writes();
+  readonly #writes = new WriteOutcomes();
   #runCount = 0;
   /** The id of the present room, and the keys that were added to it. */
   #room = { id: 0, keys: [] as string[] };

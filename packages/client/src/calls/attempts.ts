@@ -40,7 +40,7 @@ interface Failure {
  * The attempts of one call. A slow node cannot be told from a frozen one. So when a repeatable request is
  * overdue, it is hedged: another node is asked as well, and the first answer counts.
  */
-export class Attempts {
+export class RequestAttempts {
   readonly #deps: AttemptDeps;
   readonly #request: ClientRequest;
   readonly #scope: Scope;

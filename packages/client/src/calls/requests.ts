@@ -2,7 +2,7 @@ import { withNumbers, type RaftError } from "@quorate/core";
 import { isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
-import { Attempts } from "./attempts.ts";
+import { RequestAttempts } from "./attempts.ts";
 import { Batches } from "./batches.ts";
 import { ClientConnections } from "./connections.ts";
 import type { ClientCredentials } from "./credentials.ts";
@@ -205,7 +205,7 @@ export class ClientRequests {
       onRetry: this.#onRetry,
     };
     const { attemptMs = this.#attemptMs } = request;
-    const attempts = new Attempts(host, request, this.scopeOf(options), attemptMs);
+    const attempts = new RequestAttempts(host, request, this.scopeOf(options), attemptMs);
     const served = attempts.run(options.signal);
     return needsGroup ? this.#outage.during(served) : served;
   }

@@ -97,7 +97,7 @@ export class Copies {
 
   /** Acts on the groups that have waited too long. */
   onLook(): void {
-    const { id: host, catalog, electionMs, troubles, waiting } = this.#deps;
+    const { id: host, catalog, electionMs, warnings, waiting } = this.#deps;
     for (const group of [...waiting.keys()]) {
       const { waitsFor, name } = group;
       const timeouts = this.waitedMs(group) / electionMs;
@@ -106,10 +106,10 @@ export class Copies {
       else if (timeouts < waitTimeouts) continue;
       else if (waitsFor === "room") group.retry();
       else if (waitsFor === "predecessor") {
-        troubles.note("held", name, (groups) => heldBack(host, groups));
+        warnings.note("held", name, (groups) => heldBack(host, groups));
       } else if (catalog.isCurrent) {
-        troubles.note("unreplaced", name, (groups) => unreplaced(host, groups));
-      } else troubles.note("missing", name, (groups) => missing(host, groups));
+        warnings.note("unreplaced", name, (groups) => unreplaced(host, groups));
+      } else warnings.note("missing", name, (groups) => missing(host, groups));
     }
   }
 
@@ -120,12 +120,12 @@ export class Copies {
   }
 
   #onUnclaimed(group: HostedGroup, timeouts: number): void {
-    const { id: host, catalog, troubles } = this.#deps;
+    const { id: host, catalog, warnings } = this.#deps;
     const { record, name } = group;
     if (record === undefined) return;
     const own = copyOn(record, host);
     if (timeouts >= waitTimeouts) {
-      troubles.note("unclaimed", name, (groups) => unclaimed(host, groups));
+      warnings.note("unclaimed", name, (groups) => unclaimed(host, groups));
       if (own === undefined) group.giveUp();
     }
     const limit = own?.state === "new" ? newWaitTimeouts : waitTimeouts;

@@ -29,7 +29,7 @@ import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
 import { type CopySetup, OpenCopy, type OpenCopyDeps } from "./open-copy.ts";
-import type { Troubles } from "./warnings.ts";
+import type { HostWarnings } from "./warnings.ts";
 
 /** What the program has said about a group. */
 export interface Definition {
@@ -45,7 +45,7 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly directories: Directories;
   readonly machines: Machines;
   readonly endings: Endings;
-  readonly troubles: Troubles;
+  readonly warnings: HostWarnings;
   /** For all work on directories. */
   readonly turns: Turns;
   /** Aborted when the host closes. */
@@ -273,7 +273,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #start(record: GroupRecord, definition: Definition): Promise<void> {
-    const { id: host, catalog, directories, troubles } = this.#deps;
+    const { id: host, catalog, directories, warnings } = this.#deps;
     if (this.#deps.signal.aborted || !this.#is("ready")) return;
     const signal = (this.#opening = new StopSignal());
     const node = this.#node;
@@ -282,7 +282,7 @@ export class HostedGroup implements GroupPlace {
       this.#wait("replacement");
       // Otherwise this host may have removed it, and have forgotten that.
       if (!catalog.isCurrent || !this.#is("ready")) return;
-      troubles.note("lost", this.name, (groups) => {
+      warnings.note("lost", this.name, (groups) => {
         const message = `host ${host} has lost its copy of ${groups}, and asks the others for a new one`;
         return new RaftError("log_lost", `${message}: check its disk`);
       });
@@ -309,14 +309,14 @@ export class HostedGroup implements GroupPlace {
     disk: Disk,
     isNew: boolean,
   ): Promise<CopySetup> {
-    const { clusterId, random, machines, troubles } = this.#deps;
+    const { clusterId, random, machines, warnings } = this.#deps;
     this.#machine ??= await machines.take(stateMachine, this.id - named.first, {
       isNew,
       group: this.id,
     });
     const registry = registryOf(this.#machine);
     if (registry !== undefined) {
-      registry.warn = (warning) => troubles.note(warning.message, undefined, () => warning);
+      registry.warn = (warning) => warnings.note(warning.message, undefined, () => warning);
     }
     return {
       ...limits,
@@ -327,25 +327,25 @@ export class HostedGroup implements GroupPlace {
       stateMachine: this.#machine,
       disk,
       random,
-      onMissing: limits.onMissing ?? troubles.onMissingOf(this.name, this.id, this.#node),
+      onMissing: limits.onMissing ?? warnings.onMissingOf(this.name, this.id, this.#node),
     };
   }
 
   async #remove(node: NodeId): Promise<void> {
-    const { id: host, catalog, directories, troubles, signal } = this.#deps;
+    const { id: host, catalog, directories, warnings, signal } = this.#deps;
     if (signal.aborted) return;
     await directories.remove(this.id, node).catch(async (cause: unknown) => {
       const message =
         `host ${host} could not remove its directory ${directoryOf(this.id, node)}, which is no longer ` +
         `needed, and tries again at its next start: ${asError(cause).message}`;
-      troubles.note("left", undefined, () => new RaftError("storage_failed", message, { cause }));
+      warnings.note("left", undefined, () => new RaftError("storage_failed", message, { cause }));
       // A restart must not open this copy again, since its durable state may soon be that of a successor.
       await catalog.save([this.id]);
     });
   }
 
   #onEvent(event: ReplicaEvent): void {
-    const { id: host, troubles } = this.#deps;
+    const { id: host, warnings } = this.#deps;
     if (event.kind === "failed") {
       if (this.copy) {
         this.#deps.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
@@ -353,14 +353,14 @@ export class HostedGroup implements GroupPlace {
       this.#onFailed(event.error);
     }
     if (event.kind !== "disk-full") return;
-    troubles.note("full", this.name, (groups) => {
+    warnings.note("full", this.name, (groups) => {
       const message = `the disk of host ${host} has no room for ${groups}: free some, or enlarge it`;
       return new RaftError("disk_full", message);
     });
   }
 
   #onFailed(error: Error): void {
-    const { id: host, catalog, troubles, signal } = this.#deps;
+    const { id: host, catalog, warnings, signal } = this.#deps;
     if (signal.aborted) return;
     const node = this.#node;
     this.failure = error;
@@ -373,7 +373,7 @@ export class HostedGroup implements GroupPlace {
     }
     const { code = "stopped", reason = error.message } = error instanceof RaftError ? error : {};
     const remedy = mayPass ? "" : " Restart the host once that is mended.";
-    troubles.note(`${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
+    warnings.note(`${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
       const message =
         `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${reason} ` +
         `(in ${directoryOf(this.id, node)}).${remedy}`;

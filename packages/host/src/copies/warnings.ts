@@ -12,7 +12,7 @@ export type Explanation = (groups: string) => Error;
 const gapTimeoutsMax = 60;
 
 /** Warns of what is wrong with a host: once for each cause, however many groups it concerns. */
-export class Troubles {
+export class HostWarnings {
   readonly #onError: (error: Error) => void;
   readonly #alerts: Alerts;
   /** The warnings that the next `flush` emits, by cause. Until then they collect the names of groups. */

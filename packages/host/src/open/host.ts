@@ -121,14 +121,14 @@ export class RunningHost implements Host {
   }
 
   async #close(): Promise<void> {
-    const { signal, router, copies, catalog, troubles } = this.#parts;
+    const { signal, router, copies, catalog, warnings } = this.#parts;
     signal.abort();
     this.#watch.stop();
     router.close();
     await copies.close();
     // It closes the links, which the copies needed to hand over.
     await catalog.close();
-    troubles.flush();
+    warnings.flush();
     await this.#parts.onClosed?.();
   }
 
@@ -226,8 +226,8 @@ export class RunningHost implements Host {
   }
 
   #end(reason: RaftError): void {
-    this.#parts.troubles.note("end", undefined, () => reason);
-    this.#parts.troubles.flush();
+    this.#parts.warnings.note("end", undefined, () => reason);
+    this.#parts.warnings.flush();
     // Whoever closes it learns how that went.
     void Promise.allSettled([this.close()]);
   }

@@ -14,7 +14,7 @@ import { CatalogMachine } from "../catalog/machine.ts";
 import { Copies } from "../copies/copies.ts";
 import { Directories } from "../copies/directories.ts";
 import { SharedMemory } from "../copies/memory.ts";
-import { Troubles } from "../copies/warnings.ts";
+import { HostWarnings } from "../copies/warnings.ts";
 import { openLinks } from "../links/links.ts";
 import { Journals } from "../observe/journals.ts";
 import { Router } from "../routing/router.ts";
@@ -55,8 +55,8 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
   await replayed(replica, options);
 
   const catalog = new Catalog(replica, machine, { clock, electionMs });
-  const troubles = new Troubles(onError, clock, electionMs);
-  const common = { id, clock, electionMs, links, catalog, troubles, journals: new Journals(clock) };
+  const warnings = new HostWarnings(onError, clock, electionMs);
+  const common = { id, clock, electionMs, links, catalog, warnings, journals: new Journals(clock) };
   const copies = new Copies({
     ...common,
     clusterId,

@@ -6,7 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { hasLostMajority, isRetired } from "../catalog/retirement.ts";
 import { copyOn, type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
-import type { Troubles } from "../copies/warnings.ts";
+import type { HostWarnings } from "../copies/warnings.ts";
 import { encodeRouted } from "../routing/codec.ts";
 
 /** What removals work with. */
@@ -18,7 +18,7 @@ export interface RemovalsDeps {
   readonly links: Requests;
   readonly catalog: Catalog;
   readonly copies: Copies;
-  readonly troubles: Troubles;
+  readonly warnings: HostWarnings;
 }
 
 /** A name that is retired, and not free yet. */
@@ -63,7 +63,7 @@ export class Removals {
 
   /** Called once in an election timeout. */
   onLook(): void {
-    const { clock, electionMs, troubles } = this.#deps;
+    const { clock, electionMs, warnings } = this.#deps;
     for (const removal of this.#pending.values()) {
       this.#review(removal);
       const blocking = this.#blockingHosts(removal);
@@ -71,7 +71,7 @@ export class Removals {
       if (blocking.length === 0 || clock.now() - removal.beganMs < waitTimeouts * electionMs) {
         continue;
       }
-      troubles.note(`removal ${blocking.join()}`, undefined, () => {
+      warnings.note(`removal ${blocking.join()}`, undefined, () => {
         return new RaftError(
           "unavailable",
           `a removal waits for ${this.obstacleOf(removal.named)}`,

@@ -6,7 +6,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { isRetired } from "../catalog/retirement.ts";
 import { nameOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
-import type { Troubles } from "../copies/warnings.ts";
+import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
 import type { Removals } from "./removals.ts";
@@ -20,7 +20,7 @@ export interface WatchDeps {
   readonly catalog: Catalog;
   readonly copies: Copies;
   readonly removals: Removals;
-  readonly troubles: Troubles;
+  readonly warnings: HostWarnings;
 }
 
 /** After how many election timeouts a move is overdue. */
@@ -77,7 +77,7 @@ export class Watch {
   }
 
   #look(): void {
-    const { catalog, copies, removals, troubles } = this.#deps;
+    const { catalog, copies, removals, warnings } = this.#deps;
     copies.onLook();
     removals.onLook();
     this.#planner.onLook();
@@ -89,15 +89,15 @@ export class Watch {
       if (group === undefined || !this.isOverdue(id)) continue;
       this.#planner.wake();
       if (!isAnySilent && copies.find(id)?.copy !== undefined) {
-        troubles.note("overdue", nameOf(group), overdue);
+        warnings.note("overdue", nameOf(group), overdue);
       }
     }
-    troubles.flush();
+    warnings.flush();
   }
 
   /** Returns whether a host has been silent for long. */
   #lookAtHosts(): boolean {
-    const { id, catalog, links, troubles } = this.#deps;
+    const { id, catalog, links, warnings } = this.#deps;
     const status = catalog.replica.status();
     const silent = membersOf(status.confState).filter((host) => !links.isAlive(host));
     if (status.leader === none && silent.length === 0) silent.push(none);
@@ -105,11 +105,11 @@ export class Watch {
     const long = silent.filter((host) => (this.#silences.get(host) ?? 0) >= waitTimeouts);
     const emptied = long.length > 0 ? emptiedHosts(status) : [];
     for (const host of emptied) {
-      troubles.note(`empty ${host}`, undefined, () => cameBackEmpty(host));
+      warnings.note(`empty ${host}`, undefined, () => cameBackEmpty(host));
     }
     for (const host of long) {
       if (emptied.includes(id) || emptied.includes(host)) continue;
-      troubles.note(`silent ${host}`, undefined, () => {
+      warnings.note(`silent ${host}`, undefined, () => {
         const peer = status.peers.find((each) => each.id === host);
         if (host !== none) return unheard(id, host, peer?.lostReason);
         if (!isMember(status.confState, id)) return unadded(id);
@@ -120,7 +120,7 @@ export class Watch {
     }
     if (status.state === "full") {
       const message = `the disk of host ${id} has no room for its catalog: free some, or enlarge it`;
-      troubles.note("full", undefined, () => new RaftError("disk_full", message));
+      warnings.note("full", undefined, () => new RaftError("disk_full", message));
     }
     return long.length > 0;
   }

@@ -15,7 +15,7 @@ import { recordFailure } from "../disk/flight-files.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
-import { Troubles } from "../replica/warnings.ts";
+import { ReplicaWarnings } from "../replica/warnings.ts";
 import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../replica/validate.ts";
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
@@ -213,7 +213,7 @@ function newInstance<Query, Answer>(
     (replica) => {
       hasJoined = true;
       recorded = recordFailure(replica, home.path, onFlightRecord);
-      if (warnsOfFindings) new Troubles(warn).watch(replica);
+      if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
     },
     () => {},
   );

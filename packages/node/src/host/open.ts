@@ -7,7 +7,7 @@ import { openNodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
 import { TcpNetwork } from "../network/tcp.ts";
-import { Troubles } from "../replica/warnings.ts";
+import { ReplicaWarnings } from "../replica/warnings.ts";
 import {
   ownAddressIn,
   validateCluster,
@@ -37,7 +37,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
   const { listen = own, advertise = own, onFlightRecord = () => {} } = options;
   validateDataDir(dataDir);
   const warn = warnThrough(options.onError);
-  const troubles = new Troubles((error) => warn(errorForHosts(error)));
+  const warnings = new ReplicaWarnings((error) => warn(errorForHosts(error)));
   const network = new TcpNetwork({
     ...connections,
     // The links cut what groups send into pieces.
@@ -48,7 +48,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     advertise,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls: options.tls,
-    onRefused: options.onRefused ?? ((refusal) => troubles.onRefused(refusal)),
+    onRefused: options.onRefused ?? ((refusal) => warnings.onRefused(refusal)),
   });
   const clock = new GuestClock();
   const { memoryBytesMax, logCountMax, isMemoryFull } = limitsOfProcess();

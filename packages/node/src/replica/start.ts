@@ -28,7 +28,7 @@ import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
 import type { AnyStartOptions } from "./options.ts";
-import { Troubles } from "./warnings.ts";
+import { ReplicaWarnings } from "./warnings.ts";
 import {
   ownAddressIn,
   stateMachineOf,
@@ -77,7 +77,7 @@ async function start<Query, Answer>(
   validateDataDir(dataDir);
   const stateMachine = stateMachineOf(rest.stateMachine);
   const warn = warnThrough(onError);
-  const troubles = new Troubles(warn);
+  const warnings = new ReplicaWarnings(warn);
   const registry = registryOf(stateMachine);
   if (registry !== undefined) registry.warn = warn;
   const network = new TcpNetwork({
@@ -89,7 +89,7 @@ async function start<Query, Answer>(
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls,
-    onRefused: onRefused ?? ((refusal) => troubles.onRefused(refusal)),
+    onRefused: onRefused ?? ((refusal) => warnings.onRefused(refusal)),
   });
   const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(dataDir, onFlightRecord, {
@@ -105,7 +105,7 @@ async function start<Query, Answer>(
   });
   if (mayEnd) network.unref();
   warnOfWeakSync(warn);
-  troubles.watch(replica);
+  warnings.watch(replica);
   return replica;
 }
 

@@ -65,11 +65,11 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
 /** The findings that hold up nothing as long as their severity is only "warning". */
 const onlyAsErrors: ReadonlySet<FindingCode> = new Set(["memory_low", "certificate_expires"]);
 
-/** What `Troubles` uses of a replica. */
+/** What `ReplicaWarnings` uses of a replica. */
 type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
 
 /** Warns of what keeps a replica from making progress, and names the remedy. */
-export class Troubles {
+export class ReplicaWarnings {
   readonly #warn: (error: RaftError) => void;
   readonly #clock: Clock;
   #polledMs = 0;
