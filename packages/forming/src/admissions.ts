@@ -5,14 +5,15 @@ import type { SeenMember } from "./rules/voters.ts";
 
 type Reply = (result: NodeId | RaftError) => void;
 
-/** The highest id that a group has given out. The newest of the removed ones are always remembered. */
+/** Returns the highest id that a group has given out. The highest removed ids are always remembered. */
 export function lastIdOf({ members, removed }: MembersView): NodeId {
   return Math.max(...members.map(({ id }) => id), ...removed);
 }
 
 /**
- * The instances that wait at a leader to become learners. Each gets the next id, and hears of it only once
- * that is committed, so no two ever hear the same. If the answer is lost, the id is never used.
+ * The instances that wait at a leader to become learners. Each gets the next free id, and receives it only
+ * once the change is committed, so no two instances ever receive the same. If the answer is lost, the id
+ * stays unused.
  */
 export class Admissions {
   readonly #waiting = new Map<string, Reply>();
@@ -21,7 +22,7 @@ export class Admissions {
     return this.#waiting.size === 0;
   }
 
-  /** Resolves with the id of the instance at `address`, or with the reason why it has none. */
+  /** Queues the instance at `address`. Resolves with its id, or with the reason why it gets none. */
   enter(address: string): Promise<NodeId | RaftError> {
     if (this.#waiting.size >= instanceCountMax) return Promise.resolve(full());
     return new Promise((reply) => {
@@ -30,13 +31,13 @@ export class Admissions {
     });
   }
 
-  /** Sends all away. */
+  /** Answers all waiting instances with `error`. */
   refuse(error: RaftError): void {
     for (const reply of this.#waiting.values()) reply(error);
     this.#waiting.clear();
   }
 
-  /** Adds all that wait, in one change, and answers them. */
+  /** Adds all waiting instances in one configuration change, and answers them. */
   async admit(
     members: ReplicaMembers,
     seen: readonly SeenMember[],
@@ -61,7 +62,10 @@ export class Admissions {
   }
 }
 
-/** Returns the first of the new ids. A silent member loses its address, and a learner its place with it. */
+/**
+ * Adds a learner for each of `addresses`, and returns the first of the new ids. If a silent member still
+ * has one of the addresses, a voter loses the address, and a learner is removed.
+ */
 async function add(
   members: ReplicaMembers,
   addresses: readonly string[],

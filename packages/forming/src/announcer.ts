@@ -4,7 +4,7 @@ import type { Replicas } from "./replicas.ts";
 import { randomHex } from "./rules/origin.ts";
 import type { Announcement, InstanceMembership } from "./rules/view.ts";
 
-/** What an instance says about itself. */
+/** Composes the current announcement of an instance, and owns its token. */
 export class Announcer<Query, Reply> {
   readonly #options: InstanceOptions<Query, Reply>;
   readonly #folder: Folder;
@@ -12,7 +12,7 @@ export class Announcer<Query, Reply> {
   readonly #answering: () => readonly string[];
   #token: string;
 
-  /** `answering` gives the addresses of the instances in sight. */
+  /** `answering` returns the addresses of the instances in sight. */
   constructor(
     options: InstanceOptions<Query, Reply>,
     folder: Folder,
@@ -47,12 +47,15 @@ export class Announcer<Query, Reply> {
     };
   }
 
-  /** The instance gives up its log: a founding that named it must not give it the same id again. */
+  /** Draws a new token when the instance gives up its log, so that an old founding cannot reuse its id. */
   renew(): void {
     this.#token = randomHex(this.#options.random, 16);
   }
 
-  /** Until a log has been read, it forbids a founding, and is taken for the best one. */
+  /**
+   * Returns the membership for a log that has not been opened yet. It claims the best possible log, so that
+   * no other instance founds or continues a group in the meantime.
+   */
   #unopened(): InstanceMembership | undefined {
     const { state } = this.#folder;
     if (!this.#folder.hasLog) return undefined;

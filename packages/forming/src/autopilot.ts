@@ -14,32 +14,46 @@ import { encodeMessage, type Receipt, type Report, type Roster } from "./message
 import { times } from "./rules/limits.ts";
 import { mayGo, planVoters, type SeenMember } from "./rules/voters.ts";
 
-/** What the autopilot works with. */
+/** What the autopilot needs from the leader's replica and instance. */
 export interface AutopilotDeps extends Pick<
   InnerHost<never, unknown>,
   "replica" | "node" | "isUnfit" | "prepareSnapshot"
 > {
   readonly clock: Clock;
-  /** The origin of another group that is in sight. */
+  /** Returns the origin of another group that is in sight, if there is one. */
   otherOrigin(): string | undefined;
 }
 
-/** How often the leader looks at its members, while all are well, and at many such, in milliseconds. */
+/**
+ * How often the leader polls its members, in milliseconds: usually, in a calm group, and in a large calm
+ * one.
+ */
 const turnMs = 250;
 const calmMs = 1000;
 const largeMs = 2000;
-/** How long it waits for more leavers after the first, and for the first reports of its term. */
+/**
+ * How long the leader waits for more members to leave after the first, and how long it waits for the first
+ * reports of its term, in milliseconds.
+ */
 const gatherMs = 30;
 const firstReportsMs = 300;
-/** How long a change may take, in election timeouts. Whoever it promotes has caught up already. */
+/** How long a configuration change may take, in election timeouts. Any new voter has caught up already. */
 const changeTimeouts = 3;
-/** How long a joiner waits for a snapshot to be taken for it, in milliseconds. */
+/** How long a joining instance waits for the leader to take a snapshot for it, in milliseconds. */
 const snapshotMs = 1000;
 
 /**
- * Keeps the members of a group as `planSeats` wants them, for one term of its leader: it lets instances in,
- * moves seats, and tells leavers when they may go. All that lasts is in the log; the rest is what members
- * report, which they repeat to every new leader.
+ * Keeps the configuration of a group as `planVoters` wants it, for one term of its leader. It admits
+ * instances, promotes and demotes members, and lets leaving members go. It stores nothing but the
+ * configuration in the log, since members repeat their reports to every new leader.
+ *
+ * A leaving member passes through these states:
+ *
+ * - **held:** its report waits in `#held` for the end of the next turn. If that turn does not release the
+ *   member, the receipt says so, and the member reports again.
+ * - **released:** a configuration that allows it to end is committed. Its next receipt has `mayGo`.
+ * - **notified:** that receipt has been sent. A later report without `mayGo` asks for a new decision, and
+ *   the member is held again.
  */
 export class Autopilot {
   readonly term: Term;
@@ -47,17 +61,18 @@ export class Autopilot {
   readonly #scope: Scope;
   readonly #health = new Health((id) => this.#deps.isUnfit(id));
   readonly #admissions = new Admissions();
-  /** Once this entry is applied, so is all that earlier leaders have committed. */
+  /** The last index at the start of the term. It covers all that earlier leaders have committed. */
   readonly #startIndex: LogIndex;
   readonly #startedAt: number;
-  /** The leavers that may go, and the reports of others that wait for the end of a turn. */
+  /** The leaving members that may end. */
   readonly #released = new Map<NodeId, { isNotified: boolean }>();
+  /** For each leaving member whose report waits for the end of a turn, the function that ends the wait. */
   readonly #held = new Map<NodeId, () => void>();
   #roster: Roster;
   #checksum: number;
   #isCalm = false;
 
-  /** `roster` is the last word of the leader before. It stands until this one knows better. */
+  /** `roster` is the last one from the previous leader. It is used for members that have yet to report. */
   constructor(deps: AutopilotDeps, roster: Roster) {
     this.#deps = deps;
     this.#roster = roster;
@@ -72,12 +87,12 @@ export class Autopilot {
     return this.#roster;
   }
 
-  /** Whether all members have been well for a while, and none is leaving. */
+  /** Whether all members have been healthy for a while, and none is leaving. */
   get isCalm(): boolean {
     return this.#isCalm;
   }
 
-  /** Resolves once it is stopped. */
+  /** Takes turns until `stop` is called, and then resolves. */
   async run(): Promise<void> {
     const { clock, node } = this.#deps;
     while (this.#scope.isRunning) {
@@ -103,18 +118,18 @@ export class Autopilot {
     const view = this.#deps.replica.members.list();
     if (!this.#scope.isRunning) return notLeading();
     if (knownId !== undefined && view.members.some(({ id }) => id === knownId)) return knownId;
-    // Only a later leader can have given out that id.
+    // This leader has been deposed, since only a later one can have given out such an id.
     if (knownId !== undefined && knownId > lastIdOf(view)) return notLeading();
     this.#scope.wake();
     const admitted = this.#admissions.enter(address);
-    // Once it has its id, it connects, and is sent whatever there is.
+    // The snapshot must exist before the answer: the instance then connects, and is sent whatever there is.
     await new Scope(this.#deps.clock)
       .within(snapshotMs, this.#deps.prepareSnapshot())
       .catch(expected);
     return admitted;
   }
 
-  /** Answers a member. Rejects with `unavailable` until this leader knows what is committed. */
+  /** Answers a member's report. Rejects with `unavailable` until this leader knows what is committed. */
   async onReport(report: Report): Promise<Receipt> {
     const { clock, node } = this.#deps;
     const { id, isLeaving } = report;
@@ -126,7 +141,7 @@ export class Autopilot {
       const turn = new Promise<void>((resolve) => void this.#held.set(id, resolve));
       this.#scope.wake();
       await turn;
-      // The others must hear of it before the leader goes.
+      // If the leader itself is leaving, the other members must receive their receipts before it ends.
       if (id === node.id) await new Scope(clock).sleep(gatherMs);
     }
     const { commitIndex } = node;
@@ -137,7 +152,7 @@ export class Autopilot {
     return { commitIndex, mayGo: release !== undefined, checksum: this.#checksum, roster };
   }
 
-  /** Makes at most one change. Returns whether there will be more to do in a moment. */
+  /** Makes at most one configuration change. Returns whether there will be more to do in a moment. */
   async #turn(): Promise<boolean> {
     const { replica, clock } = this.#deps;
     const status = replica.status();
@@ -162,7 +177,7 @@ export class Autopilot {
     const { voters, learners } = status.confState;
     const isSame = plan.voters.join() === voters.join() && plan.learners.join() === learners.join();
     if (isSame && leavers.length === 0) return false;
-    // Even if it changes nothing, its end proves that a majority knows who votes.
+    // Even if the plan changes nothing, the call's success proves that a majority knows who the voters are.
     await replica.members.set(plan, { ifIndex: status.appliedIndex, timeoutMs });
     for (const { id } of leavers) this.#released.set(id, { isNotified: false });
     return true;
@@ -202,7 +217,10 @@ export class Autopilot {
   }
 }
 
-/** The error of an instance that was taken for a leader. Not `not_leader`, which older versions also say. */
+/**
+ * Returns the error of an instance that was mistaken for the leader. The code is not `not_leader`, because
+ * older versions answer with that code too.
+ */
 export function notLeading(): RaftError {
   return new RaftError("unavailable", "it does not lead the group, or not yet");
 }

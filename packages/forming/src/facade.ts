@@ -21,7 +21,7 @@ import {
 } from "@quorate/runtime";
 import { Links } from "./links.ts";
 
-/** The instance behind a facade. */
+/** What a facade needs from the instance behind it. */
 export interface FacadeDeps {
   readonly clock: Clock;
   readonly callTimeoutMs: number;
@@ -31,8 +31,14 @@ export interface FacadeDeps {
 }
 
 /**
- * One `Replica` for all those that an instance has in turn. Between two of them, and until the new one has
- * caught up, calls wait, so nobody sees the state go back to its beginning.
+ * The one `Replica` that the application holds, while the instance behind it runs one replica after
+ * another. The facade is in one of four states:
+ *
+ * - **unattached:** there has been no replica yet. The first `attach` makes the facade serve.
+ * - **serving:** calls go to the current replica. `suspend`, or the removal of that replica, suspends it.
+ * - **suspended:** calls wait, so that no caller sees the state go back to its beginning. Once the next
+ *   replica is attached and has caught up, `resume` makes the facade serve again.
+ * - **ended:** no replica will follow, and waiting calls reject. `end` leads here from any state, for good.
  */
 export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly members: ReplicaMembers;
@@ -41,9 +47,9 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly #events: Events;
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
-  /** The calls that wait; undefined while none need to. */
+  /** The calls that wait for the next replica. Undefined while the facade is serving. */
   #waiting: WaitQueue | undefined;
-  /** Whether no other replica will follow, and the error that has ended the instance, if one has. */
+  /** Whether the facade has ended. `#failure` is the error that ended the instance, if one did. */
   #isOver = false;
   #failure: Error | undefined;
 
@@ -64,7 +70,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   propose(command: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
-    // The caller may change its bytes as soon as this returns.
+    // A command that has to wait is copied, since the caller may change its bytes as soon as this returns.
     const kept =
       this.#waiting !== undefined && command instanceof Uint8Array
         ? Uint8Array.from(command)
@@ -112,12 +118,12 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return this.#deps.close();
   }
 
-  /** Whether there has been a replica. Until then, nothing else may be used but `subscribe` and `close`. */
+  /** Whether there has been a replica. Until then, only `subscribe` and `close` may be used. */
   get isAttached(): boolean {
     return this.#link !== undefined;
   }
 
-  /** A replica has begun to work. */
+  /** Makes a newly started replica the current one, and forwards its events. */
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));
@@ -129,14 +135,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  /** The replica is about to be replaced. */
+  /** Makes calls wait, because the current replica is about to be replaced. */
   suspend(): void {
     if (this.#isOver) return;
     this.#waiting ??= new WaitQueue();
     this.life.isRejoining = true;
   }
 
-  /** The new one has caught up, in the same group or in another. */
+  /** Lets waiting calls proceed, because the new replica has caught up, in the same group or in another. */
   resume(isSameGroup: boolean): void {
     if (!isSameGroup) this.life.originCount += 1;
     this.life.isRejoining = false;
@@ -144,7 +150,9 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     this.#waiting = undefined;
   }
 
-  /** No other replica will follow. One that has not caught up gets no call. */
+  /**
+   * Declares that no replica will follow. Waiting calls reject rather than reach a replica that is behind.
+   */
   end(failure?: Error): void {
     this.#isOver = true;
     this.#failure ??= failure;
@@ -153,7 +161,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (failure !== undefined) this.#events.emit({ kind: "failed", error: failure });
   }
 
-  /** What the companion of the instance works with, whichever replica there is. */
+  /** Returns the interface for the instance's companion, which always leads to the current replica. */
   companionHost(): LibraryHost<Query, Answer> {
     const current = (): LibraryHost<Query, Answer> => this.#current;
     return {
@@ -217,14 +225,16 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
       const reason = "this instance has ended before it had joined its group anew";
       throw new RaftError("closed", reason, { cause: this.#failure });
     }
-    // It may name a session, a term, an index or a member, which mean something else now.
+    // The call may name a session, term, index or member, which means something else in another group.
     if (!fitsAnyOrigin && originCount !== this.life.originCount) {
       throw new RaftError("unavailable", "this instance has joined another group meanwhile");
     }
     return make(this.#current.replica, { ...options, ...scope.leftToWrite() });
   }
 
-  /** The end of a replica is not that of the instance: its callers may try again. */
+  /**
+   * Turns the errors of an ended replica into errors that allow a retry, as long as the instance lives on.
+   */
   readonly #rethrow = (error: unknown): never => {
     if (this.#isOver || !(error instanceof RaftError)) throw error;
     const reason = "this instance is joining its group anew";

@@ -47,7 +47,7 @@ async function logOn(disk: ReadableDisk): Promise<string> {
   return damages[0]?.message ?? `${last.index} entries of ${identity?.nodeId}`;
 }
 
-/** What the next start makes of `disk`. */
+/** Describes the state in which the next start finds `disk`. */
 async function outcomeOn(disk: MemoryDisk): Promise<string> {
   const folder = await Folder.open(disk);
   if (folder.state.kind === "continuing") await copy(folder, disk);
@@ -60,7 +60,7 @@ async function outcomeOn(disk: MemoryDisk): Promise<string> {
 interface Change {
   readonly hasLog: boolean;
   readonly make: (folder: Folder, disk: MemoryDisk) => Promise<void>;
-  /** All that it may come to, in order. */
+  /** The states in which a crash may leave the folder, in order. */
   readonly outcomes: readonly string[];
 }
 

@@ -6,20 +6,28 @@ import { decodeFolderState, encodeMessage, type FolderState, messageBytesMax } f
 type Reason = (FolderState & { readonly kind: "retiring" })["reason"];
 
 /**
- * The file that says what the log of an instance is worth. It is JSON under another name, since tools such as
- * nodemon restart a program whenever a file `*.json` changes below it.
+ * The name of the state file, which holds a `FolderState`. It is JSON under another extension, since tools
+ * such as nodemon restart a program whenever a `*.json` file changes in its directory.
  */
 export const stateName = "instance.state";
 const temporaryName = `${stateName}.tmp`;
-/** What is added to the names of a log that is set aside. A removed member has nothing of its own in it. */
+/**
+ * The suffixes for the files of a log that is set aside. The log of a removed member is deleted later,
+ * since its group has all that was committed. An abandoned log may hold the only copy of some writes.
+ */
 const suffixes = { removed: ".removed", yielded: ".abandoned", continued: ".abandoned" } as const;
 
 /**
- * The files of an instance: its log, as any replica has it, and a file that says what the log is worth. That
- * file changes first, so a crash at any point leaves a state that the next start completes.
+ * The files of an instance: an ordinary log, and a state file that says whether the log is valid. The state
+ * file announces each destructive change, so the next start can complete whatever a crash has interrupted.
  *
- *     empty ◄──► accepted ──► member ──► retiring ──► empty
- *       └───────────────────► ▲  └─► empty   └──► continuing ──► member
+ * - **empty:** there is no valid log. Accepting a founding leads to *accepted*, and joining to *member*.
+ * - **accepted:** the instance is bound to a founding. It becomes a *member* if that takes place, and
+ *   *empty* if it withdraws.
+ * - **member:** the log is valid. Giving it up leads to *retiring*, or to *empty* if it holds nothing.
+ * - **retiring:** the files of the log are being renamed. Afterwards the folder is *continuing* if the
+ *   group is to be continued from that log, and otherwise *empty*.
+ * - **continuing:** a new log is being copied from the renamed one. Its completion leads to *member*.
  */
 export class Folder {
   readonly #disk: Disk;
@@ -29,20 +37,23 @@ export class Folder {
     this.#disk = disk;
   }
 
-  /** Takes over the log of a fixed member, if there is one. Rejects with `corrupt`, or as the disk does. */
+  /**
+   * Opens the folder, and takes over the log of a fixed member if there is one. Rejects with `corrupt`, or
+   * with an error of the disk.
+   */
   static async open(disk: Disk): Promise<Folder> {
     const folder = new Folder(disk);
     await folder.reload();
     return folder;
   }
 
-  /** What a folder holds that another process may be using. Changes nothing. Rejects as `open` does. */
+  /** Reads a folder that another process may be using, without changing it. Rejects as `open` does. */
   static async peek(disk: ReadableDisk): Promise<{ hasLog: boolean; accepted?: string }> {
     const names = await disk.list();
     const hasFiles = names.some(isOfLog);
     if (!names.includes(stateName)) return { hasLog: hasFiles };
     const state = await readState(disk).catch(async (error: unknown): Promise<FolderState> => {
-      // Its process may have removed the file meanwhile, and may have made it again.
+      // The folder's process may have removed the file meanwhile, and may have created it again.
       if (hasCode(error, "corrupt")) throw error;
       return (await disk.list()).includes(stateName) ? readState(disk) : { kind: "empty" };
     });
@@ -52,17 +63,17 @@ export class Folder {
     return { hasLog: hasFiles || (await disk.list()).some(isOfLog) };
   }
 
-  /** Reads the disk, as `open` does. */
+  /** Reads the state from the disk, and completes any change that a crash has interrupted. */
   async reload(): Promise<void> {
     const disk = this.#disk;
     const names = await disk.list();
     const hasFiles = names.some(isOfLog);
     if (names.includes(stateName)) {
       const state = (this.#state = await readState(disk));
-      // The run that wrote it may not have lived to make it durable.
+      // The process that wrote the state file may have crashed before it was durable.
       await disk.syncDirectory();
       if (state.kind === "retiring") await this.#setAside(state.reason);
-      // Without its log, a member has forgotten its promises.
+      // A member that has lost its log has forgotten its votes, and must not use its id again.
       else if (state.kind === "empty" || (state.kind === "member" && !hasFiles)) {
         await this.set({ kind: "empty" });
       }
@@ -79,7 +90,7 @@ export class Folder {
     return this.#state.kind !== "empty" && this.#state.kind !== "accepted";
   }
 
-  /** The log that was set aside in order to continue from it. */
+  /** The log that was set aside in order to continue from it, under the original names of its files. */
   get abandoned(): ReadableDisk {
     const suffix = suffixes.continued;
     return {
@@ -91,7 +102,7 @@ export class Folder {
     };
   }
 
-  /** Durable when it resolves. An empty folder keeps no such file: a fixed member may use it next. */
+  /** Changes the state durably. An empty folder keeps no state file, since a fixed member may use it next. */
   async set(state: FolderState): Promise<void> {
     await this.#write(state);
     if (state.kind !== "empty") return;
@@ -99,9 +110,9 @@ export class Folder {
     await this.#remove((name) => name === stateName);
   }
 
-  /** Lets `write` make a log in place of any that was never used, and becomes the member that it names. */
+  /** Deletes any unused log, lets `write` create a new one, and records the member that `write` returns. */
   async becomeMember<Owner extends LogOwner>(write: () => Promise<Owner>): Promise<Owner> {
-    // Without the file, half a log would be taken for a fixed member's.
+    // Without a state file, a half-written log would be mistaken for a fixed member's after a crash.
     if (this.#state.kind === "empty") await this.#write(this.#state);
     await this.#remove((name) => parseFileName(name) !== undefined);
     const owner = await write();
@@ -109,7 +120,7 @@ export class Folder {
     return owner;
   }
 
-  /** Sets the log aside, in place of any that was set aside for such a reason before. */
+  /** Sets the log aside. It replaces any earlier log that was set aside with the same suffix. */
   async retire(reason: Reason): Promise<void> {
     await this.#remove((name) => name.endsWith(suffixes[reason]));
     await this.set({ kind: "retiring", reason });

@@ -1,4 +1,5 @@
-// The steps of a founding. All must accept, and then the user's `mayFound`; the proposer's log decides.
+// The steps of founding a group. All founders must accept the proposal, and then the user's `mayFound` must
+// allow it. The founding takes effect when the proposer has written its log.
 import { assert, expected, messageOf, RaftError } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { writeFounderLog } from "./logs.ts";
@@ -8,11 +9,11 @@ import { newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
 import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
-/** How long the user's `mayFound` may take, and how often a wait looks up, in milliseconds. */
+/** How long the user's `mayFound` may take, and how often a waiting proposer polls, in milliseconds. */
 const hookMs = 10_000;
 const pollMs = 250;
 
-/** The instance as the rules for one without a log see it. */
+/** Describes the instance for the rules that apply while it has no log. */
 export function seekerOf<Query, Reply>({
   folder,
   settings,
@@ -27,7 +28,10 @@ export function seekerOf<Query, Reply>({
   };
 }
 
-/** Founds a group with `founders`, or goes on with the founding that it has proposed. Returns why not. */
+/**
+ * Proposes a group of `founders`, or resumes the founding that this instance has already proposed. Returns
+ * a wait if the founding is refused or delayed.
+ */
 export async function propose<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founders: Founding["founders"],
@@ -41,7 +45,7 @@ export async function propose<Query, Reply>(
   if (accepted === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
   const refusal = await refusalOf(parts, founding);
   const verdict = refusal === undefined && (await verdictOn(parts, founding.origin));
-  // A member may have come in sight meanwhile. The next step sees it.
+  // A member of an existing group may have come in sight meanwhile. The next step deals with it.
   if (!parts.isRunning() || membersIn(prober.view()).length > 0) return undefined;
   if (typeof verdict === "string") {
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
@@ -52,7 +56,7 @@ export async function propose<Query, Reply>(
   return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
 }
 
-/** Binds the instance to `founding`, durably. Returns why it does not. */
+/** Binds the instance to `founding` durably, or returns its objection. */
 export async function accept<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
@@ -78,11 +82,11 @@ export async function begin<Query, Reply>(
   );
   await replicas.open(id);
   notices.emit({ kind: "founded", origin, id });
-  // The other founders wait for this, and may look only rarely.
+  // The other founders wait for the proposer's new announcement, and may probe only rarely themselves.
   if (id === 1) prober.hurry();
 }
 
-/** Asks the other founders. Returns why one of them does not accept. */
+/** Asks the other founders to accept `founding`. Returns the first refusal, or undefined if all accept. */
 async function refusalOf<Query, Reply>(
   { options, prober, notices, own }: InstanceParts<Query, Reply>,
   founding: Founding,
@@ -117,7 +121,7 @@ function acceptanceOf(address: string): Wait {
   );
 }
 
-/** The user's answer, or why there is none. */
+/** Returns the answer of the user's `mayFound`, or a text that says why there is none. */
 async function verdictOn<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   origin: string,

@@ -4,13 +4,13 @@ import type { Report } from "./messages.ts";
 import type { SeenMember } from "./rules/voters.ts";
 
 interface Watched {
-  /** From when on its silence counts. */
+  /** The time from which the member's silence counts. */
   watchedSince: number;
   healthySince: number | undefined;
   report: (Report & { readonly at: number }) | undefined;
 }
 
-/** How the members have been doing, as far as one leader has seen for itself in one term. */
+/** Tracks the health of the members, as far as one leader has observed it in one term. */
 export class Health {
   readonly #watched = new Map<NodeId, Watched>();
   readonly #isUnfit: (id: NodeId) => boolean;
@@ -24,17 +24,20 @@ export class Health {
     this.#of(report.id, now).report = { ...report, at: now };
   }
 
-  /** Whether `id` has told this leader about itself. */
+  /** Whether the member `id` has sent a report to this leader. */
   hasReported(id: NodeId): boolean {
     return this.#watched.get(id)?.report !== undefined;
   }
 
-  /** The leader was not listening: whoever seems silent may have spoken. */
+  /**
+   * Counts all silence from `now`. Call this after a pause of the leader, in which it could receive
+   * nothing.
+   */
   restart(now: number): void {
     for (const watched of this.#watched.values()) watched.watchedSince = now;
   }
 
-  /** The members at `now`, by the leader's `status`. */
+  /** Returns the health of all members at `now`, according to the leader's `status` and their reports. */
   observe(status: ReplicaStatus, now: number): SeenMember[] {
     const ids = membersOf(status.confState);
     for (const id of this.#watched.keys()) if (!ids.includes(id)) this.#watched.delete(id);
@@ -69,7 +72,7 @@ export class Health {
       isResponsive,
       isStalled,
       hasReported: report !== undefined,
-      // A voter that answers but stores nothing is as good as dead. A learner may be getting a snapshot.
+      // A voter that answers but stores nothing counts as silent. A learner may be receiving a snapshot.
       silentMs: Math.min(now - watched.watchedSince, Math.max(quietMs, isVoter ? stalledMs : 0)),
       healthyMs: watched.healthySince === undefined ? undefined : now - watched.healthySince,
       isLeaving: report?.isLeaving ?? false,
@@ -88,7 +91,7 @@ export class Health {
   }
 }
 
-/** The same member, for a status. */
+/** Reduces `member` to what a status shows of it. */
 export function instanceViewOf(member: SeenMember): InstanceView {
   const { id, zone, host, isResponsive, healthyMs, isLeaving } = member;
   const health = healthyMs === undefined ? (isResponsive ? "behind" : "silent") : "healthy";

@@ -19,7 +19,7 @@ import { times } from "./rules/limits.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Prober } from "./prober.ts";
 
-/** What an instance waits for while nothing is in its way. */
+/** What the status says an instance waits for in each phase, if there is no particular obstacle. */
 const usualWaits = {
   seeking: "it is looking for the other instances",
   joining: "it is catching up with the leader",
@@ -29,9 +29,24 @@ const usualWaits = {
 /**
  * One of any number of equal processes that form a group by themselves. It founds a group or joins one, and
  * joins anew whenever it has to. See docs/internals/forming.md.
+ *
+ * Its status shows one of four phases:
+ *
+ * - **seeking:** the instance has no replica, and probes the candidates. It is *joining* once it has
+ *   founded a group, been admitted to one, or opened the log that it already had.
+ * - **joining:** the replica runs. The instance has *joined* once the replica has caught up with a leader.
+ * - **joined:** the instance serves calls, as a voter or as a learner.
+ * - **stranded:** the replica of a joining or joined instance is leaderless, so the instance probes again.
+ *   It returns to its previous phase if a leader answers, and is *seeking* if it gives up its log.
+ *
+ * In any phase, the instance can end in three stages, each of which includes those before it: `leave` hands
+ * over its vote, `finish` stops its work, and `close` frees its resources. A failure frees them at once.
  */
 export class Instance<Query, Answer> {
-  /** Resolves once it is a member and has caught up. Rejects as `openReplica` does; it is closed then. */
+  /**
+   * Resolves once the instance is a member and has caught up. Rejects as `openReplica` does, in which case
+   * the instance is closed.
+   */
   readonly joined: Promise<Replica<Query, Answer>>;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #settings: FormingSettings;
@@ -39,14 +54,14 @@ export class Instance<Query, Answer> {
   readonly #replicas: Replicas<Query, Answer>;
   readonly #notices: Notices;
   readonly #scope: Scope;
-  /** Ends what a step waits for: an answer, or the start of a replica. */
+  /** Aborts what the current step waits for, which is an answer or the start of a replica. */
   readonly #stopped = new StopSignal();
   readonly #running: Promise<void>;
   #reconciler: Reconciler<Query, Answer> | undefined;
-  /** Settle `joined`. */
+  /** These two functions resolve and reject `joined`. */
   #onJoined: (replica: Replica<Query, Answer>) => void = () => {};
   #onEnded: (error: unknown) => void = () => {};
-  /** The replica of which it was told that it has caught up. */
+  /** The last member for which the event `joined` was emitted. */
   #caughtUp: object | undefined;
   #failure: { readonly error: unknown } | undefined;
   #isLeaving = false;
@@ -54,7 +69,7 @@ export class Instance<Query, Answer> {
   #finishing: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
-  /** Throws `invalid_options`. */
+  /** Starts the instance. Throws `invalid_options` if an option is wrong. */
   constructor(options: InstanceOptions<Query, Answer>) {
     const { clock, endpoint, warn, callTimeoutMs = 5000 } = options;
     const settings = (this.#settings = validateInstanceOptions(options));
@@ -84,7 +99,7 @@ export class Instance<Query, Answer> {
     this.#running = this.#run();
   }
 
-  /** Works from the start, also while there is no replica. */
+  /** Returns the status of the instance. This works from the start, also while there is no replica. */
   status(): FormingStatus {
     const { member } = this.#replicas;
     const { instances = [], otherOrigin } = member?.roster ?? {};
@@ -103,22 +118,23 @@ export class Instance<Query, Answer> {
   }
 
   /**
-   * Gives up its seat, and takes none again. It remains a member, and usable, until it is closed. Resolves
-   * once the process may end, or nothing more can be done for the group. Never rejects; safe to call again.
+   * Hands over the instance's vote for good. The instance remains a usable member until it is closed.
+   * Resolves once the process may end, or nothing more can be done for the group. Never rejects, and is
+   * safe to call again.
    */
   leave(): Promise<void> {
     return (this.#leaving ??= this.#leave());
   }
 
   /**
-   * Leaves, for a process that ends right afterwards. It begins no more work of its own, and removes what
-   * the state has for it, as far as that takes only a moment. Never rejects; safe to call again.
+   * Leaves, for a process that ends right afterwards. The instance also stops its jobs and closes its
+   * sessions, as far as that takes only a moment. Never rejects, and is safe to call again.
    */
   finish(): Promise<void> {
     return (this.#finishing ??= this.#finish());
   }
 
-  /** Leaves, and frees everything. Safe to call again. */
+  /** Leaves the group and frees all resources. It is safe to call again. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
@@ -206,13 +222,17 @@ export class Instance<Query, Answer> {
     this.#isLeaving = true;
     if (member === undefined) return;
     member.reporter.hurry();
-    // Unless its log outlasts it, the others are lost without this one: it waits for them to come back.
+    // If this voter's log ends with it, absent voters may never have a majority again. So it waits for
+    // them.
     const pooledMs = this.#options.pool === undefined ? times.leave : times.deserted;
     const desertedMs = this.#settings.dataDirLasts ? 0 : pooledMs;
     if (await this.#release(member, desertedMs)) this.#emit("left");
   }
 
-  /** One that was free to go with its seat, since nobody stayed, may have been joined since. */
+  /**
+   * Asks the leader again if this member was allowed to end as a voter because nobody could replace it.
+   * Another instance may have joined since.
+   */
   async #leaveAgain(): Promise<void> {
     const { member } = this.#replicas;
     if (member?.reporter.mayGo !== true || !member.isVoter || this.#settings.dataDirLasts) return;
@@ -220,12 +240,15 @@ export class Instance<Query, Answer> {
     await this.#release(member, 0);
   }
 
-  /** Whether the leader lets `member` go. After `desertedMs`, it waits only with a majority in reach. */
+  /**
+   * Waits for the leader to let `member` go, and returns whether it did. After `desertedMs`, the wait goes
+   * on only while a majority of the voters is connected.
+   */
   async #release(member: Member<Query, Answer>, desertedMs: number): Promise<boolean> {
     const { clock, warn } = this.#options;
     const { reporter } = member;
     const beganAt = clock.now();
-    // It may be promoted until the leader has heard that it leaves, but not before it has caught up.
+    // A learner that has caught up waits too: it may be promoted until the leader knows that it is leaving.
     while (
       this.#scope.isRunning &&
       !member.isLeaderless &&

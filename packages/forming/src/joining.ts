@@ -1,4 +1,5 @@
-// Both sides of the question by which an instance becomes a member, or finds out whether it still is one.
+// This file has both sides of the question `join`, by which an instance becomes a member or finds out
+// whether it still is one.
 import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { writeJoinerLog } from "./logs.ts";
 import type { Answer, Question } from "./messages.ts";
@@ -14,8 +15,8 @@ import {
 } from "./rules/view.ts";
 
 /**
- * Asks a leader for an id, for up to `timeoutMs`. If it gets a new one, it gives up any log that it has.
- * Returns why not.
+ * Asks a leader for an id, waiting up to `timeoutMs`. If the id is new, the instance gives up any log that
+ * it has, and starts a replica under that id. Returns a wait if the leader refuses or cannot reach it.
  */
 export async function join<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
@@ -43,10 +44,10 @@ export async function join<Query, Reply>(
       `the leader at ${address} answers, but cannot reach ${announcement.address}`,
     );
   }
-  // Its own group has found a leader meanwhile, and the younger one may be about to join that.
+  // If the instance's own group has a leader again and is older, the other group is about to join it.
   const isBack = replicas.member?.isInTouch === true && isOlder(old?.origin ?? "", leader.origin);
   if (isBack || !parts.isRunning()) return undefined;
-  // Its log may have got entries while the question was under way.
+  // The membership is read again, since the log may have received entries during the question.
   if (old !== undefined) await giveUp(parts, own.announcement.member ?? old, leader.origin);
   const owner = { id, origin: leader.origin };
   await folder.becomeMember(() => writeJoinerLog(options, id, owner.origin).then(() => owner));
@@ -55,7 +56,7 @@ export async function join<Query, Reply>(
   return undefined;
 }
 
-/** The id of the asker in this instance's group, or why it has none. */
+/** Answers the question `join` with the asker's id in this instance's group, or with a refusal. */
 export async function admit<Query, Reply>(
   { options, replicas }: InstanceParts<Query, Reply>,
   { card: announcement, origin: wanted }: Question & { readonly kind: "join" },
@@ -74,7 +75,7 @@ export async function admit<Query, Reply>(
     announcement.address,
     asker && isOneGroup(asker.origin, origin) ? asker.id : undefined,
   );
-  // The card in the answer must be that of the group which gave the id.
+  // The announcement in the answer must be that of the group which gave out the id.
   return member === replicas.member ? id : elsewhere();
 }
 

@@ -3,12 +3,12 @@ import type { Clock, ReplicaStatus } from "@quorate/runtime";
 
 type Linked = Pick<ReplicaStatus, "peers" | "links" | "format">;
 
-/** Learners do not connect to one another. This keeps a status from showing that as lost connections. */
+/** Corrects a status for the fact that learners do not connect to one another, which is not a fault. */
 export class Links {
   readonly #clock: Clock;
   readonly #self: NodeId;
   #unwanted: readonly NodeId[] = [];
-  /** For voters and learners that were among those: when that ended. */
+  /** For each member to which no connection was needed for a while, the time at which that ended. */
   readonly #wantedAt = new Map<NodeId, number>();
 
   constructor(clock: Clock, self: NodeId) {
@@ -24,7 +24,10 @@ export class Links {
     this.#unwanted = learners.includes(this.#self) ? learners : [];
   }
 
-  /** The peers that this node should be connected to. None has been missing for longer than that. */
+  /**
+   * Reduces `status` to the peers that this node should be connected to. A peer counts as disconnected only
+   * since the connection has been needed.
+   */
   of(status: Linked & Pick<ReplicaStatus, "confState">): Linked {
     const { confState, peers, links, format } = status;
     const { learners } = confState;

@@ -1,4 +1,5 @@
-// The three ways in which an instance comes by a log. Each names its origin from the start.
+// An instance creates a log when it founds, joins or continues a group. Each log has its origin from the
+// start.
 import {
   ascending,
   assert,
@@ -34,7 +35,7 @@ import { encodeMembers, type MemberTable } from "@quorate/wire";
 import { bytesOfHex, continuedOriginId, randomHex } from "./rules/origin.ts";
 import type { Founding } from "./rules/view.ts";
 
-/** Whose a log is. `origin` is empty if the log is older than origins. */
+/** The member to which a log belongs. `origin` is empty if the log was written before logs recorded one. */
 export interface LogOwner {
   readonly id: NodeId;
   readonly origin: string;
@@ -49,8 +50,8 @@ export interface LogPlace {
 }
 
 /**
- * Writes the log of the founder `id`. It counts as restored, so that a store begins its revisions at the time
- * of day, beyond those of any group that was there before.
+ * Writes the log of the founder `id`. The log is marked as restored, so that a store derives its first
+ * revision from the wall clock, beyond the revisions of any earlier group.
  */
 export function writeFounderLog(place: LogPlace, id: NodeId, founding: Founding): Promise<void> {
   const addresses = new Map(founding.founders.map(({ address }, at) => [at + 1, address]));
@@ -68,8 +69,8 @@ export function writeJoinerLog(place: LogPlace, id: NodeId, origin: string): Pro
 }
 
 /**
- * Copies the log on `old` for a new group with one member, at the time of day `wallMs`. Rejects with the
- * damage of the old log, if it has any.
+ * Copies the log on `old` for a new group with one member, founded at the wall-clock time `wallMs`. All
+ * entries count as committed. Rejects if the old log is damaged.
  */
 export async function writeContinuedLog(
   place: LogPlace,
@@ -115,7 +116,7 @@ export async function writeContinuedLog(
   }
 }
 
-/** Whose the log of a fixed member is. Rejects with its damage if that hides the id. */
+/** Reads the owner of a fixed member's log. Rejects if the log is so damaged that its id is unknown. */
 export async function readLogOwner(disk: ReadableDisk): Promise<LogOwner> {
   const log = await inspectLog(disk, { keepsEntries: true });
   const { identity, damages, snapshots } = log;
@@ -124,7 +125,7 @@ export async function readLogOwner(disk: ReadableDisk): Promise<LogOwner> {
   return { id: identity.nodeId, origin: isWhole ? originIn(lastMembershipOf(log).table) : "" };
 }
 
-/** The members after the last entry, be that committed or not. */
+/** Returns the members as of the last entry, whether or not that entry is committed. */
 function lastMembershipOf({ snapshots, entries, last }: InspectedLog): Membership {
   const newest = snapshots.find(({ isNewest }) => isNewest);
   assert(newest !== undefined, "the log has a snapshot to start from");

@@ -7,16 +7,26 @@ import { HealthReporter, type HealthReporterDeps } from "./reporter.ts";
 import { times } from "./rules/limits.ts";
 import type { InstanceMembership } from "./rules/view.ts";
 
-/** The instance around a member. */
+/** What a member needs from its instance. */
 export interface MemberDeps extends Pick<HealthReporterDeps, "about" | "onReceipt"> {
   readonly clock: Clock;
   address(): string;
   otherOrigin(): string | undefined;
-  /** A loop has thrown what no trouble in the group explains. */
+  /** Called when a background loop fails with an unexpected error, which ends the instance. */
   readonly onBroken: (error: unknown) => void;
 }
 
-/** An instance's life under one id: it reports to the leader, and runs the autopilot while it is that. */
+/**
+ * An instance's life under one node id. The member reports to the leader, and runs the autopilot while it
+ * is the leader itself. Its contact with the leader is in one of these states:
+ *
+ * - **admitted** (`awaitsLeader`): a leader has just given out the id, and has yet to answer a report.
+ *   Without a receipt, the member is *out of touch* after `times.leaderless`.
+ * - **in touch** (`isInTouch`): a receipt has arrived within `times.leaderless`. Any receipt leads here.
+ * - **out of touch:** the instance probes the candidates, and `count` adds up the time. A founder or a
+ *   restarted member begins here.
+ * - **leaderless** (`isLeaderless`): more than `times.step` has been counted. A stopped member stays here.
+ */
 export class Member<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
   readonly network: InstanceNetwork;
@@ -61,51 +71,53 @@ export class Member<Query, Answer> {
     return this.#autopilot !== undefined;
   }
 
-  /** How the members are: as of now on the leader, and elsewhere as of its last receipt. */
+  /** The health of all members. It is current on the leader, and elsewhere as old as the last receipt. */
   get roster(): Roster {
     return this.#autopilot?.roster ?? this.reporter.roster;
   }
 
-  /** Whether it has a leader, all members are well, and none is leaving: as of the same moment. */
+  /** Whether the group has a leader, and all members are healthy and staying according to `roster`. */
   get isCalm(): boolean {
     return this.#autopilot?.isCalm ?? (this.reporter.isCalm && this.#link.node.leader !== none);
   }
 
-  /** Whether nothing hinges on the connection to `peer`: one end is a learner of a large, calm group. */
+  /** Whether the connection to `peer` is dispensable, because one end is a learner of a large, calm group. */
   isSpare(peer: NodeId): boolean {
     const { id, confState } = this.#link.node;
     return this.isCalm && (isOneOfMany(confState, id) || isOneOfMany(confState, peer));
   }
 
-  /** Whether a leader has answered lately. */
+  /** Whether a leader has answered this member lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
     return !this.#isStopped && this.#deps.clock.now() - answeredAt < times.leaderless;
   }
 
-  /** Whether a leader has just let it in, and has yet to answer it: it need not look for another. */
+  /** Whether a leader has just admitted this member and has yet to answer it, so that probing is needless. */
   get awaitsLeader(): boolean {
     const isNew = this.#deps.clock.now() - this.#admittedAt < times.leaderless;
     return isNew && !this.#isStopped && this.reporter.answeredAt === undefined;
   }
 
-  /** Whether it has run without a leader for some seconds. A pause of its own does not make it so. */
+  /**
+   * Whether this member has run without a leader for some seconds. One pause of its process is not enough.
+   */
   get isLeaderless(): boolean {
     return this.#isStopped || this.#leaderlessMs > times.step;
   }
 
-  /** Whether it votes, as far as it knows. */
+  /** Whether this member is a voter, according to its own configuration. */
   get isVoter(): boolean {
     const { id, confState } = this.#link.node;
     return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
   }
 
-  /** The peers that it is connected to. */
+  /** The peers that this member is connected to. */
   get connected(): readonly NodeId[] {
     return this.#link.connected();
   }
 
-  /** Whether it is connected with a majority of the voters, counting itself. */
+  /** Whether this member is connected to a majority of the voters, counting itself. */
   get reachesMajority(): boolean {
     const { connected } = this;
     const { id, confState } = this.#link.node;
@@ -115,14 +127,16 @@ export class Member<Query, Answer> {
 
   get membership(): InstanceMembership {
     const { id, leader, commitIndex, confState } = this.#link.node;
-    // Founders take no command before their first commit, and any later entry comes with news of that.
+    // Founders accept no command before their first commit, and every later entry arrives with a commit
+    // index. So a founder that knows of no commit has nothing worth keeping.
     const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
     const address = leader === id ? this.#deps.address() : this.network.addressOf(leader);
     return {
       origin: this.network.origin,
       id,
       last: isUnfounded ? { term: none, index: none } : this.replica.status().last,
-      // Between two leaders, any member's address tells the others that the group is alive.
+      // During an election, the member gives its own address, which shows the others that the group is
+      // alive.
       leader: this.isInTouch
         ? ((leader === none ? undefined : address) ?? this.#deps.address())
         : undefined,
@@ -131,20 +145,20 @@ export class Member<Query, Answer> {
     };
   }
 
-  /** The `leader` at `address` has given it its id. */
+  /** Records that `leader`, which listens at `address`, has just given this member its id. */
   onAdmitted(leader: NodeId, address: string): void {
     this.#admittedAt = this.#deps.clock.now();
     this.network.seenAt(leader, address);
   }
 
-  /** Counts the time without a leader. Called every second or sooner. */
+  /** Adds up the time without a leader. Call this at least once a second. */
   count(): void {
     const now = this.#deps.clock.now();
     if (!this.isInTouch) this.#leaderlessMs += Math.min(now - this.#countedAt, times.step);
     this.#countedAt = now;
   }
 
-  /** See `Autopilot.admit`. */
+  /** Admits an instance as `Autopilot.admit` does, or refuses if this member is not the leader. */
   async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
     return this.#autopilot?.admit(address, knownId) ?? notLeading();
   }
@@ -172,7 +186,7 @@ export class Member<Query, Answer> {
       { ...this.#deps, replica, node, isUnfit, prepareSnapshot },
       this.reporter.roster,
     ));
-    // Not from within the event of the replica.
+    // The autopilot calls the replica, so it must not start while the replica is emitting an event.
     Promise.resolve()
       .then(() => autopilot.run())
       .catch(this.#deps.onBroken);

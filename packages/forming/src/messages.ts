@@ -1,5 +1,5 @@
-// What instances tell one another, and what they keep in their folders: JSON in UTF-8. Readers ignore fields
-// that they do not know. See packages/wire/FORMAT.md.
+// The messages between instances, and the state files in their folders, are JSON in UTF-8. Readers ignore
+// fields that they do not know. See packages/wire/FORMAT.md.
 import { type ErrorCode, isErrorCode, type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
 import {
@@ -22,23 +22,26 @@ import {
 import { instanceCountMax } from "./rules/limits.ts";
 import type { Announcement, Founding, InstanceMembership } from "./rules/view.ts";
 
-/** A question to the instance at an address. Every one carries the card of the asker. */
+/**
+ * A request to the instance at an address. On the wire, the sender's announcement is called `card`, and a
+ * probe is called `look`.
+ */
 export type Question = { readonly card: Announcement } & (
   | { readonly kind: "look" }
   | { readonly kind: "join"; readonly origin: string }
   | { readonly kind: "found"; readonly founding: Founding }
 );
 
-/** The answer to any question. */
+/** The answer to any question. `card` is the announcement of the instance that answers. */
 export interface Answer {
   readonly card: Announcement;
-  /** The id of the asker in the group of `card`, if it asked to join. */
+  /** The asker's id in the answering instance's group, if it asked to join. */
   readonly id?: NodeId | undefined;
-  /** Why it may not join, or the founding is not accepted. */
+  /** Why the asker may not join, or why its founding is not accepted. */
   readonly refusal?: { readonly code: ErrorCode; readonly reason: string } | undefined;
 }
 
-/** What a member tells its leader. */
+/** What a member regularly sends to its leader about itself. */
 export interface Report {
   readonly id: NodeId;
   readonly zone: string;
@@ -46,14 +49,14 @@ export interface Report {
   readonly ageMs: number;
   readonly isCaughtUp: boolean;
   readonly isLeaving: boolean;
-  /** Whether it has been told that it may end, and relies on that. */
+  /** Whether the member has received permission to end, and relies on it. */
   readonly mayGo: boolean;
   readonly lasts: boolean;
-  /** The checksum of the last roster that it got. */
+  /** The checksum of the last roster that the member has received. */
   readonly checksum: number;
 }
 
-/** What the leader knows of the group. */
+/** What the leader knows of the members' health, and of any other group in sight. */
 export interface Roster {
   readonly instances: readonly InstanceView[];
   readonly otherOrigin?: string | undefined;
@@ -62,27 +65,27 @@ export interface Roster {
 /** The leader's answer to a report. */
 export interface Receipt {
   readonly commitIndex: LogIndex;
-  /** Whether a leaver may end. */
+  /** Whether the member, which is leaving, may end now. */
   readonly mayGo: boolean;
   readonly checksum: number;
-  /** Left out if the member has it. */
+  /** The current roster. It is left out if the report's checksum shows that the member has it. */
   readonly roster?: Roster | undefined;
 }
 
-/** What the files in the folder of an instance mean. */
+/** The content of an instance's state file. `Folder` describes the transitions. */
 export type FolderState =
-  /** Any log here was never used. */
+  /** The instance has no log. Any log files in the folder are to be deleted. */
   | { readonly kind: "empty" }
-  /** The same, but the instance is bound to a founding. */
+  /** The instance has no log yet, but is bound to a founding. */
   | { readonly kind: "accepted"; readonly token: string; readonly founding: Founding }
-  /** `origin` is empty if the log did not name one when it was taken over. */
+  /** The log is valid. `origin` is empty if the log did not name one when it was taken over. */
   | { readonly kind: "member"; readonly id: NodeId; readonly origin: string }
   /** The log is being set aside. */
   | { readonly kind: "retiring"; readonly reason: "removed" | "yielded" | "continued" }
   /** A new log is being made from the one that was set aside. */
   | { readonly kind: "continuing" };
 
-/** The longest message, in bytes. */
+/** The maximum length of a message, in bytes. */
 export const messageBytesMax: number = 128 * 1024;
 
 /** Encodes a message, a roster, or the state of a folder. */

@@ -3,21 +3,21 @@ import { type Network, type Peer, type Receiver, WrappedNetwork } from "@quorate
 import type { Origin } from "@quorate/wire";
 
 /**
- * The network of an instance's replica. A learner connects only to voters, and a peer is sought where it
- * was last seen to answer, since all may have moved while there was no leader to record it.
+ * The network of an instance's replica. A learner connects only to voters. A peer is dialled at the address
+ * where it last answered, since all members may have moved while there was no leader to record that.
  *
- * A joiner's log takes it through every membership of the past. Until it comes to one that has the joiner, it
- * connects only to those that it has seen: the others are long gone, and its leader is not among them.
+ * A joining replica replays every past configuration, whose members are mostly gone. Until it reaches one
+ * that includes itself, it therefore connects only to the members that have answered it.
  */
 export class InstanceNetwork extends WrappedNetwork {
-  /** Where the group began; empty until the log says so. */
+  /** The unique id of the group. It is empty until the replica has read it from the log. */
   origin = "";
   readonly #network: Network;
   readonly #self: NodeId;
   #peers: readonly Peer[] = [];
-  /** Undefined until the replica runs. */
+  /** Returns the replica's configuration. Undefined until the replica runs. */
   #confState: (() => ConfState) | undefined;
-  /** Whether its log has yet to name it. */
+  /** Whether the replica has yet to reach a configuration that includes itself. */
   #isJoining = true;
   readonly #seenAt = new Map<NodeId, string>();
 
@@ -32,7 +32,7 @@ export class InstanceNetwork extends WrappedNetwork {
     return this.#peers.map(({ address }) => address).filter((address) => address !== "");
   }
 
-  /** Where member `id` is believed to be; undefined if nowhere. */
+  /** Returns the best known address of the member `id`, or undefined if none is known. */
   addressOf(id: NodeId): string | undefined {
     return (
       this.#seenAt.get(id) ?? (this.#peers.find((peer) => peer.id === id)?.address || undefined)
@@ -66,13 +66,13 @@ export class InstanceNetwork extends WrappedNetwork {
     super.setOrigin(origin);
   }
 
-  /** From now on, the replica's configuration decides whom it connects to. */
+  /** Lets the replica's configuration decide from now on which peers are connected. */
   follow(confState: () => ConfState): void {
     this.#confState = confState;
     this.#updatePeers();
   }
 
-  /** The member `id` has answered at `address`. */
+  /** Records that the member `id` has answered at `address`, which then overrides the address in the log. */
   seenAt(id: NodeId, address: string): void {
     const isPeer = this.#peers.length === 0 || this.#peers.some((peer) => peer.id === id);
     if (id === this.#self || !isPeer || this.addressOf(id) === address) return;
@@ -81,8 +81,8 @@ export class InstanceNetwork extends WrappedNetwork {
   }
 
   /**
-   * The network below takes the address at which a peer was seen for the one in the log, and so for no news.
-   * But the log must learn it, or the old address stays taken.
+   * Wraps `receiver` so that it learns of peers that have moved. The underlying network was given the new
+   * address, and so sees no move to report. But the log must record it, or the old address stays taken.
    */
   #reportingMoves(receiver: Receiver): Receiver {
     return {
@@ -107,7 +107,7 @@ export class InstanceNetwork extends WrappedNetwork {
 
   #updatePeers(): void {
     const learners = this.#confState?.().learners ?? [];
-    // A joiner calls its leader, which would otherwise take a while to try again.
+    // A joining replica dials its leader, which would otherwise take a while to dial again.
     const peers =
       this.#peers.length > 0
         ? this.#peers

@@ -18,7 +18,7 @@ const waitAlerts: AlertOptions = {
   clearsAfterMs: 60_000,
 };
 
-/** Tells the user what an instance waits for, once for each cause, and what has happened to it. */
+/** Warns the user when an instance waits for too long, and emits and counts the events of the instance. */
 export class Notices {
   eventCounts: FormingStatus["eventCounts"] = {
     founded: 0,
@@ -49,7 +49,7 @@ export class Notices {
     return this.#wait?.reason;
   }
 
-  /** What the instance waits for now, if anything. */
+  /** Records what the instance waits for now, if anything. Call this after every step. */
   onWait(wait: Wait | undefined): void {
     this.#wait = wait;
     if (wait !== undefined && this.#alerts.note(wait.cause, { afterMs: wait.usualMs })) {
@@ -58,7 +58,10 @@ export class Notices {
     this.#alerts.sweep();
   }
 
-  /** Of two groups that have met, it tells only once, whichever of them the instance belongs to by then. */
+  /**
+   * Emits `event`, with its warning unless it `isHarmless`. The meeting of two groups is emitted only once,
+   * whichever of them the instance belongs to by then.
+   */
   emit(event: FormingEvent, isHarmless: boolean = false): void {
     if ("other" in event) {
       const pair = [event.origin, event.other].toSorted().join();
@@ -66,7 +69,7 @@ export class Notices {
       this.#pairs = [...this.#pairs.slice(-8), pair];
     }
     if (event.kind === "continued" || event.kind === "yielded") {
-      // What it has waited for so far concerned the group that it gives up.
+      // The waits so far concerned the group that the instance gives up.
       this.#alerts.clearPending();
     }
     this.eventCounts = { ...this.eventCounts, [event.kind]: this.eventCounts[event.kind] + 1 };
@@ -78,7 +81,7 @@ export class Notices {
   }
 }
 
-/** The warning that goes with `event`, if any. */
+/** Returns the warning that goes with `event`, if there is one. */
 export function warningOf(event: FormingEvent): RaftError | undefined {
   const own = shortOrigin(event.origin);
   const other = "other" in event ? shortOrigin(event.other) : "";

@@ -12,7 +12,7 @@ import {
 import type { Endpoint, FolderPool } from "./ports.ts";
 import { instanceCountMax } from "./rules/limits.ts";
 
-/** What a replica needs, apart from who it is and where the others are. */
+/** The options that all replicas of an instance share. The instance supplies the id, peers and network. */
 export type SharedOptions<Query, Answer> = Omit<
   ReplicaOptions<Query, Answer>,
   "id" | "voters" | "join" | "address" | "addresses" | "network"
@@ -22,17 +22,17 @@ export type SharedOptions<Query, Answer> = Omit<
 export interface InstanceOptions<Query, Answer>
   extends SharedOptions<Query, Answer>, FormingOptions {
   readonly companion?: LibraryCompanion<Query, Answer> | undefined;
-  /** The instance opens it and closes it. */
+  /** Where the instance listens and asks its questions. The instance opens and closes the endpoint. */
   readonly endpoint: Endpoint;
-  /** Where `disk` is from, if all instances take theirs from one place. */
+  /** The pool that `disk` is from, if all instances take their folders from one place. */
   readonly pool?: FolderPool | undefined;
-  /** Told what makes no progress, once, and of every founding. Must not throw. */
+  /** Receives the warnings about long waits, and about events that may have lost data. It must not throw. */
   readonly warn: (error: RaftError) => void;
-  /** Called last of all when the instance ends, for whatever reason. Must not reject. */
+  /** Called as the last step when the instance ends, for whatever reason. It must not reject. */
   readonly onEnded?: (() => Promise<void>) | undefined;
 }
 
-/** `FormingOptions` with their defaults. */
+/** `FormingOptions` with the defaults filled in. */
 export interface FormingSettings {
   readonly expect: number;
   readonly mayFound: NonNullable<FormingOptions["mayFound"]>;
@@ -44,7 +44,9 @@ export interface FormingSettings {
   readonly onForming: (event: FormingEvent) => void;
 }
 
-/** The format that the state has, and the newest that it can have here; both 0 if it has no formats. */
+/**
+ * Returns the format of the state, and the newest that this version reads. Both are 0 if it has no formats.
+ */
 export function formatsOf<Query, Answer>({
   companion,
   stateMachine,

@@ -14,6 +14,6 @@ export interface InstanceParts<Query, Reply> {
   readonly notices: Notices;
   readonly prober: Prober;
   readonly own: Announcer<Query, Reply>;
-  /** False once the instance is closing: nothing more is begun. */
+  /** Returns false once the instance is closing, after which no step may begin. */
   readonly isRunning: () => boolean;
 }

@@ -2,46 +2,50 @@ import type { NodeId } from "@quorate/core";
 import type { Network } from "@quorate/runtime";
 
 /**
- * The one place at which an instance is reached, for as long as it runs: by questions of instances that know
- * no id, and by the peers of whichever replica it has. Only those that know the group's secret get through.
+ * The one address at which an instance is reached for as long as it runs. It serves both the questions of
+ * other instances, which need no node id, and the peers of the current replica. Only callers that know the
+ * group's secret get through.
  */
 export interface Endpoint {
-  /** Where the others reach it. It may change until the first discovery has succeeded or failed. */
+  /**
+   * Where the others reach this instance. It may change until the first discovery has succeeded or failed.
+   */
   readonly address: string;
-  /** Begins to listen. `answer` rejects only with a `RaftError`, and the asker then gets that. */
+  /** Begins to listen. `answer` may reject only with a `RaftError`, which is passed on to the asker. */
   open(answer: (question: Uint8Array) => Promise<Uint8Array>): Promise<void>;
   /**
-   * The addresses at which instances may be, perhaps also this one's. It may be stale, partial or empty.
-   * Settles within some seconds. The message of an error says what to do.
+   * Returns the candidates: the addresses at which instances may be, perhaps including this one. The list
+   * may be stale, partial or empty. The call settles within some seconds, and an error's message names a
+   * remedy.
    */
   discover(): Promise<readonly string[]>;
   /**
-   * Asks the instance at `address`, once. Rejects with `unavailable` if nothing listens there, and with
-   * `deadline_exceeded` if there is no answer within `timeoutMs` milliseconds, for whatever reason, or no
-   * connection within `times.connect`. Any other code means that what is there is none of ours; the reason
-   * then completes "…, but".
+   * Sends one question to `address`, without retrying. Rejects with `unavailable` if nothing listens there,
+   * and with `deadline_exceeded` if there is no connection within `times.connect` or no answer within
+   * `timeoutMs`. Any other code means that the listener is not an instance of this cluster. The error's
+   * reason must then complete the sentence "discovery names ADDRESS, but …".
    */
   ask(address: string, question: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   /**
-   * The network of the next replica, once the last is closed. Closing it leaves the endpoint open. While the
-   * connection to a peer `isSpare`, the network may take longer to find out that it is broken.
+   * Creates the network for the next replica, once the previous one is closed. Closing the network leaves
+   * the endpoint open. While `isSpare` holds for a peer, a broken connection to it may be detected later.
    */
   network(id: NodeId, isSpare?: (peer: NodeId) => boolean): Network;
-  /** Ends all questions, and frees everything. Safe to call at any time. */
+  /** Ends all open questions and frees all resources. It is safe to call at any time. */
   close(): Promise<void>;
 }
 
 /**
- * The folders of all instances of a group, where each can reach and lock them all, as on one machine. No log
- * is lost with its process then, so neither is a majority.
+ * The folders of all instances of a group, if every instance can reach and lock each of them, as on one
+ * machine. A log then outlives its process, so the group can always recover its majority.
  */
 export interface FolderPool {
-  /** Whether a folder has a log, but no process. */
+  /** Whether some folder has a log that no process is using. */
   hasFreeLog(): Promise<boolean>;
   /**
-   * Gives back the instance's folder, and takes one again: the instance's disk leads to that one afterwards.
-   * If no log is in use meanwhile, it is the best one, ready to be continued, and all others are set aside.
-   * Once `isWanted` is false, it may resolve without a folder.
+   * Gives back the instance's folder and takes one again, to which the instance's disk leads afterwards. If
+   * no log is in use at that moment, the new folder has the best log, ready to be continued, and all other
+   * logs are set aside. Once `isWanted` returns false, the call may resolve without a folder.
    */
   exchange(isWanted: () => boolean): Promise<void>;
 }

@@ -5,67 +5,87 @@ import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import type { Announcement, ProbeOutcome, View } from "./rules/view.ts";
 
-/** What a survey works with. */
+/** What a prober needs from its instance. */
 export interface ProberDeps {
   readonly clock: Clock;
   readonly endpoint: Endpoint;
-  /** This instance. */
+  /** The token and the current announcement of this instance. */
   readonly own: { readonly token: string; readonly announcement: Announcement };
-  /** Ends all questions. */
+  /** Aborts all open questions when the instance ends. */
   readonly signal: AbortSignalLike;
-  /** There is something new to see. */
+  /** Called when the view has changed in a way that may allow a step. */
   onChanged(): void;
 }
 
-/** Where to look, apart from what discovery and the others name. */
+/**
+ * Which addresses to probe or to skip, beyond those that discovery and other instances name, and how often.
+ */
 export interface ProbeScope {
   readonly also: readonly string[];
   readonly except: readonly string[];
-  /** How often to look at least, in milliseconds. With many candidates it takes longer. */
+  /** The time between two probes of a candidate, in milliseconds. It grows with many or slow candidates. */
   readonly everyMs: number;
-  /** Whether one answer may be enough, so that new candidates are asked a few at a time. */
+  /** Whether one answer may be enough, so that new candidates are probed only a few at a time. */
   readonly isGradual?: boolean;
 }
 
 interface Candidate {
   outcome: ProbeOutcome;
-  /** For how long it has owed an answer; once it is silent, for how long it has been that. */
+  /** For how long the candidate has owed an answer, or once it counts as silent, for how long it has been. */
   quietMs: number;
-  /** How long its answers take. One late answer adds little: that may have been a pause. */
+  /**
+   * How long the candidate usually takes to answer. One late answer adds little, as it may be due to a
+   * pause.
+   */
   answerMs: number;
-  /** Counts the outcomes, so that a slow answer does not replace a newer one. */
+  /** Counts the outcomes, so that a slow answer does not replace a newer outcome. */
   noteCount: number;
-  /** When the last question to it began, and once that has ended, when it did. */
+  /** When the open probe of the candidate began, or else when the last one ended. */
   askedAt: number;
-  /** When discovery or another instance last named it. */
+  /** When discovery or another instance last named the candidate. */
   namedAt: number;
   isAsked: boolean;
 }
 
-/** Who has answered at an address that is not its own, and when. */
+/** An instance that has answered at an address other than the one it announces, and when it did. */
 interface Alias {
   readonly announcement: Announcement;
   readonly at: number;
 }
 
 const candidateCountMax = 4 * instanceCountMax;
-/** How many questions an instance asks in a second at most, once it has asked every candidate. */
+/** How many probes an instance sends per second at most, once it has probed every candidate. */
 const askRate = 20;
-/** How many those few are, and how long one that does not answer holds up the next, in milliseconds. */
+/**
+ * How many new candidates a gradual poll probes at a time, and for how many milliseconds one that does not
+ * answer holds up the next.
+ */
 const fewCount = 3;
 const holdMs = 250;
-/** How long a candidate may owe an answer before it is silent, unless it is usually slow. */
+/** How long a candidate may owe an answer before it counts as silent, unless it is usually slow. */
 const silenceMs = 4000;
-/** The longest step of time that counts as silence. The rest was a pause of this process. */
+/** The most that the time between two polls counts as silence. Any more was a pause of this process. */
 const stepMsMax = 2000;
-/** How long an address that has turned out to be an alias is left alone, in milliseconds. */
+/** For how long an address that has turned out to be an alias is not probed, in milliseconds. */
 const aliasMs = 30_000;
 
-/** Keeps asking the candidates for their cards. Whoever asks this instance is a candidate too. */
+/**
+ * Keeps probing the candidates for their announcements. A candidate is an address that discovery or another
+ * instance has named, or that of an instance which has asked this one. Each is in one of four states:
+ *
+ * - **silent:** every candidate begins here, and returns here when an answer is overdue. It is forgotten
+ *   once it has been both silent and unnamed for `times.silentCandidate`.
+ * - **answered:** its announcement has arrived, in an answer or a question. It is kept even if nobody names
+ *   it.
+ * - **refused:** nothing listens at the address. It is forgotten as soon as nobody names it.
+ * - **stranger:** the listener cannot be part of this group. It too is forgotten when nobody names it.
+ *
+ * Each probe can move a candidate from any state to any other.
+ */
 export class Prober {
   readonly #deps: ProberDeps;
   readonly #candidates = new Map<string, Candidate>();
-  /** Other addresses of instances that are known by their own, or of this one. */
+  /** The addresses that lead to this instance, or to one that announces a different address. */
   readonly #aliases = new Map<string, Alias>();
   #discovered: readonly string[] = [];
   #undiscovered: string | undefined = "discovery has not answered yet";
@@ -85,7 +105,7 @@ export class Prober {
     return this.#hasDiscovered;
   }
 
-  /** The addresses that answer. */
+  /** The addresses of the instances in sight. */
   get known(): string[] {
     const answering = [...this.#candidates].filter(
       ([, { outcome }]) => outcome.kind === "answered",
@@ -103,7 +123,7 @@ export class Prober {
     return { probes, undiscovered: this.#undiscovered, stillMs: now - this.#stillSince };
   }
 
-  /** Asks whoever is due, without waiting for the answers. */
+  /** Starts the discovery and the probes that are due, without waiting for their answers. */
   poll({ also, except, everyMs, isGradual = false }: ProbeScope): void {
     const now = this.#deps.clock.now();
     if (!this.#isDiscovering && now - this.#discoveredAt >= everyMs) void this.#discover();
@@ -134,21 +154,21 @@ export class Prober {
     }
   }
 
-  /** Has the next look ask everybody: this instance has news for them. */
+  /** Makes the next poll probe every candidate, so that all receive this instance's new announcement. */
   hurry(): void {
     for (const candidate of this.#candidates.values()) {
       if (!candidate.isAsked) candidate.askedAt = Number.NEGATIVE_INFINITY;
     }
   }
 
-  /** Forgets all that was seen: it is not kept up to date from now on. */
+  /** Forgets all results. Call this when polling stops, since they would become stale. */
   clear(): void {
     this.#candidates.clear();
     this.#aliases.clear();
     this.#stillSince = this.#deps.clock.now();
   }
 
-  /** An instance of this group's name has shown its card. */
+  /** Records the announcement of an instance that has the same cluster id. */
   receive(announcement: Announcement): void {
     if (announcement.token === this.#deps.own.token) return;
     for (const [address, { outcome }] of this.#candidates) {
@@ -160,7 +180,7 @@ export class Prober {
     if (candidate !== undefined) this.#note(candidate, { kind: "answered", announcement });
   }
 
-  /** Asks the instance at `address`. Rejects as `Endpoint.ask` does. */
+  /** Sends `question` to the instance at `address`. Rejects as `Endpoint.ask` does. */
   async ask(
     address: string,
     question: Question,
@@ -200,7 +220,10 @@ export class Prober {
     this.#deps.onChanged();
   }
 
-  /** An instance that does not answer at its own address must not drop out of sight: it may have a group. */
+  /**
+   * Expires old aliases, and makes an alias a candidate again if its instance does not answer at the
+   * announced address. That instance must stay in sight, since it may belong to a group.
+   */
   #reviewAliases(now: number): void {
     for (const [alias, { announcement, at }] of this.#aliases) {
       const proper = this.#candidates.get(announcement.address);
@@ -213,7 +236,10 @@ export class Prober {
     }
   }
 
-  /** A question stays open when its candidate falls silent: asking again would only slow that down more. */
+  /**
+   * Adds up for how long each candidate has not answered. A probe stays open when its candidate falls
+   * silent, since another would only add to the load of a slow process.
+   */
   #countSilence(now: number): void {
     const stepMs = Math.min(now - this.#polledAt, stepMsMax);
     this.#polledAt = now;
@@ -288,16 +314,16 @@ export class Prober {
 }
 
 /**
- * How long one of `count` candidates is left alone after a question. Slow answers are a sign that processors
- * are busy, perhaps with these very handshakes: then a question is under way only half of the time.
+ * Returns the pause between two probes of one of `count` candidates. Slow answers suggest that processors
+ * are busy, perhaps with these very handshakes, so a probe is then under way only half of the time.
  */
 function pauseOf({ answerMs }: Candidate, count: number, everyMs: number): number {
   return Math.max(everyMs, (1000 * count) / askRate, Math.min(2 * count * answerMs, times.answer));
 }
 
 /**
- * Whether a candidate that nobody names now can be forgotten. Discovery may name a silent one again in its
- * next answer, and its silence must not count from the start then.
+ * Whether a candidate that nobody names any more can be forgotten. A silent one is kept for a while:
+ * discovery may name it again, and its silence must not then be counted from the start.
  */
 function isOver({ outcome: { kind }, quietMs, namedAt }: Candidate, now: number): boolean {
   if (kind !== "silent") return kind !== "answered";
@@ -320,7 +346,7 @@ function tokenOf(outcome: ProbeOutcome): string | undefined {
   return outcome.kind === "answered" ? outcome.announcement.token : undefined;
 }
 
-/** What is worth acting on at once. */
+/** Summarizes the parts of an outcome whose change is worth acting on at once. */
 function summaryOf(outcome: ProbeOutcome): string {
   if (outcome.kind !== "answered") return outcome.kind;
   const { token, accepted, member } = outcome.announcement;

@@ -11,12 +11,15 @@ import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
 import { type Announcement, type Join, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
-/** How often an instance looks at the others while it waits, after a long wait, and as a leader. */
+/**
+ * How often an instance polls, in milliseconds: while it waits, once it is settled or has waited for
+ * `longWaitMs`, and when it probes as a leader.
+ */
 const eagerMs = 250;
 const calmMs = 1000;
 const leaderMs = 2000;
 const longWaitMs = 30_000;
-/** How long a leader may take to let an instance in, at the first attempt. */
+/** How long a leader may take to admit an instance at the first attempt, in milliseconds. */
 const joinMs = 5000;
 
 const behind = waitFor(
@@ -26,31 +29,40 @@ const behind = waitFor(
     "lasts, see whether its disk, its network or its state machine is slower than the writes",
 );
 
-/** Carries out what the rules say of one instance, and answers the others. One thing happens at a time. */
+/**
+ * Carries out the steps that the rules decide for one instance, and answers the questions of the others.
+ * Only one step or answer changes the folder at a time. Which rules apply depends on what the instance has:
+ *
+ * - **no log** (`#seek`): the instance joins or founds a group, and then has a replica.
+ * - **a log but no replica** (`#return`), as after a restart: it opens the log, or joins a group that has
+ *   continued its own. Either way it then has a replica.
+ * - **a replica** (`#stay`): it stays in its group, replaces the replica in order to join anew or to
+ *   continue the group, or discards an empty log and then has none.
+ */
 export class Reconciler<Query, Reply> {
-  /** The origin of another group that is in sight. */
+  /** The origin of another group that is in sight, if there is one. */
   otherOrigin: string | undefined;
   readonly #parts: InstanceParts<Query, Reply>;
   readonly #onBroken: (error: unknown) => void;
-  /** What is changing the folder, or may do so. */
+  /** The step or answer that currently has the right to change the folder. */
   #work: Promise<unknown> | undefined;
-  /** Whether that is an attempt to join or to found, which waits for others. */
+  /** Whether `#work` is an attempt to join or to found a group, which waits for other instances. */
   #isAttempting = false;
-  /** Why the last attempt to join or to found came to nothing, and until when no other is made. */
+  /** Why the last attempt to join or to found a group failed, and until when the next one is held back. */
   #setback: { readonly wait: Wait; readonly until: number } | undefined;
   #waitingSince: number;
   #joinMs = joinMs;
-  /** When it began to look at the others, with a log that it has yet to open. */
+  /** When the instance began to probe the others with a log that it has yet to open. */
   #returnedAt: number | undefined;
 
-  /** `onBroken` is told if the disk fails during an answer. */
+  /** `onBroken` is called if the disk fails while a question is being answered. */
   constructor(parts: InstanceParts<Query, Reply>, onBroken: (error: unknown) => void) {
     this.#parts = parts;
     this.#onBroken = onBroken;
     this.#waitingSince = parts.options.clock.now();
   }
 
-  /** Takes a step if there is one. Resolves with how long the next can wait, in milliseconds. */
+  /** Takes a step if one is due. Resolves with how long the next call can wait, in milliseconds. */
   async next(): Promise<number> {
     const { options, replicas, folder, prober, notices } = this.#parts;
     const [{ member }, { state }, now] = [replicas, folder, options.clock.now()];
@@ -71,7 +83,7 @@ export class Reconciler<Query, Reply> {
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
     const { options, prober, own } = this.#parts;
     const question = decodeQuestion(bytes);
-    // Its card would give an address that nobody can use.
+    // Before the first discovery, the announcement might give an address that nobody can reach.
     if (!prober.hasDiscovered) throw new RaftError("deadline_exceeded", "it is starting");
     if (question.card.clusterId !== options.clusterId)
       return encodeMessage({ card: own.announcement });
@@ -90,7 +102,10 @@ export class Reconciler<Query, Reply> {
     await this.#work?.catch(() => {});
   }
 
-  /** A follower in touch with its leader looks at nobody, and a leader only at those that are no members. */
+  /**
+   * Sends the probes that are due. A follower in touch with its leader probes nobody, and a leader probes
+   * only the candidates that are not connected members.
+   */
   #poll(member: Member<Query, Reply> | undefined, everyMs: number): void {
     const { prober, folder } = this.#parts;
     if (member?.isInTouch !== true) {
@@ -141,7 +156,7 @@ export class Reconciler<Query, Reply> {
       stepOfMember({ ...own.announcement, member: membership }, settings.lossWaitMs, view);
     if (step.kind === "exchange") return this.#exchange();
     if (step.kind === "stay") return usual;
-    // After a pause of its process, a leader has had no answer to its own report, but needs no election.
+    // After a pause of its process, a leader lacks a receipt for its own report, but needs no election.
     if (step.kind === "wait") return step.cause === "electing" && member.isLeader ? usual : step;
     if (step.kind === "join") return this.#join(step);
     await this.#exclusively(async () => {
@@ -153,7 +168,7 @@ export class Reconciler<Query, Reply> {
     return undefined;
   }
 
-  /** Goes on with whichever folder the pool gives it. */
+  /** Gives the folder back to the pool, and goes on with whichever folder the pool returns. */
   #exchange(): Promise<undefined> {
     const { options, folder, replicas, prober, own, isRunning } = this.#parts;
     return this.#exclusively(async () => {
@@ -179,7 +194,7 @@ export class Reconciler<Query, Reply> {
     return undefined;
   }
 
-  /** Starts the replica of the log in the folder, or of one that continues the log that is set aside. */
+  /** Starts a replica from the log in the folder, or from a continuation of the log that was set aside. */
   async #resume(): Promise<void> {
     const { options, folder, replicas, notices } = this.#parts;
     if (folder.state.kind === "member") {
@@ -197,7 +212,10 @@ export class Reconciler<Query, Reply> {
     notices.emit({ kind: "continued", origin, id, other }, options.pool !== undefined);
   }
 
-  /** Whether this is its proposer's card, perhaps from before the proposal. Only an answer can tell. */
+  /**
+   * Whether an announcement is from the proposer of the accepted founding, and may predate the proposal.
+   * Questions can overtake one another, so only the answer to a probe shows that the proposer has given up.
+   */
   #mayBeStale({ token, accepted, member }: Announcement): boolean {
     const [proposer] = seekerOf(this.#parts).accepted?.founders ?? [];
     return token === proposer?.token && accepted === undefined && member === undefined;
@@ -207,7 +225,8 @@ export class Reconciler<Query, Reply> {
     const parts = this.#parts;
     if (question.kind === "look") return undefined;
     if (question.kind === "join") return admit(parts, question);
-    // It may be withdrawing from the last proposal. An attempt of its own may be waiting for the asker.
+    // Local work, such as withdrawing from the last proposal, ends soon. An attempt of this instance is not
+    // awaited, since it may itself be waiting for the asker.
     if (!this.#isAttempting) await this.idle();
     if (this.#work !== undefined || !parts.isRunning()) {
       return new RaftError("unavailable", "it is busy");
@@ -221,7 +240,9 @@ export class Reconciler<Query, Reply> {
     return objection === undefined ? undefined : new RaftError("unavailable", objection);
   }
 
-  /** A leader that was too slow gets twice as long the next time: each lost answer wastes an id. */
+  /**
+   * Tries to join. A leader that was too slow gets twice as long next time: each lost answer wastes an id.
+   */
   #join(step: Join): Promise<Wait | undefined> {
     const { clock } = this.#parts.options;
     return this.#attempt(async () => {

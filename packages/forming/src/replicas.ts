@@ -13,18 +13,18 @@ import { InstanceNetwork } from "./network.ts";
 import type { InstanceOptions } from "./options.ts";
 
 /**
- * Starts and closes the replicas of an instance, one at a time. They share the user's state machine, which is
- * taken back to its beginning in between, and the user's companion, which sees only the facade.
+ * Starts and closes the replicas of an instance, one at a time. They share the user's state machine, which
+ * is reset to its initial state in between, and the user's companion, which sees only the facade.
  */
 export class Replicas<Query, Answer> {
-  /** Undefined while there is no replica. */
+  /** The member of the current replica, or undefined while there is no replica. */
   member: Member<Query, Answer> | undefined;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #facade: ReplicaFacade<Query, Answer>;
   readonly #deps: MemberDeps;
-  /** The state before the first command. */
+  /** A snapshot of the state machine from before its first command. */
   #blank: readonly Uint8Array[] | undefined;
-  /** The origin that callers have last seen, while they wait for another replica. */
+  /** While a replica is being replaced, the origin of the group that callers last saw. */
   #formerOrigin: string | undefined;
 
   constructor(
@@ -37,7 +37,7 @@ export class Replicas<Query, Answer> {
     this.#deps = deps;
   }
 
-  /** Starts the replica of the log on the disk. Rejects as `openReplica` does. */
+  /** Starts a replica from the log on the disk. Rejects as `openReplica` does. */
   async open(id: NodeId): Promise<Member<Query, Answer>> {
     const { endpoint, stateMachine, onMissing, warn } = this.#options;
     if (this.#blank === undefined) this.#blank = await saved(stateMachine);
@@ -74,7 +74,7 @@ export class Replicas<Query, Answer> {
     return member;
   }
 
-  /** Closes the replica, which another is to follow. */
+  /** Closes the current replica, and makes calls wait for the next one. */
   async replace(): Promise<void> {
     this.#facade.suspend();
     this.#formerOrigin ??= this.member?.network.origin ?? "";
@@ -83,7 +83,7 @@ export class Replicas<Query, Answer> {
     this.#options.companion?.onReplacing?.();
   }
 
-  /** The replica has caught up: calls go on. */
+  /** Lets waiting calls proceed. Call this when the new replica has caught up. */
   resume(): void {
     const former = this.#formerOrigin;
     const isSameGroup = former === undefined || former === this.member?.network.origin;
@@ -92,7 +92,7 @@ export class Replicas<Query, Answer> {
     if (former !== undefined) this.#options.companion?.onReplaced?.(isSameGroup);
   }
 
-  /** Closes the last replica. */
+  /** Closes the last replica, and stops the companion. */
   async close(): Promise<void> {
     await this.member?.replica.close();
     if (this.#facade.isAttached) this.#options.companion?.stop();

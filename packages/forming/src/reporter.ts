@@ -9,39 +9,48 @@ import {
 } from "./messages.ts";
 import { times } from "./rules/limits.ts";
 
-/** What a reporter works with. */
+/** What a reporter needs from its replica and instance. */
 export interface HealthReporterDeps extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
   readonly clock: Clock;
-  /** What the instance is like, and whether it is leaving. */
+  /** Returns where the instance runs, whether its data lasts, and whether it is leaving. */
   about(): Pick<Report, "zone" | "host" | "lasts" | "isLeaving">;
-  /** A leader has answered. */
+  /** Called whenever a leader has answered a report. */
   onReceipt(): void;
 }
 
-/** How often a member reports while it waits for something, and how long it waits for a receipt. */
+/** How often a member reports while it catches up or leaves, and how long it waits for a receipt. */
 const eagerMs = 25;
 const receiptMs = 1000;
-/** A member has caught up once it takes less than this to apply what the leader had committed. */
+/** A member has caught up once it applies what the leader had committed within this many milliseconds. */
 const roundMsMax = 1000;
-/** A member of a large group makes one in so many reports, once two in a row have brought no news. */
+/** In a large group, only one in this many reports is sent once two in a row have brought no news. */
 const idleCount = 5;
 
-/** Keeps the leader informed about this member, and learns from it what only the leader knows. */
+/**
+ * Sends this member's reports to the leader, and keeps what the receipts say. Its state sets the pace:
+ *
+ * - **catching up:** it reports every `eagerMs`, until a receipt shows that the member has caught up.
+ * - **steady:** it reports every `times.report`. In a large, calm group, two reports without news make it
+ *   idle.
+ * - **idle:** it skips most reports. `expectNews` makes it steady again.
+ * - **leaving:** from any state, it reports every `eagerMs` until a receipt has `mayGo`, and is then
+ *   steady.
+ */
 export class HealthReporter {
-  /** Once true, it stays so. */
+  /** Whether the member has caught up with a leader. Once true, it stays true. */
   isCaughtUp = false;
-  /** The same, until `askAgain`. */
+  /** Whether a leader has allowed this leaving member to end. It stays true until `askAgain`. */
   mayGo = false;
-  /** When a leader last answered, or its heartbeats made a report needless. */
+  /** When a leader last answered a report, or a report was skipped because heartbeats were enough. */
   answeredAt: number | undefined;
-  /** Whether the roster has all members healthy, and none leaving. */
+  /** Whether all members in the roster are healthy, and none is leaving. */
   isCalm = false;
   roster: Roster = { instances: [] };
   readonly #deps: HealthReporterDeps;
   readonly #scope: Scope;
   readonly #startedAt: number;
   #checksum = 0;
-  /** How many reports have been due since the last news. */
+  /** How many reports have been due since `expectNews` was last called. */
   #sameCount = 0;
   #round: { readonly index: LogIndex; readonly beganAt: number } | undefined;
 
@@ -51,10 +60,10 @@ export class HealthReporter {
     this.#startedAt = deps.clock.now();
   }
 
-  /** Resolves once it is stopped. */
+  /** Sends reports until `stop` is called, and then resolves. */
   async run(): Promise<void> {
     const { node, clock } = this.#deps;
-    // A sleep before the first report: the replica is still starting.
+    // Even the first report comes after a sleep, because the replica is still starting.
     for (let pauseMs = 0; this.#scope.isRunning;) {
       await this.#scope.idle(pauseMs);
       if (node.leader === none || !this.#scope.isRunning) {
@@ -78,18 +87,18 @@ export class HealthReporter {
     }
   }
 
-  /** Reports at once: there is another leader, or something new to say. */
+  /** Reports at once. Call this when the leader or the content of the report has changed. */
   hurry(): void {
     this.expectNews();
     this.#scope.wake();
   }
 
-  /** Leaves out none of the next reports: the roster may be about to change. */
+  /** Stops skipping reports for a while, because the roster may be about to change. */
   expectNews(): void {
     this.#sameCount = 0;
   }
 
-  /** Has the leader decide anew whether this leaver may end. */
+  /** Asks the leader to decide anew whether this leaving member may end. */
   askAgain(): void {
     this.mayGo = false;
     this.hurry();
@@ -121,7 +130,7 @@ export class HealthReporter {
       .then(decodeReceipt)
       .catch(expected);
     if (!(answer instanceof RaftError)) this.#onReceipt(answer);
-    // A leader that was started as a fixed member moves no seats.
+    // A leader that was started as a fixed member has no autopilot, so there is nothing to wait for.
     else if (answer.code === "unknown_message") {
       this.#onReceipt({ commitIndex: node.commitIndex, mayGo: report.isLeaving, checksum: 0 });
     } else return false;

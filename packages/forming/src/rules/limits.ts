@@ -1,41 +1,49 @@
 /** How many members a group may have: 50 instances, and as many again while a deploy replaces them. */
 export const instanceCountMax = 100;
 
-/** The times of the rules, in milliseconds. docs/internals/forming.md gives the reasons. */
+/**
+ * The durations that the rules use, in milliseconds. docs/internals/forming.md gives the reasons for them.
+ */
 export const times = {
-  /** How long the instances in sight must stay the same before they found a group. */
+  /** How long the set of answering instances must stay the same before they found a group. */
   still: 1000,
-  /** How long a question waits for its connection. A machine accepts that, however slow the process is. */
+  /** How long a question waits for its connection, which the kernel accepts however slow the process is. */
   connect: 4000,
-  /** How long it then waits for the answer, and an instance for a question that has begun to arrive. */
+  /** How long a question waits for its answer, and a listener for a question that has begun to arrive. */
   answer: 30_000,
   /** How long a candidate that neither answers nor refuses delays a founding. */
   silentCandidate: 30_000,
-  /** How long a founder waits for a silent proposer, and a member with an empty log for a majority. */
+  /**
+   * How long a founder waits for a silent proposer, and how long a member with an empty log waits for a
+   * majority.
+   */
   unfinished: 10_000,
-  /** How long a learner must be healthy to get a seat, unless a voter is leaving. */
+  /** How long a learner must be healthy before it is promoted, unless a voter is leaving. */
   proven: 3000,
-  /** How long an instance must have been a member to count towards five seats, or to take one for spread. */
+  /**
+   * How long an instance must have been a member before it counts towards five voters, or is promoted to
+   * spread the voters over more zones or machines.
+   */
   lasting: 20_000,
-  /** How long a voter may be silent before it loses its seat. */
+  /** How long a voter may be silent before it is demoted. */
   dead: 10_000,
   /** How long a learner may be silent before it is removed. */
   gone: 60_000,
   /** How often a member reports to its leader. */
   report: 2000,
-  /** How long without an answer from a leader until a member looks for its group. */
+  /** How long a member goes without an answer from a leader before it probes the candidates again. */
   leaderless: 5000,
-  /** How much of the time between two looks counts as waiting. During the rest, the process did not run. */
+  /** The most that the time between two polls counts as waiting. Any more was a pause of the process. */
   step: 2000,
-  /** How long a member that starts waits for the cards of the others, before it opens its log. */
+  /** How long a restarted member waits for the others' announcements before it opens its log. */
   returning: 1000,
-  /** How long a member with a folder from a pool is without a leader until it gives that back. */
+  /** How long a member with a folder from a pool stays leaderless before it gives the folder back. */
   regroup: 2000,
-  /** How long a leaver with a folder from a pool waits while it is connected to no majority. */
+  /** How long a leaving member with a folder from a pool waits while it cannot reach a majority. */
   deserted: 500,
-  /** How long a leaver waits for somebody to take its seat. Most supervisors kill a process after 30 s. */
+  /** How long a leaving voter waits to be replaced. Most supervisors kill a process after 30 s. */
   leave: 25_000,
-  /** How long an instance that ends waits for its jobs, and then for its sessions to be closed. */
+  /** How long an ending instance waits for its jobs to stop, and then for its sessions to close. */
   lastWork: 500,
   lastWrite: 200,
 } as const;

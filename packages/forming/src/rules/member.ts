@@ -26,12 +26,15 @@ export type MemberStep =
   | Wait
   | Join
   | { readonly kind: "stay" }
-  /** Its log is empty, and its group is gone: it becomes an instance without a log. */
+  /** The log is empty and the group is gone, so the instance deletes the log and starts over. */
   | { readonly kind: "discard" }
-  /** It goes on from its log as a new group. */
+  /** The majority is lost, so the instance starts a new group from its own log. */
   | { readonly kind: "continue" };
 
-/** Stays with its group if it can. `lossWaitMs` is how long it must be without a leader to give that up. */
+/**
+ * Decides the next step of a running member, which stays with its group if it can. `lossWaitMs` is how long
+ * it must be leaderless before it may continue without the majority.
+ */
 export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: View): MemberStep {
   const { origin, leader, leaderlessMs, last } = own.member;
   const joins = joinsIn(view);
@@ -39,11 +42,12 @@ export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: 
     (join) => !isOneGroup(join.origin, origin) && isOlder(join.origin, origin),
   );
   if (older !== undefined) return older;
-  // Only a leader keeps looking. A follower may have seen its fixed fellows before it was connected.
+  // Only a leader keeps probing. A follower's results may be stale: before it was connected, it may have
+  // taken the fixed members of its own group for strangers.
   const stranger = leader === own.address ? strangerIn(view, "It is left out") : undefined;
   if (leader !== undefined) return stranger ?? { kind: "stay" };
 
-  // The leader tells it whether it is still a member.
+  // By asking a leader of its own group, the instance learns whether it is still a member.
   const same = joins.find((join) => isOneGroup(join.origin, origin));
   if (same !== undefined) return same;
   const successor = joins.find((join) => isContinuationOf(join.origin, origin));
@@ -68,8 +72,10 @@ export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: 
 }
 
 /**
- * For a member of the group `origin` that started `waitedMs` ago, and has yet to open its log. Voters that
- * return after their group was continued would revive it, and as the older one it would undo all since.
+ * Decides the next step of a member of the group `origin` that restarted `waitedMs` ago, and has yet to
+ * open its log. It first checks whether the group was continued without it. Otherwise returning voters
+ * would revive the old group, which wins as the older one, and all writes to the continued group would be
+ * lost.
  */
 export function stepOfReturner(
   origin: string,
@@ -86,21 +92,24 @@ export function stepOfReturner(
   return waitFor("returning", 10_000, "it is asking the others what has become of its group");
 }
 
-/** An instance in sight that belongs to another group than `origin`. */
+/** Finds an instance in sight that belongs to a group other than `origin`. */
 export function otherIn(view: View, origin: string): MemberAnnouncement | undefined {
   return membersIn(view).find(({ member }) => !isOneGroup(member.origin, origin));
 }
 
 /**
- * Whether the group of a member with an empty log will not get a leader. Time alone does not show that, and
- * founders that start over too soon strand the one that has seen their first commit.
+ * Whether the group of a member with an empty log will never get a leader. A timeout alone does not show
+ * that. If founders start over too soon, one that has seen their first commit is left without a majority.
  */
 function isDeserted(membership: InstanceMembership, view: View): boolean {
   if (membership.leaderlessMs < times.unfinished || hasMajority(membership, view)) return false;
   return !awaitsFounder(membership.origin, view) && silentIn(view) === undefined;
 }
 
-/** Whether `own` leaves it to `other` to continue. Of all that see one another, one leaves it to nobody. */
+/**
+ * Whether `other` rather than `own` should continue the group. Among survivors that all see one another,
+ * exactly one defers to nobody.
+ */
 function goesFirst(
   other: MemberAnnouncement,
   own: MemberAnnouncement,
@@ -108,14 +117,14 @@ function goesFirst(
 ): boolean {
   const [theirs, ours] = [other.member, own.member];
   if (!isOneGroup(theirs.origin, ours.origin)) {
-    // It may have continued a moment ago, and be about to lead.
+    // The other instance may have continued the group a moment ago, and be about to lead it.
     return theirs.leaderlessMs < lossWaitMs || isOlder(ours.origin, theirs.origin);
   }
   const ahead = theirs.last.term - ours.last.term || theirs.last.index - ours.last.index;
   return ahead > 0 || (ahead === 0 && other.token < own.token);
 }
 
-/** One that has only just fallen silent may be a survivor with a better log. */
+/** Waits for a candidate that has only just fallen silent, since it may be a survivor with a better log. */
 function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
   const waitMs = Math.min(times.silentCandidate, lossWaitMs / 2);
   const silent = silentIn(view, waitMs);

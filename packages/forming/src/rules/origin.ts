@@ -1,27 +1,32 @@
 import { hexOf } from "@quorate/core";
 import type { Random } from "@quorate/runtime";
 
-// The id of an origin that instances found has 12 random digits, 12 of the time of day, and a mark. One that
-// continues another has its own mark, and inherits the last 4 of the random digits.
+// An origin is the unique id of a group. Groups with the same cluster id that were founded separately have
+// different origins. When instances found a group, its origin consists of 12 random hexadecimal digits, 12
+// digits of wall-clock time, and a mark. A group that continues another has a different mark, and inherits
+// the last 4 of the random digits.
 const marks = { founded: "51da7ed0", continued: "51da7ed1" } as const;
 const timeDigits = 12;
 
-/** `count` random bytes, in hexadecimal. */
+/** Returns `count` random bytes in hexadecimal. */
 export function randomHex(random: Random, count: number): string {
   return hexOf(Uint8Array.from({ length: count }, () => random.uint32() & 0xff));
 }
 
-/** The bytes that `hex` stands for. */
+/** Decodes hexadecimal text into bytes. */
 export function bytesOfHex(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-/** The id of an origin that is founded at the time of day `wallMs`. */
+/** Returns the origin for a group that is founded at the wall-clock time `wallMs`. */
 export function newOriginId(random: Random, wallMs: number): string {
   return randomHex(random, 6) + digitsOf(wallMs) + marks.founded;
 }
 
-/** The id of an origin that continues `parent`, and is younger than that even if the clock is behind. */
+/**
+ * Returns the origin for a group that continues `parent`. It is the younger one even if the clock is
+ * behind.
+ */
 export function continuedOriginId(random: Random, wallMs: number, parent: string): string {
   const time = Math.max(wallMs, Number.parseInt(timeOf(parent), 16) + 1);
   return randomHex(random, 4) + lineageOf(parent) + digitsOf(time) + marks.continued;
@@ -35,7 +40,7 @@ export function isOlder(one: string, other: string): boolean {
   return timeOf(one) + one < timeOf(other) + other;
 }
 
-/** Whether `later` has continued `earlier`, or a group from which that comes, or one that comes from it. */
+/** Whether `later` is younger than `earlier`, and continues it or another group of the same lineage. */
 export function isContinuationOf(later: string, earlier: string): boolean {
   const isRelated = later.endsWith(marks.continued) && lineageOf(later) === lineageOf(earlier);
   return isRelated && isOlder(earlier, later);

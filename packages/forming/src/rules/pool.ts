@@ -12,14 +12,16 @@ import {
   waitFor,
 } from "./view.ts";
 
-/** What an instance does whose folder is from a pool, where the usual rules would wait for ever. */
+/** What an instance with a folder from a pool does where the usual rules would wait for ever. */
 export type PoolStep = Wait | Join | { readonly kind: "exchange" };
 
-/** For a member; undefined if the usual rules apply. */
+/**
+ * Decides the next step of a member with a folder from a pool. Returns undefined if the usual rules apply.
+ */
 export function poolStepOfMember(membership: InstanceMembership, view: View): PoolStep | undefined {
   const { origin, leaderlessMs } = membership;
   if (leaderlessMs < times.regroup) return undefined;
-  // Only one group of a pool can have a leader: this one's log was left over.
+  // Only one group of a pool can have a leader, so a log of any other group is a leftover.
   const [join] = joinsIn(view);
   if (join !== undefined) return join;
   const mayElect = hasMajority(membership, view) || awaitsFounder(origin, view);
@@ -27,12 +29,15 @@ export function poolStepOfMember(membership: InstanceMembership, view: View): Po
   return silenceIn(view) ?? { kind: "exchange" };
 }
 
-/** Whether an instance without a log takes over one that has no process, if there is one. */
+/** Whether an instance without a log may take over a log of the pool that no process is using. */
 export function mayTakeFreeLog(view: View): boolean {
   return membersIn(view).length === 0 && silenceIn(view) === undefined;
 }
 
-/** Another program may have the port of a process that has ended, and stay silent for good. */
+/**
+ * Waits for a silent candidate, but only for a limited time: another program may have taken the port of a
+ * process that has ended, and may never answer.
+ */
 function silenceIn(view: View): Wait | undefined {
   const silent = silentIn(view);
   return (

@@ -18,7 +18,7 @@ import {
   waitFor,
 } from "./view.ts";
 
-/** An instance without a log. */
+/** An instance that has no log, and therefore seeks a group to join or to found. */
 export interface Seeker {
   readonly own: Pick<Announcement, "token" | "address">;
   readonly accepted: Founding | undefined;
@@ -26,18 +26,21 @@ export interface Seeker {
   readonly mayFound: boolean;
 }
 
-/** What it does next. */
+/** What an instance without a log does next. */
 export type SeekerStep =
   | Wait
   | Join
-  /** Asks these founders to accept a founding, and begins its group if all do. */
+  /** The instance asks `founders` to accept a founding, and starts the group if all of them do. */
   | { readonly kind: "propose"; readonly founders: Founding["founders"] }
-  /** The founding that it has accepted has taken place. */
+  /** The founding that the instance has accepted has taken place, so it writes its own log. */
   | { readonly kind: "begin"; readonly founding: Founding }
-  /** That founding will not take place, or not with this instance. */
+  /** The founding that the instance has accepted will not take place, or not with this instance. */
   | { readonly kind: "withdraw" };
 
-/** Joins a group if there is one, and otherwise founds one, once that is as safe as it can be. */
+/**
+ * Decides the next step of an instance without a log. It joins a group if there is one, and otherwise
+ * founds one as soon as nothing suggests that a group exists.
+ */
 export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
   const { own, accepted, expect } = seeker;
   if (accepted !== undefined) return stepOfFounder(own.token, accepted, view);
@@ -66,11 +69,11 @@ export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
   );
 }
 
-/** Why `seeker` does not accept `founding`; undefined if it does. */
+/** Returns why `seeker` does not accept `founding`, or undefined if it does. */
 export function objectionTo(founding: Founding, seeker: Seeker, view: View): string | undefined {
   const { own, accepted } = seeker;
   if (accepted?.origin === founding.origin) return undefined;
-  // A proposer has one founding at a time, so it has given up the earlier one.
+  // A proposer pursues one founding at a time, so its new proposal replaces its earlier one.
   if (accepted !== undefined && at(accepted.founders, 0).token !== at(founding.founders, 0).token) {
     return "it has accepted another founding";
   }
@@ -102,7 +105,7 @@ function stepOfFounder(token: string, founding: Founding, view: View): SeekerSte
   );
 }
 
-/** What forbids a founding, however many would take part. */
+/** Returns the reason, if any, that forbids a founding however many instances would take part. */
 function obstacleOf({ mayFound }: Seeker, view: View): Wait | undefined {
   const group = leaderlessIn(view);
   if (group !== undefined) return group;
@@ -122,7 +125,10 @@ function obstacleOf({ mayFound }: Seeker, view: View): Wait | undefined {
   );
 }
 
-/** Any member in sight shows that there is a group. Only one that has lost its majority needs the user. */
+/**
+ * Returns the wait for a group that is in sight but has no leader. The user is asked to intervene only if
+ * the group has lost its majority.
+ */
 function leaderlessIn(view: View): Wait | undefined {
   const members = membersIn(view);
   const [first] = members;

@@ -100,7 +100,7 @@ test.each<[string, (Announcement | ProbeResult)[]]>([
   ["withdraw", [refused]],
   ["withdraw", [silent("a", times.unfinished)]],
   ["withdraw", [empty("a", { accepted: ours }), member("x", { origin: older })]],
-  // It has been restarted at the address that its proposer had.
+  // The instance has been restarted at the address that its proposer had.
   ["withdraw", [c]],
 ])("a founder (%#): %s", (expected, seen) => {
   expect(textOf(stepOfSeeker(seeker("b", { accepted: founding }), viewOf(seen)))).toBe(expected);
@@ -110,7 +110,7 @@ test.each<[string | undefined, Seeker, (Announcement | ProbeResult)[]]>([
   [undefined, seeker("b"), [a]],
   [undefined, seeker("b", { accepted: founding }), [a]],
   ["another founding", seeker("b", { accepted: { origin: older, founders: [c, b] } }), [a]],
-  // Its proposer has given that one up.
+  // The proposer has given up its earlier founding.
   [undefined, seeker("b", { accepted: { ...founding, origin: older } }), [a]],
   ["not the instance", seeker("d"), [a]],
   ["also sees d", seeker("b"), [a, empty("d")]],
@@ -148,7 +148,7 @@ test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
   ["continue", member("m"), [empty("a", { continues: true })]],
   ["join x", told, [led("x", younger)]],
   ["wait: better", told, [ahead]],
-  // That one may have the best log, and a blocked event loop.
+  // The silent candidate may have the best log, and a blocked event loop.
   ["wait: silent", told, [silent("x", 4000)]],
 ])("a member (%#): %s", (expected, own, seen) => {
   expect(textOf(stepOfMember(own, lossWaitMs, viewOf(seen)))).toBe(expected);

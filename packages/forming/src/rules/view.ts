@@ -10,102 +10,102 @@ import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { isOlder } from "./origin.ts";
 
-/** What an instance says about itself to any other that knows the secret. */
+/** What an instance says about itself in every question and answer. Only holders of the secret receive it. */
 export interface Announcement {
   readonly clusterId: string;
-  /** Tells it from all other instances: drawn when it starts, and when it gives up a log. */
+  /** A random name for the instance. A new one is drawn when it starts, and when it gives up a log. */
   readonly token: string;
   readonly address: string;
-  /** The newest format of the state that it can read; 0 if the state has none. */
+  /** The newest format of the state that the instance can read, or 0 if the state has no formats. */
   readonly format: number;
-  /** Whether it was told to continue after the loss of a majority. */
+  /** Whether the instance was started with `onLoss: "continue"`. */
   readonly continues: boolean;
-  /** The addresses of the instances that it knows. */
+  /** The addresses of the other instances that this one knows. They become candidates of the receiver. */
   readonly known: readonly string[];
-  /** The origin of the founding that it has accepted, while it has no log. */
+  /** The origin of the founding that the instance has accepted, until it has written its log. */
   readonly accepted?: string | undefined;
-  /** Undefined if it has no log. */
+  /** The instance's membership in a group, or undefined if it has no log. */
   readonly member?: InstanceMembership | undefined;
 }
 
-/** The place of an instance in its group. */
+/** Which group an instance belongs to, and what it knows of that group. */
 export interface InstanceMembership {
-  /** Empty if its log is older than origins. */
+  /** The unique id of the group. It is empty if the log was written before logs recorded their origin. */
   readonly origin: string;
   readonly id: NodeId;
-  /** At index 0 if its log holds nothing worth keeping. */
+  /** The last entry in the member's log. The index is 0 if the log holds nothing worth keeping. */
   readonly last: EntryId;
-  /** The address of its leader, unless it has lost touch with that. */
+  /** The address of the member's leader, or undefined if no leader has answered it lately. */
   readonly leader?: string | undefined;
-  /** For how long it has been running without word from a leader, in milliseconds. */
+  /** For how long the member has been running without a leader, in milliseconds. */
   readonly leaderlessMs: number;
-  /** Who votes, as far as it knows. Undefined until it has opened its log. */
+  /** The voters as far as the member knows, or undefined until it has opened its log. */
   readonly confState?: Pick<ConfState, "voters" | "votersOutgoing"> | undefined;
 }
 
-/** A group that is to be founded. The founders get the ids from 1 on, and the first three vote. */
+/** A proposal for a new group. The founders get the ids from 1 on, and the first three become voters. */
 export interface Founding {
   readonly origin: string;
-  /** The first one proposes it. */
+  /** The instances that take part. The first of them is the proposer. */
   readonly founders: readonly Pick<Announcement, "token" | "address">[];
 }
 
-/** What came of asking at an address. */
+/** What came of a probe, which asks whatever listens at an address for its announcement. */
 export type ProbeOutcome =
   | { readonly kind: "answered"; readonly announcement: Announcement }
-  /** Nothing listens there. */
+  /** Nothing listens at the address. */
   | { readonly kind: "refused" }
-  /** It has not answered, or not yet. */
+  /** The candidate has neither answered nor refused the connection so far. */
   | { readonly kind: "silent" }
-  /** It has another secret or another name, or is no instance at all. */
+  /** The candidate has another secret or another cluster id, or is not an instance at all. */
   | { readonly kind: "stranger"; readonly error: RaftError };
 
-/** A candidate, and if it is silent, for how many milliseconds this instance has seen that. */
+/** The latest outcome for one candidate. If the candidate is silent, `forMs` says for how long. */
 export type ProbeResult = ProbeOutcome & { readonly address: string; readonly forMs: number };
 
-/** What an instance knows of the others. */
+/** What an instance knows of the others. An instance is *in sight* if it has answered its latest probe. */
 export interface View {
   readonly probes: readonly ProbeResult[];
-  /** Why discovery has given no candidates; undefined if its last attempt succeeded. */
+  /** Why discovery has named no candidates, or undefined if its last attempt succeeded. */
   readonly undiscovered: string | undefined;
   /** For how long the same instances have been answering, in milliseconds. */
   readonly stillMs: number;
 }
 
-/** Why an instance can do nothing now. */
+/** The step of an instance that can do nothing for now, with an explanation for the user. */
 export interface Wait {
   readonly kind: "wait";
-  /** The same for as long as the cause is. */
+  /** The key of the alert for this wait. It stays the same even if the wording of `reason` changes. */
   readonly cause: string;
   readonly code: ErrorCode;
   readonly reason: string;
-  /** For how many milliseconds it is nothing to warn of. */
+  /** How long this wait may last before the user is warned, in milliseconds. */
   readonly usualMs: number;
 }
 
-/** Asks the leader at `address` to be a member of the group `origin`. */
+/** The step of asking the leader at `address` for membership in the group `origin`. */
 export interface Join {
   readonly kind: "join";
   readonly address: string;
   readonly origin: string;
 }
 
-/** A card of an instance that has a log. */
+/** The announcement of an instance that has a log. */
 export type MemberAnnouncement = Announcement & { readonly member: InstanceMembership };
 
-/** The cards of all that answer. */
+/** Returns the announcements of all instances in sight. */
 export function announcementsIn({ probes }: View): Announcement[] {
   return probes.flatMap((probe) => (probe.kind === "answered" ? [probe.announcement] : []));
 }
 
-/** Those of them that have a log. */
+/** Returns the announcements of the instances in sight that have a log. */
 export function membersIn(view: View): MemberAnnouncement[] {
   return announcementsIn(view).filter(
     (announcement): announcement is MemberAnnouncement => announcement.member !== undefined,
   );
 }
 
-/** For each member in sight that has a leader, the step to its group: the oldest group first. */
+/** Returns a `Join` for each member in sight that has a leader, with the oldest group first. */
 export function joinsIn(view: View): Join[] {
   return membersIn(view)
     .flatMap(({ member: { leader: address, origin } }) =>
@@ -114,12 +114,15 @@ export function joinsIn(view: View): Join[] {
     .toSorted((a, b) => Number(isOlder(b.origin, a.origin)) - Number(isOlder(a.origin, b.origin)));
 }
 
-/** Whether two origins are those of one group. A log without one takes that of its next leader. */
+/**
+ * Whether two origins can be of one group. An empty origin matches any: such a log adopts its next
+ * leader's.
+ */
 export function isOneGroup(one: string, other: string): boolean {
   return one === other || one === "" || other === "";
 }
 
-/** Whether `member` and those in sight are a majority of its voters, which can elect a leader. */
+/** Whether a member and the members in sight make up a majority of its voters, and so can elect a leader. */
 export function hasMajority({ origin, id, confState }: InstanceMembership, view: View): boolean {
   if (confState === undefined) return false;
   const fellows = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
@@ -135,7 +138,7 @@ export function awaitsFounder(origin: string, view: View): boolean {
   return announcementsIn(view).some(({ accepted }) => accepted === origin);
 }
 
-/** A candidate that has been silent for less than `ms`, and may yet answer. */
+/** Finds a candidate that has been silent for less than `ms`, and may therefore still answer. */
 export function silentIn(
   { probes }: View,
   ms: number = times.silentCandidate,
@@ -143,7 +146,7 @@ export function silentIn(
   return probes.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
 }
 
-/** The wait for the group `origin`, whose voters are there but have no leader. */
+/** Returns the wait for the group `origin` when a majority of its voters answers but has no leader yet. */
 export function electionOf(origin: string): Wait {
   return waitFor(
     "electing",
@@ -153,7 +156,7 @@ export function electionOf(origin: string): Wait {
   );
 }
 
-/** The wait for the group `origin`, which has committed nothing yet. */
+/** Returns the wait for the group `origin` when it is being founded and has committed nothing yet. */
 export function foundingOf(origin: string): Wait {
   return waitFor(
     "unfinished",
@@ -163,7 +166,7 @@ export function foundingOf(origin: string): Wait {
   );
 }
 
-/** The wait that a stranger among the candidates causes, if there is one. */
+/** Returns the wait that a stranger among the candidates causes, or undefined if there is no stranger. */
 export function strangerIn({ probes }: View, consequence: string): Wait | undefined {
   const stranger = probes.find((probe) => probe.kind === "stranger");
   if (stranger === undefined) return undefined;
@@ -177,7 +180,7 @@ export function strangerIn({ probes }: View, consequence: string): Wait | undefi
   };
 }
 
-/** A wait that is nobody's mistake. */
+/** Creates a wait with the code `unavailable`, for a cause that is not a mistake in the configuration. */
 export function waitFor(cause: string, usualMs: number, reason: string): Wait {
   return { kind: "wait", cause, code: "unavailable", reason, usualMs };
 }

@@ -25,7 +25,7 @@ const traits: Readonly<Record<string, Partial<SeenMember>>> = {
   west: { zone: "west" },
 };
 
-/** Members from 1 on, such as `2 voter, leaving voter`. The first leads; all are well unless it says not. */
+/** Parses members such as `2 voter, leaving voter`. Node 1 leads, and all are healthy by default. */
 function membersOf(text: string): SeenMember[] {
   const kinds = text.split(", ").flatMap((part) => {
     const words = part.split(" ");

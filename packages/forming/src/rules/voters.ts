@@ -8,25 +8,25 @@ export interface SeenMember {
   readonly isLeader: boolean;
   readonly zone: string;
   readonly host: string;
-  /** How long it has been running as a member, in milliseconds. */
+  /** How long the instance has been running as a member, in milliseconds. */
   readonly ageMs: number;
   readonly isConnected: boolean;
-  /** Whether it is connected, and no answer has been overdue for an election timeout. */
+  /** Whether the member is connected, and no answer from it has been overdue for an election timeout. */
   readonly isResponsive: boolean;
-  /** Whether it has been behind for an election timeout, without storing anything. */
+  /** Whether the member has been behind for an election timeout without storing any entry. */
   readonly isStalled: boolean;
-  /** Whether it has told this leader about itself. Until then, `isLeaving` is a guess. */
+  /** Whether the member has sent a report to this leader. Until then, `isLeaving` is a guess. */
   readonly hasReported: boolean;
-  /** For how long this leader can vouch that it has been silent, in milliseconds. */
+  /** For how long this leader has itself observed the member to be silent, in milliseconds. */
   readonly silentMs: number;
-  /** How long it has been heard and up to date, in milliseconds; undefined if it is not. */
+  /** For how long the member has been responsive and up to date, in milliseconds. Undefined if it is not. */
   readonly healthyMs: number | undefined;
   readonly isLeaving: boolean;
-  /** Whether it will return with its data. */
+  /** Whether the member's data directory outlasts its process, so that it can return with its log. */
   readonly lasts: boolean;
 }
 
-/** The wanted members, ascending. Whoever is not named is removed. */
+/** The configuration that the leader wants, with ids in ascending order. Members not named are removed. */
 export interface VoterPlan {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
@@ -34,7 +34,10 @@ export interface VoterPlan {
 
 type Members = readonly SeenMember[];
 
-/** Who should vote, and who should stand by. A voter is only ever demoted, and removed as a learner. */
+/**
+ * Decides which members should be voters and which learners. A voter is never removed directly: it is
+ * demoted first, and a later plan may remove it as a learner.
+ */
 export function planVoters(members: Members): VoterPlan {
   const voters = wantedVoters(members);
   const goneMs = members.length > instanceCountMax / 2 ? times.dead : times.gone;
@@ -44,7 +47,10 @@ export function planVoters(members: Members): VoterPlan {
   return { voters: idsOf(voters), learners: idsOf(learners) };
 }
 
-/** Whether `leaver` may end once the group has `seats`. It waits for anybody who may yet take its seat. */
+/**
+ * Whether `leaver` may end once `plan` is in effect. A voter whose data ends with it waits as long as
+ * another member may still replace it.
+ */
 export function mayGo(leaver: SeenMember, plan: VoterPlan, members: Members): boolean {
   if (leaver.lasts || !plan.voters.includes(leaver.id)) return true;
   return !members.some(
@@ -75,7 +81,7 @@ function wantedVoters(members: Members): Members {
   return isSame ? spread(voters, spares) : next;
 }
 
-/** The voters that give up their seats. Those that will return do so only for a learner. */
+/** Returns the leaving voters to demote. One that will return is demoted only if a learner can replace it. */
 function goingOf(voters: Members, spareCount: number): Members {
   const leaving = voters.filter(({ isLeaving }) => isLeaving);
   const forGood = leaving.filter(({ lasts }) => !lasts);
@@ -83,13 +89,16 @@ function goingOf(voters: Members, spareCount: number): Members {
   return [...forGood, ...returning.slice(0, Math.max(0, spareCount - forGood.length))];
 }
 
-/** Five seats are taken only by instances that have lasted, so that the surge of a deploy changes nothing. */
+/**
+ * Returns how many voters the group should have. Only long-running instances count towards growing to five,
+ * so that the extra instances during a deploy change nothing.
+ */
 function wantedVoterCount(voterCount: number, available: Members): number {
   const counted = voterCount >= 5 ? available : available.filter(isLasting);
   return counted.length >= 5 ? 5 : 3;
 }
 
-/** `chosen`, and the best of `candidates` until there are `count`. */
+/** Returns `chosen`, filled up to `count` members with the best of `candidates`. */
 function filled(chosen: Members, candidates: Members, count: number): Members {
   const result = [...chosen];
   while (result.length < count) {
@@ -105,7 +114,7 @@ function filled(chosen: Members, candidates: Members, count: number): Members {
   return result;
 }
 
-/** Negative if `a` is the better one to sit beside `chosen`. */
+/** Returns a negative number if `a` is a better addition to the voters `chosen` than `b`. */
 function compare(chosen: Members, a: SeenMember, b: SeenMember): number {
   return (
     closeness(a, chosen) - closeness(b, chosen) ||
@@ -115,7 +124,7 @@ function compare(chosen: Members, a: SeenMember, b: SeenMember): number {
   );
 }
 
-/** `voters`, with one seat moved if that spreads them better, and all are healthy. */
+/** Swaps one of `voters` for a learner if all voters are healthy and the swap spreads them better. */
 function spread(voters: Members, spares: Members): Members {
   if (!voters.every((voter) => isProven(voter) && !voter.isLeaving)) return voters;
   let best = voters;
@@ -127,12 +136,15 @@ function spread(voters: Members, spares: Members): Members {
   return best;
 }
 
-/** Counts the pairs that stand together. One pair in a zone weighs more than any number on a host. */
+/**
+ * Scores how badly `voters` are spread, by counting the pairs that share a zone or a machine. One pair in a
+ * zone weighs more than any number of pairs on a machine.
+ */
 function crowding(voters: Members): number {
   return voters.reduce((sum, one, place) => sum + closeness(one, voters.slice(0, place)), 0);
 }
 
-/** The same for the pairs of `one` with each of `others`. */
+/** Returns what one member adds to the `crowding` of `others`. */
 function closeness({ zone, host }: SeenMember, others: Members): number {
   let sum = 0;
   for (const other of others) {

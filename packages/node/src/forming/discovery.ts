@@ -20,19 +20,21 @@ export type Discover =
   | readonly string[]
   | (() => readonly string[] | Promise<readonly string[]>);
 
-/** A way to find candidates. */
+/** Finds candidates, which are the addresses at which other instances may listen. */
 export interface Discovery {
   /** The port at which instances listen, if all have the same and it is known. */
   readonly port: number | undefined;
-  /** Whether it lists only loopback addresses. */
+  /** Whether all sources are loopback addresses. */
   readonly isLoopback: boolean;
-  /** Their IP addresses, with ports. Rejects with `unavailable` if it finds none because of an error. */
+  /**
+   * Returns the candidates as IP addresses with ports. Rejects with `unavailable` if an error leaves none.
+   */
   find(): Promise<readonly string[]>;
-  /** Gives up all searches, so that none keeps the process alive. */
+  /** Gives up all lookups, so that none keeps the process alive. */
   close(): void;
 }
 
-/** One thing to look up. */
+/** One source of candidates: a name, an address, or the user's function. */
 interface Source {
   readonly text: string;
   readonly port: number | undefined;
@@ -131,7 +133,7 @@ async function addressesOf({ host, port }: Address, resolver?: dns.Resolver): Pr
   return hosts.map((each) => ({ host: each, port }));
 }
 
-/** What all these have found. Rejects only if all do. */
+/** Returns the results of all `searches` that succeed. Rejects only if all of them fail. */
 async function allOf<Item>(searches: readonly Promise<readonly Item[]>[]): Promise<Item[]> {
   const results = await Promise.allSettled(searches);
   const [first] = results;
@@ -141,7 +143,10 @@ async function allOf<Item>(searches: readonly Promise<readonly Item[]>[]): Promi
   return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
 }
 
-/** A search that hangs is given up, but not repeated: the system's take a thread that files need too. */
+/**
+ * Limits how long a caller waits for `search`. A search that hangs is not started a second time, because
+ * each lookup by the system occupies a thread of the pool that file operations need too.
+ */
 function oneAtATime<Result>(
   search: () => Promise<Result>,
   timers: Set<NodeJS.Timeout>,
@@ -173,7 +178,7 @@ function undiscovered(text: string, error: unknown): RaftError {
 }
 
 function wrongItem(item: unknown): RaftError {
-  // It may be the secret, in the wrong variable.
+  // A long word is not quoted, since it may be the secret in the wrong variable.
   const got = typeof item === "string" && /^[^.:]{32,}$/.test(item) ? "a long word" : shown(item);
   return new RaftError(
     "invalid_options",

@@ -4,8 +4,8 @@ import { RaftError } from "@quorate/core";
 import { parseFileName } from "@quorate/wal";
 
 /**
- * The numbered folder in `root` in which a member of `QUORATE_CLUSTER` has left its log; otherwise `root`.
- * Rejects with `invalid_options` if there are several.
+ * Returns the numbered folder in `root` in which a member of `QUORATE_CLUSTER` has left its log, or else
+ * `root` itself. Rejects with `invalid_options` if several folders have logs.
  */
 export async function folderWithLog(root: string): Promise<string> {
   if (await hasLog(root)) return root;

@@ -13,12 +13,12 @@ import type { Discovery } from "./discovery.ts";
 import { ownHostAmong } from "./own-host.ts";
 import { answer, ask, type Asker, questionFrameBytesMax } from "./questions.ts";
 
-/** What a `TcpEndpoint` needs to know. */
+/** The options of a `TcpEndpoint`. */
 export interface TcpEndpointOptions {
   readonly clusterId: string;
-  /** It listens at the first of these that is free. */
+  /** The addresses to try, in order. The endpoint listens at the first that is free. */
   readonly places: readonly Address[];
-  /** By default, where it listens, or the address of this machine that discovery suggests. */
+  /** The address to announce. By default it is the one listened at, or the one that discovery suggests. */
   readonly advertise: Address | undefined;
   readonly discovery: Pick<Discovery, "find" | "close">;
   readonly tls: PeerTlsOptions | undefined;
@@ -26,21 +26,24 @@ export interface TcpEndpointOptions {
   readonly onRefused: (refusal: RefusedConnection) => void;
 }
 
-/** How long the call of a peer waits for a replica, in milliseconds. */
+/** How long an incoming connection of a peer is held while there is no replica, in milliseconds. */
 const holdMs = 1000;
 
-/** The `Endpoint` of an instance over TCP: one port for questions, and for the peers of its replica. */
+/** The `Endpoint` of an instance over TCP. One port serves both questions and the peers of its replica. */
 export class TcpEndpoint implements Endpoint {
   readonly #options: TcpEndpointOptions;
   readonly #asker: Asker;
   readonly #listener: TcpListener;
   #listen: Address;
-  /** The address of this machine, if it listens at all of them. A guess, until discovery finds anybody. */
+  /**
+   * The IP address to announce when listening at a wildcard. It is a guess until discovery finds a
+   * candidate.
+   */
   #host: string | undefined;
   #isHostGuessed = true;
-  /** Takes the connections of peers, while there is a replica. */
+  /** Receives the connections of peers. Undefined while there is no replica. */
   #onPeer: OnCaller | undefined;
-  /** Each hands over a peer that has called while there was none. */
+  /** For each held connection, the function that hands it to the next replica. */
   readonly #held = new Set<() => void>();
   #isClosed = false;
 
@@ -128,7 +131,7 @@ export class TcpEndpoint implements Endpoint {
     const listener: Listener = {
       listen: async (_, onCaller) => {
         this.#onPeer = own = onCaller;
-        // By then the network is open.
+        // Held connections are handed over in the next turn, when the network has finished opening.
         setImmediate(() => {
           for (const handOver of this.#held) handOver();
         });
@@ -161,8 +164,8 @@ export class TcpEndpoint implements Endpoint {
   }
 
   /**
-   * The members call a joiner as soon as it is one, which is before it has a replica. If they were sent away,
-   * each attempt would cost both sides a TLS handshake.
+   * Holds a peer's connection until there is a replica. Members dial a new learner as soon as it is added,
+   * which is before its replica runs. Refusing them would cost both sides a TLS handshake for each attempt.
    */
   #hold(...[caller, frames]: Parameters<OnCaller>): void {
     const { socket } = caller;

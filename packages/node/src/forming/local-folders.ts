@@ -1,4 +1,4 @@
-// The numbered folders in the data directory of a local group, as any of its processes finds them.
+// These functions inspect and prepare the numbered folders in the data directory of a local group.
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf, RaftError } from "@quorate/core";
@@ -9,27 +9,27 @@ import { NodeDisk } from "../disk/disk.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
 import { inspectDataDir } from "../recovery/inspect-data-dir.ts";
 
-/** The file in which the process of a folder writes its id, a space, and then where it listens. */
+/** The file in which the holder of a folder writes its process id, a space, and the address it listens at. */
 export const addressName = "address";
 
-/** A folder at one moment. */
+/** The state of a folder at the moment when it was read. */
 export interface FoundFolder {
   readonly path: string;
   readonly holder: DirectoryHolder | undefined;
   readonly hasLog: boolean;
-  /** The origin of the founding that it is bound to. */
+  /** The origin of the founding that the folder's instance has accepted. */
   readonly accepted?: string;
-  /** When its log was last written; 0 if there is none. */
+  /** When the folder's log was last written, or 0 if it has no log. */
   readonly loggedAt: number;
 }
 
-/** The folders in `root`, that with the latest log first. Rejects with `corrupt` or `storage_failed`. */
+/** Reads the folders in `root`, with the latest log first. Rejects with `corrupt` or `storage_failed`. */
 export async function foldersIn(root: string): Promise<FoundFolder[]> {
   const folders = await Promise.all((await pathsIn(root)).map(folderAt));
   return folders.toSorted((a, b) => b.loggedAt - a.loggedAt);
 }
 
-/** Where the processes in `root` listen that have said so. */
+/** Returns the addresses that the running processes have written into their folders in `root`. */
 export async function addressesIn(root: string): Promise<string[]> {
   const find = async (path: string): Promise<string | undefined> => {
     const holder = await findHolder(path);
@@ -39,7 +39,10 @@ export async function addressesIn(root: string): Promise<string[]> {
   return addresses.flatMap((address) => address || []);
 }
 
-/** Empty if `holder` does not listen yet; undefined if it is no process of a local group. */
+/**
+ * Returns the address of the process that holds the folder `path`. It is empty if the process does not
+ * listen yet, and undefined if the process is not part of a local group.
+ */
 export async function addressOf(
   path: string,
   holder: DirectoryHolder,
@@ -50,9 +53,10 @@ export async function addressOf(
 }
 
 /**
- * Prepares the best of the logs in `paths` to be continued, and sets the others aside. If these are all logs
- * of a group, the best has every committed entry, and the group can never have a leader again. The first
- * path decides which group that is. Rejects with `locked` if one is in use, and with the damage of any.
+ * Prepares the best of the logs in `paths` to be continued, and sets the others aside. If these are all the
+ * logs of a group, the best has every committed entry, and the old group can never elect a leader again.
+ * The first log with entries decides which group is kept. Rejects if a log is damaged, or with `locked` if
+ * one is in use.
  */
 export async function keepBestLog(paths: readonly string[]): Promise<void> {
   const locks = [];
@@ -65,7 +69,7 @@ export async function keepBestLog(paths: readonly string[]): Promise<void> {
     const [best] = logs
       .filter(isOurs)
       .toSorted((a, b) => b.last.term - a.last.term || b.last.index - a.last.index);
-    // The best comes last, so that a crash in between leaves a group that has only lost members.
+    // The best log is changed last, so that a crash in between leaves a group that has only lost members.
     for (const log of logs.filter((other) => other !== best)) {
       if (log.folder.state.kind === "continuing") await log.folder.set({ kind: "empty" });
       else await log.folder.retire(isOurs(log) ? "removed" : "yielded");
@@ -87,7 +91,7 @@ interface Log {
 
 async function logAt(path: string): Promise<Log> {
   const folder = await InstanceFolder.open(new NodeDisk(path));
-  // It was found to be the best before.
+  // An earlier call has already chosen this log as the best.
   if (folder.state.kind === "continuing") {
     return { folder, origin: undefined, last: { term: Number.MAX_SAFE_INTEGER, index: 1 } };
   }

@@ -1,8 +1,8 @@
-// `discover: "local"`: the processes of one machine share a data directory. Each takes a numbered folder
-// in it, and writes down there where it listens. Whoever may read the directory knows the secret.
+// With `discover: "local"`, the processes of one machine share a data directory. Each takes a numbered
+// folder in it, and writes its address there. Any process that may read the directory knows the secret.
 //
-// A folder is taken only under the lock of the directory itself. So whoever has that lock, and finds no log
-// in use, has all logs of the group to itself.
+// A folder is taken only under the lock of the directory itself. So a process that holds this lock, and
+// finds no log in use, has all logs of the group to itself.
 import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,15 +23,18 @@ import {
   keepBestLog,
 } from "./local-folders.ts";
 
-/** How often to try for the lock of the directory, and for all others to give back their logs. */
+/**
+ * The pause between two tries, how many tries the lock of the directory gets, and for how many an exchange
+ * waits for the other processes to give back their logs.
+ */
 const pauseMs = 100;
 const lockTryCount = 300;
 const exchangeTryCount = 50;
 
-/** The place of one process in a local group. */
+/** The pool of folders of a local group, as one process uses it. The process holds at most one folder. */
 export class LocalPool implements FolderPool {
   readonly secretFile: string;
-  /** Leads to the folder that it has at the time. */
+  /** A disk that always leads to the folder which this process currently holds. */
   readonly disk: Required<Disk> = {
     list: () => this.#disk.list(),
     create: (name) => this.#disk.create(name),
@@ -75,7 +78,7 @@ export class LocalPool implements FolderPool {
     return this.#path;
   }
 
-  /** Says that this process is at `address`, and resolves with where all are. */
+  /** Publishes `address` as that of this process, and resolves with the addresses of all processes. */
   async find(address: string): Promise<string[]> {
     if (this.#address === "") {
       await appendFile(join(this.#path, addressName), address);
@@ -84,7 +87,10 @@ export class LocalPool implements FolderPool {
     return addressesIn(this.#root);
   }
 
-  /** A proposer binds its folder before it asks, so of two that ask, at least one finds the other's. */
+  /**
+   * Whether no folder has a log, or a running process that is bound to another founding. A proposer binds
+   * its own folder before it asks, so of two concurrent proposers, at least one sees the other.
+   */
   async mayFound(origin: string): Promise<boolean> {
     return (await foldersIn(this.#root)).every(
       ({ hasLog, holder, accepted = origin }) =>
@@ -111,7 +117,7 @@ export class LocalPool implements FolderPool {
     }
   }
 
-  /** Safe to call again. */
+  /** Unlocks the folder that this process holds. It is safe to call again. */
   async release(): Promise<void> {
     await this.#lock?.release();
     this.#lock = undefined;
@@ -134,7 +140,10 @@ export class LocalPool implements FolderPool {
     }
   }
 
-  /** The free folder with the latest log: processes that stop in turn leave the seats to the last. */
+  /**
+   * Takes the free folder with the latest log, or a new one. When processes stop one after another, the
+   * last ones are the voters, so the group needs their logs first.
+   */
   async #take(folders: readonly FoundFolder[]): Promise<void> {
     for (const folder of folders) await checkLocal(folder);
     const taken = new Set(folders.flatMap(({ path, holder }) => (holder ? path : [])));
@@ -146,7 +155,7 @@ export class LocalPool implements FolderPool {
     for (let number = 2; taken.has(path); number++) path = join(this.#root, `${number}`);
     this.#disk = await openNodeDisk(path);
     this.#path = path;
-    // Before the lock, so that nobody takes the address of an earlier process for this one's.
+    // The file is written before the folder is locked, so that nobody reads an earlier holder's address.
     await writeFile(join(path, addressName), `${process.pid} ${this.#address}`).catch(
       (error: unknown) => {
         throw storageError(`write to ${path}`, error);
@@ -169,7 +178,7 @@ export class LocalPool implements FolderPool {
   }
 }
 
-/** Throws `locked` if another kind of process has `folder`: its group would never be found. */
+/** Throws `locked` if a process outside the local group holds the folder: its group would never be found. */
 async function checkLocal({ path, holder }: FoundFolder): Promise<void> {
   if (holder === undefined || (await addressOf(path, holder)) !== undefined) return;
   throw new RaftError(

@@ -5,8 +5,9 @@ import { type NetworkInterface, networkInterfaces } from "../system/machine.ts";
 import type { Discovery } from "./discovery.ts";
 
 /**
- * The address of this machine at which others reach an instance that listens at `wildcard`: the one that
- * discovery has `found`, or else the one that is most like those.
+ * Chooses the address of this machine at which others reach an instance that listens at `wildcard`. That is
+ * an address which discovery has `found`, or else the one that shares the longest prefix with such an
+ * address.
  */
 export function ownHostAmong(
   found: readonly string[],
@@ -31,8 +32,9 @@ export function ownHostAmong(
 }
 
 /**
- * Where an instance tries to listen unless it is told, in order. If discovery does not name one port for all
- * machines, these are the addresses of this machine that it finds.
+ * Returns the addresses at which an instance without the option `listen` tries to listen, in order. Unless
+ * discovery names one port for all machines, these are the discovered addresses that belong to this
+ * machine.
  */
 export async function defaultPlaces(
   discovery: Pick<Discovery, "port" | "isLoopback" | "find">,
@@ -54,8 +56,8 @@ export async function defaultPlaces(
 }
 
 /**
- * Throws `invalid_options` if an instance would listen at all addresses of a machine that does not list them.
- * It could not tell the others where to reach it.
+ * Throws `invalid_options` if an instance would listen at a wildcard but may not list the addresses of its
+ * machine. It would have no address to announce.
  */
 export function checkOwnHostKnown(places: readonly Address[]): void {
   if (!places.some(({ host }) => isWildcard(host)) || networkInterfaces() !== undefined) return;

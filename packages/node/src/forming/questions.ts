@@ -1,4 +1,4 @@
-// One question to an instance takes one connection, which begins with a `call` frame instead of a hello.
+// Each question to an instance has its own connection, which begins with a `call` frame instead of a hello.
 import type { LookupFunction, Socket } from "node:net";
 import { RaftError } from "@quorate/core";
 import { formingTimes, instanceMessageBytesMax } from "@quorate/forming";
@@ -18,18 +18,18 @@ import { readRefusal } from "../network/handshake.ts";
 import { systemCode } from "../system/system-code.ts";
 import type { PeerTls } from "../tls/peers.ts";
 
-/** The longest frame of a question or an answer, in bytes. */
+/** The maximum length of the frame of a question or an answer, in bytes. */
 export const questionFrameBytesMax: number = instanceMessageBytesMax + 1024;
 
-/** How an instance connects to others. */
+/** What an instance needs in order to connect to others. */
 export interface Asker {
   readonly tls: PeerTls | undefined;
   readonly lookup: LookupFunction;
-  /** The connections of its questions, while they last. */
+  /** The connections of the questions that are still open. */
   readonly sockets: Set<Socket>;
 }
 
-/** See `Endpoint.ask`. */
+/** Sends one question over a new connection. Resolves and rejects as `Endpoint.ask` describes. */
 export function ask(
   asker: Asker,
   address: string,
@@ -87,7 +87,9 @@ export function ask(
   });
 }
 
-/** Answers the question in `frame`, and ends the connection. Never rejects for what the caller has sent. */
+/**
+ * Answers the question in `frame`, and ends the connection. A malformed question is answered with an error.
+ */
 export async function answer(
   socket: Socket,
   frame: Frame,

@@ -5,22 +5,25 @@ import { processWide } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 
-/** An instance, as far as the end of its process concerns it. Nothing here rejects. */
+/** What the signal handlers need from an instance. None of its methods rejects. */
 export interface Leaver {
-  /** Gives up its seat. */
+  /** Hands over the instance's vote. */
   leave(): Promise<void>;
-  /** The same, for a process that ends right afterwards. */
+  /** Hands over the vote and stops the instance's work, for a process that ends right afterwards. */
   finish(): Promise<void>;
   close(): Promise<void>;
-  /** Whether the application has it, and so can close it. */
+  /** Whether the instance has joined. Only then does the application have a replica that it can close. */
   hasJoined(): boolean;
 }
 
 const signals = ["SIGTERM", "SIGINT"] as const;
-/** How long a process that was told to end waits for a join, or after a second signal for anything. */
+/** How long a signalled process waits for an instance to join, or after a second signal, to leave. */
 const graceMs = 1000;
 
-/** All copies of the library share the listeners, or each would take the others' for the application's. */
+/**
+ * All copies of the library share one set of listeners. Otherwise each would mistake the listeners of the
+ * others for handlers of the application.
+ */
 const shared = processWide("leaving", () => ({
   leavers: new Set<Leaver>(),
   signalCount: 0,
@@ -36,7 +39,8 @@ export function leaveAtSignals(leaver: Leaver): () => void {
   if (!isMainThread) return () => {};
   if (shared.leavers.size === 0) {
     shared.signalCount = 0;
-    // First in line, since a handler that was added with `once` is gone by the time that it runs.
+    // This listener must run first to count the application's handlers: one added with `once` is gone
+    // later.
     for (const signal of signals) process.prependListener(signal, shared.onSignal);
     cluster.worker?.prependListener("disconnect", shared.onDisconnect);
   }
@@ -53,9 +57,10 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
     return drain();
   }
   const leaving = finishAll();
-  // A further signal ends the process at once. Not in this turn, in which passive listeners count the others.
+  // Without the listeners, a further signal ends the process at once. They stay for this turn, in which
+  // passive listeners check whether they are alone.
   setImmediate(unlisten);
-  // A handler that has removed itself may have sent this one, at once.
+  // A second signal still gets a grace period: a handler may have removed itself and sent it right away.
   await (shared.signalCount > 1 ? new Scope(new NodeClock()).within(graceMs, leaving) : leaving);
   unlisten();
   process.kill(process.pid, signal);
@@ -68,8 +73,8 @@ function finishAll(): Promise<unknown> {
 }
 
 /**
- * The handler of Next.js ends with `process.exit`, and lets an application close nothing before. So that one
- * call waits for the seats: to the group, the process would otherwise have been killed.
+ * Makes the next `process.exit` wait until the instances have left. The signal handler of Next.js ends with
+ * that call, and lets an application close nothing before it. To the group, that would look like a crash.
  */
 function finishBeforeExit(): void {
   const exit = process.exit.bind(process);
@@ -80,14 +85,19 @@ function finishBeforeExit(): void {
   });
 }
 
-/** By now the worker's servers have closed, and it would end if it were not for its instances. */
+/**
+ * Handles the disconnection of a cluster worker. Its servers have closed, so only instances keep it alive.
+ */
 function onDisconnect(): void {
   const ownCount = cluster.worker?.listenerCount("disconnect") ?? 0;
   if (ownCount + process.listenerCount("disconnect") > 1) drain();
   else for (const leaver of shared.leavers) void leaver.close();
 }
 
-/** The application ends by itself, but cannot close an instance that is still looking for its group. */
+/**
+ * Lets the instances leave while the application shuts down by itself. An instance that has not joined is
+ * closed here, since the application has no way to close it.
+ */
 function drain(): void {
   for (const leaver of shared.leavers) {
     void leaver.leave();
@@ -100,7 +110,7 @@ function unlisten(): void {
   cluster.worker?.off("disconnect", shared.onDisconnect);
 }
 
-/** The listeners of the package signal-exit 3 and 4, which end the process only if they are alone. */
+/** Counts the listeners of the package signal-exit 3 and 4, which end the process only if they are alone. */
 function passiveListenerCount(): number {
   const emitters: unknown[] = [
     Reflect.get(process, "__signal_exit_emitter__"),

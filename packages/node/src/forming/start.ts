@@ -96,14 +96,14 @@ export type InstanceStartOptions<Query, Answer> = DiscoverOptions &
 /** An instance that has begun to look for its group. */
 export interface StartedInstance<Query, Answer> {
   readonly instance: Instance<Query, Answer>;
-  /** The folder that it has locked. One of a local group may exchange it for another. */
+  /** The folder that the instance has locked. In a local group, it may be exchanged for another. */
   readonly dataDir: string;
 }
 
 /**
  * Starts an instance in this process, and resolves without waiting for a group. Rejects with
- * `invalid_options`, `locked`, `aborted` or `storage_failed`; for the rest, see `Instance.joined`. A caller
- * that logs findings itself turns `warnsOfFindings` off.
+ * `invalid_options`, `locked`, `aborted` or `storage_failed`; later failures reject `Instance.joined`. A
+ * caller that logs findings itself turns `warnsOfFindings` off.
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
@@ -220,7 +220,9 @@ function newInstance<Query, Answer>(
   return instance;
 }
 
-/** The directory tells whether there is a group, so one process is enough to found it. */
+/**
+ * Returns the options for a local group. One process may found it, since the directory shows if one exists.
+ */
 function localOptions(
   { expect = 1, mayFound = true }: FormingOptions,
   pool: LocalPool,
@@ -231,7 +233,10 @@ function localOptions(
   return { pool, expect, mayFound: isAsked ? mayFoundHere : mayFound };
 }
 
-/** What was made of the options. A local group has no discovery, but a pool for its home. */
+/**
+ * What `startInstance` has derived from the options. A local group has no discovery, and its home is a
+ * pool.
+ */
 interface Prepared {
   readonly discovery: Discovery | undefined;
   readonly tls: PeerTlsOptions | undefined;
@@ -260,7 +265,8 @@ async function endpointOf(
       ...connections,
       frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, raft),
     },
-    // Where addresses are used again, refusals are usual. Those that last are told as what it waits for.
+    // Refusals are normal where addresses are reused. If one lasts, the instance warns of the resulting
+    // wait.
     onRefused: options.onRefused ?? (() => {}),
   });
   return endpoint;
@@ -274,7 +280,9 @@ function reachable(advertise: string): Address {
   );
 }
 
-/** Undefined if it does without, or takes the secret of a local group. */
+/**
+ * Returns the TLS options, or undefined if the instance is `insecure` or uses the secret of a local group.
+ */
 function tlsOf({
   secret,
   tls,

@@ -4,8 +4,8 @@ import type { Discover } from "./discovery.ts";
 import type { DiscoverOptions } from "./start.ts";
 
 /**
- * What the variables of a process say about a group that forms itself; undefined if there is no way to
- * `discover`. `valueOf` takes a name without `QUORATE_`. Throws `invalid_options`.
+ * Reads the options of a group that forms itself from environment variables. Returns undefined if there is
+ * nothing to `discover`. `valueOf` takes a name without `QUORATE_`. Throws `invalid_options`.
  */
 export function discoverOptionsIn(
   valueOf: (name: VariableName) => string | undefined,
