@@ -46,8 +46,19 @@ export const coinedWords: readonly Synonym[] = [
   coined("reel|footage|camera", "recording, recorder"),
   coined("agenda", "event queue"),
   coined("chronicle", "ghost state"),
-  // In a group that forms itself, a seat is a voter's place, as in a parliament.
-  coined("seat|seating", "host or member", /^examples\/|box-office|forming|sim\/src\/.*:seats?$/),
+  coined("seat|seated|seating", "voter, member or host", /^examples\/|box-office|^packages\/sim\//),
+  coined("standby", "learner"),
+  // The released status of an instance has the phase `stranded`.
+  coined("stranded", "leaderless", /(instance\.ts|forming-cards\.tsx):stranded$/),
+  coined("sighting", "probe result"),
+  // On the wire, the announcement of an instance is in the field `card`.
+  { name: /Card|^cards/, instead: "announcement", folder: "packages/forming/" },
+  { name: /^standing|Standing/, instead: "membership", folder: "packages/forming/" },
+  {
+    name: /^(look|tell|hear)([A-Z]|$)/,
+    instead: "poll, emit, receive",
+    folder: "packages/forming/src/",
+  },
   { name: /^(disk|memory)Room/i, instead: "disk guard, memory guard" },
   { name: /^Pace$/, instead: "send rate or time slicer" },
 ];
