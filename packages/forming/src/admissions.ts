@@ -48,8 +48,8 @@ export class Admissions {
     let count = view.members.length;
     for (const [address, reply] of this.#waiting) {
       const holder = view.members.find((member) => member.address === address);
-      if (seen.some(({ id, isResponsive }) => id === holder?.id && isResponsive))
-        reply(taken(address));
+      const isTaken = seen.some(({ id, isResponsive }) => id === holder?.id && isResponsive);
+      if (isTaken) reply(taken(address));
       else if (holder?.role !== "learner" && ++count > instanceCountMax) reply(full());
       else joiners.set(address, reply);
     }

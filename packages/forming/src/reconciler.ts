@@ -85,12 +85,14 @@ export class Reconciler<Query, Reply> {
     const question = decodeQuestion(bytes);
     // Before the first discovery, the announcement might give an address that nobody can reach.
     if (!prober.hasDiscovered) throw new RaftError("deadline_exceeded", "it is starting");
-    if (question.card.clusterId !== options.clusterId)
+    if (question.card.clusterId !== options.clusterId) {
       return encodeMessage({ card: own.announcement });
+    }
     if (!this.#mayBeStale(question.card)) prober.receive(question.card);
     const result = await this.#resultOf(question);
-    if (!(result instanceof RaftError))
+    if (!(result instanceof RaftError)) {
       return encodeMessage({ card: own.announcement, id: result });
+    }
     return encodeMessage({
       card: own.announcement,
       refusal: { code: result.code, reason: result.reason },

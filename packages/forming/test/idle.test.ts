@@ -31,7 +31,7 @@ async function idleGroup() {
   return { world, all, leader, followers, learners, timerCounts };
 }
 
-test("an idle group sends and wakes seldom, finds no trouble in that, and replaces a voter at once", async () => {
+test("an idle group sends and wakes seldom, has no findings, and replaces a voter at once", async () => {
   const { world, all, leader, followers, learners, timerCounts } = await idleGroup();
   const counts = (): number[] =>
     [leader, at(followers, 0), at(learners, 0)].flatMap((one) => {

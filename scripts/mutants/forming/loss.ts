@@ -13,8 +13,8 @@ export const lossMutants: readonly Mutant[] = [
     patches: [
       patch(
         "rules/view",
-        'probe.kind === "answered" ? [probe.announcement]',
-        'probe.kind === "answered" && !(probe.announcement.member?.leaderlessMs > 1000) ? [probe.announcement]',
+        '"answered" ? [probe.announcement]',
+        '"answered" && !(probe.announcement.member?.leaderlessMs > 1000) ? [probe.announcement]',
       ),
     ],
     why: "Empty instances found a group beside the survivor of one that has no leader.",

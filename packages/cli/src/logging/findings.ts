@@ -12,7 +12,10 @@ import type { Logger } from "pino";
 /** How often to check for findings, in milliseconds. */
 const pollMs = 1_000;
 
-/** A finding counts as present, or as absent, from the second poll in a row: one may show a passing moment. */
+/**
+ * A finding counts as present, or as absent, from the second poll in a row: one may show a passing
+ * moment.
+ */
 const streakAlerts: AlertOptions = {
   afterCount: 2,
   clearsAfterMs: 2 * pollMs,

@@ -70,7 +70,10 @@ export class Reports {
     this.#succeededAt.set(job, this.#platform.clock.now());
   }
 
-  /** Gives advice, once for all jobs. It goes to the store's `onError` and not the job's, since no run has failed. */
+  /**
+   * Gives advice, once for all jobs. It goes to the store's `onError` and not the job's, since no run has
+   * failed.
+   */
   warn({ name }: JobSettings, warning: string): void {
     if (!this.#advice.note(warning)) return;
     this.#platform.warn?.(new RaftError("invalid_argument", `job ${shown(name)}: ${warning}`));

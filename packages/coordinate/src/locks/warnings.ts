@@ -50,7 +50,10 @@ export class Warnings {
     this.#warn(message);
   }
 
-  /** Warns if a call stays without a key in the store, until the timer is cancelled. All calls share one alert. */
+  /**
+   * Warns if a call stays without a key in the store, until the timer is cancelled. All calls share one
+   * alert.
+   */
   unlessPlaced(subject: string, progress: ClaimProgress): Timer {
     const { clock } = this.#platform;
     let missCount = 0;

@@ -140,9 +140,9 @@ function leaderlessIn(view: View): Wait | undefined {
   return waitFor(
     "leaderless",
     5000,
-    `${leaderless.address} belongs to the group ${shortOrigin(leaderless.member.origin)}, which has no leader, ` +
-      "so this instance can neither join nor found one. Bring back a majority of its voters; or accept " +
-      "a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
+    `${leaderless.address} belongs to the group ${shortOrigin(leaderless.member.origin)}, ` +
+      "which has no leader, so this instance can neither join nor found one. Bring back a majority of " +
+      "its voters; or accept a loss of writes, and start an instance with QUORATE_ON_LOSS=continue",
   );
 }
 

@@ -121,7 +121,7 @@ test.each<[string | undefined, Seeker, (Announcement | ProbeResult)[]]>([
   expect(objection).toEqual(expected && expect.stringContaining(expected));
 });
 
-const told = member("m", {}, true);
+const willing = member("m", {}, true);
 const ahead = member("x", { last: { term: 3, index: 5 } });
 
 test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
@@ -130,7 +130,7 @@ test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
   ["wait: stranger unauthenticated", led("m", ours), [stranger]],
   ["stay", member("m", { leader: "x" }), [stranger]],
   ["join x", led("m", ours), [led("x", older)]],
-  ["join y", told, [led("x", continued), led("y", ours)]],
+  ["join y", willing, [led("x", continued), led("y", ours)]],
   ["discard", member("m", { last: nothing }, true), []],
   ["discard", member("m", { last: nothing }), [member("x", { id: 4 }), silent("y", 30_000)]],
   ["wait: unfinished", member("m", { last: nothing, leaderlessMs: 6000 }), []],
@@ -144,12 +144,12 @@ test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
   ["join x", member("m", { leaderlessMs: times.leaderless }), [led("x", continued)]],
   ["wait: beside", member("m", { leaderlessMs: 0 }), [led("x", continued)]],
   ["wait: no-majority", member("m", { leaderlessMs: lossWaitMs - 1 }, true), []],
-  ["continue", told, [refused, silent("x", times.silentCandidate)]],
+  ["continue", willing, [refused, silent("x", times.silentCandidate)]],
   ["continue", member("m"), [empty("a", { continues: true })]],
-  ["join x", told, [led("x", younger)]],
-  ["wait: better", told, [ahead]],
+  ["join x", willing, [led("x", younger)]],
+  ["wait: better", willing, [ahead]],
   // The silent candidate may have the best log, and a blocked event loop.
-  ["wait: silent", told, [silent("x", 4000)]],
+  ["wait: silent", willing, [silent("x", 4000)]],
 ])("a member (%#): %s", (expected, own, seen) => {
   expect(textOf(stepOfMember(own, lossWaitMs, viewOf(seen)))).toBe(expected);
 });

@@ -13,10 +13,16 @@ import {
 import type { RefusedConnection } from "../network/handshake.ts";
 import { GuestClock } from "../system/clock.ts";
 
-/** How often the status is polled. Time is counted in polls, so it stands still while the process is paused. */
+/**
+ * How often the status is polled. Time is counted in polls, so it stands still while the process is
+ * paused.
+ */
 const pollMs = 1000;
 
-/** After this many seconds without an event or an alert, the status is polled only once in as many seconds. */
+/**
+ * After this many seconds without an event or an alert, the status is polled only once in as many
+ * seconds.
+ */
 const calmPolls = 10;
 
 /** A finding must show in consecutive polls. Once it was warned of, it may flicker without a new warning. */

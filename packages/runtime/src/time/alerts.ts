@@ -50,14 +50,15 @@ export interface Alert {
 
 /**
  * Decides when to warn, so that a condition that lasts or recurs does not flood the user. The caller notes a
- * condition under a key whenever it shows, and warns if `note` returns true. Each key is in one of three states:
+ * condition under a key whenever it shows, and warns if `note` returns true. No timer is set. Each key is in
+ * one of three states:
  *
  * - **clear:** nothing is remembered. A note makes the alert pending.
- * - **pending:** the condition may still be harmless. The note that satisfies both `afterCount` and `afterMs`,
- *   which may be the first, makes the alert fire.
+ * - **pending:** the condition may still be harmless. The note that satisfies both `afterCount` and
+ *   `afterMs`, which may be the first, makes the alert fire.
  * - **firing:** the user has been warned. Beyond `warningCountMax`, further notes only keep the alert alive.
  *
- * A pending or firing alert becomes clear when its rule says so, or when the caller clears it. No timer is set.
+ * A pending or firing alert becomes clear when its rule says so, or when the caller clears it.
  */
 export class Alerts<Key = string> {
   readonly #options: AlertOptions;
@@ -85,7 +86,10 @@ export class Alerts<Key = string> {
     return this.#alerts.get(key);
   }
 
-  /** Notes that the condition `key` holds, and returns whether to warn. `overrides` apply to this note only. */
+  /**
+   * Notes that the condition `key` holds, and returns whether to warn. `overrides` apply to this note
+   * only.
+   */
   note(key: Key, overrides?: AlertRule): boolean {
     const rule = overrides === undefined ? this.#options : { ...this.#options, ...overrides };
     const { afterCount = 1, afterMs = 0, gapMsMax = Infinity, warningCountMax = 1 } = rule;

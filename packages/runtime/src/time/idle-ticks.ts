@@ -17,9 +17,9 @@ export type TickedNode = Pick<
  * When a member of a group that forms itself takes its ticks. To wake up is most of what an idle process
  * costs, so a leader, and a learner of a large group, then take several at a time.
  *
- * Such a learner gets a heartbeat only once in `idleLearnerTimeouts`, and would give up its leader in between.
- * So its core gets no ticks for that long after each. A candidate that asks for its vote ends this: a change
- * that it has not heard of may have made it a voter.
+ * Such a learner gets a heartbeat only once in `idleLearnerTimeouts`, and would give up its leader in
+ * between. So its core gets no ticks for that long after each. A candidate that asks for its vote ends
+ * this: a change that it has not heard of may have made it a voter.
  */
 export class IdleTicks implements TickSchedule {
   readonly #options: TickOptions;
