@@ -5,7 +5,7 @@ import type { StorePlatform } from "../front/platform.ts";
 
 /** How long a mirror counts as current after it was last found to be, in milliseconds. */
 const currentMs = 10_000;
-/** How long a mirror that has grown too large is left alone, in milliseconds: each try reads up to its limit. */
+/** How long a mirror that is too large is left alone, in milliseconds: each try reads up to its limit. */
 const tooLargeMs = 30_000;
 /** How many keys that are left out at one time get a warning each. */
 const warnedKeyCountMax = 5;
