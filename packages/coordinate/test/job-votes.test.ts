@@ -181,3 +181,19 @@ test("a process that only finishes its run does not keep its expression in force
   await until(3.2);
   expect(seconds()).toEqual([1, 1.5, 3]);
 });
+
+test("votes that have changed the expression once do not overrule processes that start later", async () => {
+  const { members, open, start, until } = await world(lasting);
+  const crons: string[] = [];
+  const mirror = await members.done(open().store.as("bytes").mirror("_quorate/jobs/%C3%A9%2Fjob/"));
+  mirror.onChange(() => {
+    const [, cron = ""] = /"cron":"(\d+)"/.exec(new TextDecoder().decode(mirror.get(""))) ?? [];
+    if (cron !== crons.at(-1)) crons.push(cron);
+  });
+  await crash({ start, until }, 0.5);
+  start(0, "1500").callMs = 20;
+  await members.until(() => crons.includes("1500"));
+  for (const later of [start(), start()]) later.callMs = 20;
+  await until(5);
+  expect(crons).toEqual(["1000", "1500", "1000"]);
+});

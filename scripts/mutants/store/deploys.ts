@@ -111,7 +111,8 @@ export const deployMutants: readonly Mutant[] = [
     id: "K35-old-votes-overrule-again",
     rows: ["K35"],
     property: "AVAIL",
-    ...deployed,
+    level: "unit",
+    tests: ["packages/coordinate/test/job-votes.test.ts"],
     patches: [
       { file: `${jobs}/participant.ts`, find: "plan.overrules === true", replace: "false" },
     ],
