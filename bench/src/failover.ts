@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
-import { ProcessGroup, withGroup } from "./process-group.ts";
+import { ReplicaGroup, withGroup } from "./replica-group.ts";
 import { inSteps } from "./progress.ts";
 import { Samples } from "./samples.ts";
 
@@ -29,8 +29,8 @@ export async function measureFailover(dir: string, count: number): Promise<Figur
     [3, ["killed", "vanished", "closed"]],
     [5, ["killed"]],
   ] as const)) {
-    const start = (groupDir: string): Promise<ProcessGroup> =>
-      ProcessGroup.start(voters, groupDir, tickMs);
+    const start = (groupDir: string): Promise<ReplicaGroup> =>
+      ReplicaGroup.start(voters, groupDir, tickMs);
     await withGroup(dir, start, async (group) => {
       for (const loss of losses) {
         const times: number[] = [];
@@ -46,7 +46,7 @@ export async function measureFailover(dir: string, count: number): Promise<Figur
  * Takes the leader from a group, and returns the time until the next one has committed a write, in
  * milliseconds. Then brings the old one back.
  */
-export async function failOver(group: ProcessGroup, loss: Loss): Promise<number> {
+export async function failOver(group: ReplicaGroup, loss: Loss): Promise<number> {
   await group.leader();
   await delay(restMs);
   const besides = await group.leader();
@@ -68,7 +68,7 @@ export async function failOver(group: ProcessGroup, loss: Loss): Promise<number>
   return atMs - start;
 }
 
-async function lose(group: ProcessGroup, leader: number, loss: Loss): Promise<void> {
+async function lose(group: ReplicaGroup, leader: number, loss: Loss): Promise<void> {
   if (loss === "killed") await group.kill(leader);
   else if (loss === "vanished") await group.vanish(leader);
   else await group.ask(leader, { kind: "close" }, "closed");

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { ProcessGroup } from "./process-group.ts";
+import type { ReplicaGroup } from "./replica-group.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 
 const writes = 100;
@@ -16,7 +16,7 @@ export function firstWritesName(voters: number): string {
  * The first writes of `group`, which must be new, by a single client. Hardly any code is compiled yet, as in
  * an application that seldom writes.
  */
-export async function firstWrites(group: ProcessGroup): Promise<LoadResult> {
+export async function firstWrites(group: ReplicaGroup): Promise<LoadResult> {
   await delay(startMs);
   const command = { kind: "load", clients: 1, bytes, writes, seconds: 60 } as const;
   return (await group.ask(await group.leader(), command, "load")).result;

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import type { Figure } from "./figure.ts";
-import { ProcessGroup } from "./process-group.ts";
+import { ReplicaGroup } from "./replica-group.ts";
 import { inSteps } from "./progress.ts";
 import type { RecorderLoad } from "./recorder-worker.ts";
 import type { ReplicaSettings } from "./replica-protocol.ts";
@@ -69,10 +69,10 @@ export async function measureWholeOverheads(dir: string, effort: Effort): Promis
 
 async function measureWhole(overhead: Overhead, dir: string, effort: Effort): Promise<Figure[]> {
   const groupDir = mkdtempSync(join(dir, "overhead-"));
-  const groups: ProcessGroup[] = [];
+  const groups: ReplicaGroup[] = [];
   try {
     for (const kind of ["on", "off"] as const) {
-      groups.push(await ProcessGroup.start(3, join(groupDir, kind), 20, overhead[kind]));
+      groups.push(await ReplicaGroup.start(3, join(groupDir, kind), 20, overhead[kind]));
     }
     const figures: Figure[] = [];
     for (const [clients, bytes] of [
@@ -92,7 +92,7 @@ async function measureWhole(overhead: Overhead, dir: string, effort: Effort): Pr
 
 /** Entries per second of each group, in each of several rounds; the order changes every time. */
 async function ratesInTurns(
-  groups: readonly ProcessGroup[],
+  groups: readonly ReplicaGroup[],
   load: { readonly clients: number; readonly bytes: number; readonly effort: Effort },
 ): Promise<number[][]> {
   const { clients, bytes, effort } = load;

@@ -1,6 +1,6 @@
 import type { Term } from "@quorate/core";
 import { endOf, type EntryRun, extendLog } from "./prepared-log.ts";
-import type { ProcessGroup } from "./process-group.ts";
+import type { ReplicaGroup } from "./replica-group.ts";
 
 /** What to append to the log of one replica. */
 export interface Tail {
@@ -14,7 +14,7 @@ export interface Tail {
  * on which all of them agree. Returns the index after which the tails start.
  */
 export async function extendLogs(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   tailOf: (id: number, term: Term) => Tail | undefined,
 ): Promise<number> {
   await group.settled();

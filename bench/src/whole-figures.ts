@@ -6,7 +6,7 @@ import {
   measureLoneWriteFloor,
   measureRoundTrip,
 } from "./floors.ts";
-import { ProcessGroup, withGroup } from "./process-group.ts";
+import { ReplicaGroup, withGroup } from "./replica-group.ts";
 import { inSteps } from "./progress.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
@@ -27,8 +27,8 @@ const defaultTickMs = 100;
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
   const figures = await measureFirstWrites(dir, effort);
   for (const voters of inSteps([3, 5, 7])) {
-    const start = (groupDir: string): Promise<ProcessGroup> =>
-      ProcessGroup.start(voters, groupDir, tickMs);
+    const start = (groupDir: string): Promise<ReplicaGroup> =>
+      ReplicaGroup.start(voters, groupDir, tickMs);
     await withGroup(dir, start, async (group) => {
       figures.push(...(await measureLoneWrite(group, voters, dir, effort)));
       figures.push(...(await measureSaturated(group, voters, dir, effort)));
@@ -41,7 +41,7 @@ export async function measureWhole(dir: string, effort: Effort): Promise<Figure[
  * One client, from proposal to commit, compared with one data sync and one round trip at about the same time.
  */
 async function measureLoneWrite(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   voters: number,
   dir: string,
   effort: Effort,
@@ -64,8 +64,8 @@ async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]
   const loads: LoadResult[] = [];
   const floors: number[] = [];
   for (let round = 0; round < effort.rounds; round++) {
-    const start = (groupDir: string): Promise<ProcessGroup> =>
-      ProcessGroup.start(voters, groupDir, defaultTickMs);
+    const start = (groupDir: string): Promise<ReplicaGroup> =>
+      ReplicaGroup.start(voters, groupDir, defaultTickMs);
     await withGroup(dir, start, async (group) => {
       loads.push(await firstWrites(group));
       floors.push(await measureLoneWriteFloor(dir));
@@ -100,7 +100,7 @@ function latencyFigures(
 
 /** Many clients in the leader's process, each of which waits for its answer before it writes again. */
 async function measureSaturated(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   voters: number,
   dir: string,
   effort: Effort,
@@ -146,7 +146,7 @@ async function measureSaturated(
 
 /** Runs a load on `leader`, a member of `group`. */
 export async function loadOnce(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   id: number,
   load: { clients: number; bytes: number; writes: number; seconds: number },
 ): Promise<LoadResult> {

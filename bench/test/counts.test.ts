@@ -7,7 +7,7 @@ import { coreAllocations } from "../src/counts/core-allocations.ts";
 import { countLoneHeap } from "../src/counts/heap-counts.ts";
 import { launchUncollected } from "../src/counts/replica-counts.ts";
 import { measureMessages } from "../src/messages.ts";
-import { ProcessGroup } from "../src/process-group.ts";
+import { ReplicaGroup } from "../src/replica-group.ts";
 import { LocalGroup } from "./local-group.ts";
 
 /**
@@ -42,7 +42,7 @@ describe("the core", () => {
 longTest("a replica in a process of its own allocates little for a lone write", async () => {
   const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const group = await ProcessGroup.launch(launchUncollected, 3, dir);
+  const group = await ReplicaGroup.launch(launchUncollected, 3, dir);
   onTestFinished(() => group.close());
   const { leader, follower } = await countLoneHeap(group);
   expect(Math.min(leader, follower)).toBeGreaterThan(0);

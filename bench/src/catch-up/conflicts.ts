@@ -1,7 +1,7 @@
 import type { Figure } from "../figure.ts";
 import { measureRoundTrip } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
-import { ProcessGroup, withGroup } from "../process-group.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import { heardMsOf } from "./lagging-follower.ts";
 
 const tickMs = 100;
@@ -13,8 +13,8 @@ const bytes = 16;
  * None of these entries matches, and no hint rules out more than one term.
  */
 export async function measureConflicts(parent: string, terms: number): Promise<Figure> {
-  const start = (dir: string): Promise<ProcessGroup> =>
-    ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+  const start = (dir: string): Promise<ReplicaGroup> =>
+    ReplicaGroup.start(3, dir, tickMs, { keepsLog: true });
   return withGroup(parent, start, async (group) => {
     const seconds = await agree(group, terms);
     const roundTrip = await measureRoundTrip(200);
@@ -33,7 +33,7 @@ export async function measureConflicts(parent: string, terms: number): Promise<F
 }
 
 /** The time from the leader's first message to the follower until their logs agree, in seconds. */
-async function agree(group: ProcessGroup, terms: number): Promise<number> {
+async function agree(group: ReplicaGroup, terms: number): Promise<number> {
   const [follower, ...others] = group.ids;
   if (follower === undefined) throw new Error("the group is empty");
   await extendLogs(group, (id, term) => {

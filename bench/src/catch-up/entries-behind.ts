@@ -2,7 +2,7 @@ import { type Figure, short } from "../figure.ts";
 import { measureDiskBandwidth, measureLoopbackBandwidth } from "../floors.ts";
 import { extendLogs } from "../prepared-group.ts";
 import { type EntryRun, logBytesOf } from "../prepared-log.ts";
-import { ProcessGroup, withGroup } from "../process-group.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import { Samples } from "../samples.ts";
 import { measureCodec } from "./codec-floor.ts";
 import { type CatchUp, catchUp } from "./lagging-follower.ts";
@@ -35,8 +35,8 @@ const warmUpWrites = 5000;
 
 /** Three replicas in separate processes: one was away while `gap` was written, and comes back. */
 export async function measureGap(parent: string, gap: Gap): Promise<readonly Figure[]> {
-  const start = (dir: string): Promise<ProcessGroup> =>
-    ProcessGroup.start(3, dir, tickMs, { keepsLog: true });
+  const start = (dir: string): Promise<ReplicaGroup> =>
+    ReplicaGroup.start(3, dir, tickMs, { keepsLog: true });
   return withGroup(parent, start, async (group) => {
     const results = gap.prepared ? [await prepared(group, gap)] : await proposed(group, gap);
     return await figuresOf(parent, gap, results);
@@ -49,7 +49,7 @@ interface Result extends CatchUp {
 }
 
 /** The follower is away while clients write, once per round. */
-async function proposed(group: ProcessGroup, gap: Gap): Promise<readonly Result[]> {
+async function proposed(group: ReplicaGroup, gap: Gap): Promise<readonly Result[]> {
   const { count, bytes, rounds } = gap;
   const leader = await group.leader();
   const load = { kind: "load", clients: 256, bytes, seconds: 600 } as const;
@@ -69,7 +69,7 @@ async function proposed(group: ProcessGroup, gap: Gap): Promise<readonly Result[
 }
 
 /** The logs of two replicas are extended while nothing is running, as if by the previous leader. */
-async function prepared(group: ProcessGroup, { count, bytes }: Gap): Promise<Result> {
+async function prepared(group: ReplicaGroup, { count, bytes }: Gap): Promise<Result> {
   const [follower, ...others] = group.ids;
   if (follower === undefined) throw new Error("the group is empty");
   let stretch: EntryRun = { term: 1, count, bytes };

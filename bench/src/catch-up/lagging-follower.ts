@@ -1,5 +1,5 @@
 import { forgetPeak, peakBytesOf, residentBytesOf } from "../process-memory.ts";
-import type { ProcessGroup } from "../process-group.ts";
+import type { ReplicaGroup } from "../replica-group.ts";
 
 /** How a follower that was away has caught up. */
 export interface CatchUp {
@@ -22,7 +22,7 @@ export interface CatchUp {
  * between attempts to connect. The time includes any part of its own log that the follower replays.
  */
 export async function catchUp(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   leader: number,
   follower: number,
   index: number,
@@ -52,17 +52,17 @@ export async function catchUp(
 }
 
 /** When `event` last happened to replica `id`, in milliseconds since 1970. */
-export async function lastMsOf(group: ProcessGroup, id: number, event: string): Promise<number> {
+export async function lastMsOf(group: ReplicaGroup, id: number, event: string): Promise<number> {
   return (await timesMsOf(group, id, event)).at(-1) ?? Number.NaN;
 }
 
 /** When replica `id` first heard from a leader since its last start, in milliseconds since 1970. */
-export async function heardMsOf(group: ProcessGroup, id: number): Promise<number> {
+export async function heardMsOf(group: ReplicaGroup, id: number): Promise<number> {
   return (await timesMsOf(group, id, "leader-changed"))[0] ?? Number.NaN;
 }
 
 async function timesMsOf(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   id: number,
   event: string,
 ): Promise<readonly number[]> {

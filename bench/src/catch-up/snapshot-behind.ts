@@ -1,7 +1,7 @@
 import type { Figure } from "../figure.ts";
 import { measureDiskBandwidth, measureLoopbackBandwidth, measureReadBandwidth } from "../floors.ts";
 import { forgetPeak, peakBytesOf, residentBytesOf } from "../process-memory.ts";
-import { ProcessGroup, withGroup } from "../process-group.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import { lastMsOf } from "./lagging-follower.ts";
 
@@ -41,8 +41,8 @@ interface Stream {
 /** A follower that needs a snapshot, because the others compacted their logs while it was away. */
 export async function measureSnapshotGap(parent: string, gap: SnapshotGap): Promise<Figure[]> {
   const { bytes, kind, bytesPerSecond } = gap;
-  const start = (dir: string): Promise<ProcessGroup> =>
-    ProcessGroup.start(3, dir, tickMs, {
+  const start = (dir: string): Promise<ReplicaGroup> =>
+    ReplicaGroup.start(3, dir, tickMs, {
       state: { kind, bytes },
       snapshots: {
         snapshotTailCount: 0,
@@ -56,7 +56,7 @@ export async function measureSnapshotGap(parent: string, gap: SnapshotGap): Prom
   return figuresOf(parent, gap, stream);
 }
 
-async function watchStream(group: ProcessGroup): Promise<Stream> {
+async function watchStream(group: ReplicaGroup): Promise<Stream> {
   const leader = await group.leader();
   const follower = group.ids.find((id) => id !== leader) ?? leader;
   await group.settled();
@@ -88,7 +88,7 @@ async function watchStream(group: ProcessGroup): Promise<Stream> {
 
 /** One client that waits for each answer, for as long as `limits` allow. */
 async function loneWrites(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   id: number,
   limits: { writes?: number; seconds?: number; until?: string },
 ): Promise<LoadResult> {

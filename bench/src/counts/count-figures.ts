@@ -1,7 +1,7 @@
 import { fork } from "node:child_process";
 import type { Figure } from "../figure.ts";
 import { inSteps } from "../progress.ts";
-import { type ProcessGroup, withGroup } from "../process-group.ts";
+import { type ReplicaGroup, withGroup } from "../replica-group.ts";
 import type { Allocations } from "./allocation-meter.ts";
 import type { CoreSetting } from "./core-allocations.ts";
 import type { Counted } from "./counted.ts";
@@ -48,7 +48,7 @@ function load(clients: number, bytes: number, writes: number): CountedLoad {
   return { clients, bytes, writes };
 }
 
-async function memoryFigures(group: ProcessGroup): Promise<readonly Figure[]> {
+async function memoryFigures(group: ReplicaGroup): Promise<readonly Figure[]> {
   const { leader, follower } = await countLogMemory(group, 300_000);
   const common = { group: "counts", unit: "bytes", better: "less" } as const;
   return [
@@ -58,7 +58,7 @@ async function memoryFigures(group: ProcessGroup): Promise<readonly Figure[]> {
 }
 
 /** Everything except allocations, for the same writes by an increasing number of clients. */
-async function loadFigures(group: ProcessGroup, rounds: number): Promise<Figure[]> {
+async function loadFigures(group: ReplicaGroup, rounds: number): Promise<Figure[]> {
   const figures: Figure[] = [];
   for (const clients of inSteps([1, 64, 256, 1024], 0.3, 0.8)) {
     const writes = clients === 1 ? 200 : clients * 40;
@@ -88,7 +88,7 @@ async function loadFigures(group: ProcessGroup, rounds: number): Promise<Figure[
 type Rounds = readonly Counted<ReplicaCounts>[];
 
 async function countRounds(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   counted: CountedLoad,
   rounds: number,
 ): Promise<Rounds> {

@@ -1,4 +1,4 @@
-import type { ProcessGroup } from "../process-group.ts";
+import type { ReplicaGroup } from "../replica-group.ts";
 import type { Usage } from "../replica-protocol.ts";
 import { Samples } from "../samples.ts";
 import { loadOnce } from "../whole-figures.ts";
@@ -14,7 +14,7 @@ export interface RoleBytes {
  * The memory that stays in use for each of `writes` entries of 16 B: heap and array buffers, after all
  * garbage is collected. The replicas of `group` must keep their logs.
  */
-export async function countLogMemory(group: ProcessGroup, writes: number): Promise<RoleBytes> {
+export async function countLogMemory(group: ReplicaGroup, writes: number): Promise<RoleBytes> {
   const clients = 256;
   // Compiled code, and buffers that grow to their size, do not belong to the log.
   await write(group, clients, 20_000);
@@ -32,7 +32,7 @@ export async function countLogMemory(group: ProcessGroup, writes: number): Promi
  * `collectionFlags`: while nothing is collected, the heap grows by just what is allocated. Unlike the
  * profiler, this slows nothing down. It is the median of several rounds: the compiler allocates in some.
  */
-export async function countLoneHeap(group: ProcessGroup): Promise<RoleBytes> {
+export async function countLoneHeap(group: ReplicaGroup): Promise<RoleBytes> {
   const writes = 200;
   await write(group, 1, 1000);
   await collectGarbage(group);
@@ -51,14 +51,14 @@ export async function countLoneHeap(group: ProcessGroup): Promise<RoleBytes> {
 }
 
 /** Writes, and waits until every replica has applied everything. Returns the leader. */
-async function write(group: ProcessGroup, clients: number, writes: number): Promise<number> {
+async function write(group: ReplicaGroup, clients: number, writes: number): Promise<number> {
   const leader = await group.leader();
   await loadOnce(group, leader, { clients, bytes: 16, writes, seconds: 600 });
   await group.settled();
   return leader;
 }
 
-async function collectGarbage(group: ProcessGroup): Promise<void> {
+async function collectGarbage(group: ReplicaGroup): Promise<void> {
   for (const id of group.running) {
     // The array buffers that one collection frees are subtracted only when the next one starts.
     await group.ask(id, { kind: "collect-garbage" }, "collected");
@@ -66,7 +66,7 @@ async function collectGarbage(group: ProcessGroup): Promise<void> {
   }
 }
 
-async function readUsage(group: ProcessGroup): Promise<Map<number, Usage>> {
+async function readUsage(group: ReplicaGroup): Promise<Map<number, Usage>> {
   const usages = new Map<number, Usage>();
   for (const id of group.running) {
     usages.set(id, (await group.ask(id, { kind: "usage" }, "usage")).usage);

@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Launch, ProcessGroup } from "../process-group.ts";
+import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import { forkReplica } from "../replica-channel.ts";
 import { collectionFlags } from "./buffer-meter.ts";
 import { Counted } from "./counted.ts";
@@ -25,7 +25,7 @@ const settleMs = 300;
 export const heartbeatsPerSecond: number = 1000 / tickMs;
 
 /** Starts a group in which everything that its processes do is counted. */
-export function startCounted(size: number, dir: string): Promise<ProcessGroup> {
+export function startCounted(size: number, dir: string): Promise<ReplicaGroup> {
   return startWarm(size, dir, (id, cluster, dataDir) =>
     forkReplica({ id, cluster, dataDir, tickMs, isCounted: true }),
   );
@@ -36,17 +36,17 @@ export const launchUncollected: Launch = (id, cluster, dataDir) =>
   forkReplica({ id, cluster, dataDir, tickMs }, collectionFlags);
 
 /** Starts a group whose allocations can be counted. */
-export function startForAllocations(size: number, dir: string): Promise<ProcessGroup> {
+export function startForAllocations(size: number, dir: string): Promise<ReplicaGroup> {
   return startWarm(size, dir, launchUncollected);
 }
 
 /** Starts a group that never shortens its logs. */
-export function startKeepingLog(size: number, dir: string): Promise<ProcessGroup> {
-  return ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
+export function startKeepingLog(size: number, dir: string): Promise<ReplicaGroup> {
+  return ReplicaGroup.start(size, dir, tickMs, { keepsLog: true });
 }
 
-async function startWarm(size: number, dir: string, launch: Launch): Promise<ProcessGroup> {
-  const group = await ProcessGroup.launch(launch, size, dir);
+async function startWarm(size: number, dir: string, launch: Launch): Promise<ReplicaGroup> {
+  const group = await ReplicaGroup.launch(launch, size, dir);
   await write(group, await group.leader(), warmUp);
   await write(group, await group.leader(), { ...warmUp, clients: 1, writes: 1000 });
   return group;
@@ -54,7 +54,7 @@ async function startWarm(size: number, dir: string, launch: Launch): Promise<Pro
 
 /** What the processes of `group` do per entry of `load`. */
 export async function countLoad(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   load: CountedLoad,
 ): Promise<Counted<ReplicaCounts>> {
   const leader = await group.leader();
@@ -65,7 +65,7 @@ export async function countLoad(
 
 /** What the processes of `group` do per second without a load, measured for `seconds`. */
 export async function countIdle(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   seconds: number,
 ): Promise<Counted<ReplicaCounts>> {
   const leader = await group.leader();
@@ -78,7 +78,7 @@ export async function countIdle(
 
 /** What the processes of `group` allocate per entry of `load`, including the clients. */
 export async function countAllocations(
-  group: ProcessGroup,
+  group: ReplicaGroup,
   load: CountedLoad,
 ): Promise<Counted<ReplicaAllocations>> {
   const leader = await group.leader();
@@ -93,7 +93,7 @@ export async function countAllocations(
 }
 
 /** Writes, and waits until every replica has applied everything and is quiet again. */
-async function write(group: ProcessGroup, leader: number, load: CountedLoad): Promise<void> {
+async function write(group: ReplicaGroup, leader: number, load: CountedLoad): Promise<void> {
   const { result } = await group.ask(leader, { kind: "load", ...load, seconds: 600 }, "load");
   const { role, commitIndex } = await group.status(leader);
   if (result.writes !== load.writes || role !== "leader") {
@@ -103,7 +103,7 @@ async function write(group: ProcessGroup, leader: number, load: CountedLoad): Pr
   await delay(settleMs);
 }
 
-async function readCounts(group: ProcessGroup): Promise<Map<number, ReplicaCounts>> {
+async function readCounts(group: ReplicaGroup): Promise<Map<number, ReplicaCounts>> {
   const counts = new Map<number, ReplicaCounts>();
   for (const id of group.running) {
     counts.set(id, (await group.ask(id, { kind: "counts" }, "counts")).counts);

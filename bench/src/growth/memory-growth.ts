@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "../figure.ts";
-import { ProcessGroup, withGroup } from "../process-group.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
 import { thirdsOf } from "./thirds.ts";
@@ -30,8 +30,8 @@ interface MemorySample {
  * median of the last third of the time with that of the first.
  */
 export async function measureMemory(parent: string, minutes: number): Promise<Figure[]> {
-  const start = (dir: string): Promise<ProcessGroup> =>
-    ProcessGroup.start(3, dir, tickMs, {
+  const start = (dir: string): Promise<ReplicaGroup> =>
+    ReplicaGroup.start(3, dir, tickMs, {
       state: { kind: "memory", bytes: stateBytes },
     });
   return withGroup(parent, start, async (group) => {
@@ -53,7 +53,7 @@ export async function measureMemory(parent: string, minutes: number): Promise<Fi
 }
 
 /** Keeps the clients writing until `endMs`. Returns the number of entries written. */
-async function writeUntil(group: ProcessGroup, leader: number, endMs: number): Promise<number> {
+async function writeUntil(group: ReplicaGroup, leader: number, endMs: number): Promise<number> {
   let count = 0;
   while (Date.now() < endMs) {
     const seconds = Math.min(secondsPerLoad, Math.max(0.1, (endMs - Date.now()) / 1000));
@@ -64,7 +64,7 @@ async function writeUntil(group: ProcessGroup, leader: number, endMs: number): P
   return count;
 }
 
-async function lookAt(group: ProcessGroup, id: number): Promise<MemorySample> {
+async function lookAt(group: ReplicaGroup, id: number): Promise<MemorySample> {
   const { usage } = await group.ask(id, { kind: "usage" }, "usage");
   const files = filesBytes(group.directoryOf(id));
   return { resident: usage.rssBytes, heap: usage.heapUsedBytes, files };

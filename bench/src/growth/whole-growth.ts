@@ -1,6 +1,6 @@
 import { type Figure, short } from "../figure.ts";
 import { extendLogs } from "../prepared-group.ts";
-import { ProcessGroup, withGroup } from "../process-group.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import { Samples } from "../samples.ts";
 
 const tickMs = 100;
@@ -73,8 +73,8 @@ async function costs(
   length: number,
   { rounds, secondsPerLoad, warmUpSeconds }: GrowthLoad,
 ): Promise<Samples> {
-  const start = (dir: string): Promise<ProcessGroup> =>
-    ProcessGroup.start(size, dir, tickMs, { keepsLog: true });
+  const start = (dir: string): Promise<ReplicaGroup> =>
+    ReplicaGroup.start(size, dir, tickMs, { keepsLog: true });
   return withGroup(parent, start, async (group) => {
     if (length > 0) {
       await extendLogs(group, (_, term) => {
@@ -93,7 +93,7 @@ async function costs(
   });
 }
 
-async function loadCost(group: ProcessGroup, leader: number, seconds: number): Promise<number> {
+async function loadCost(group: ReplicaGroup, leader: number, seconds: number): Promise<number> {
   const writes = Number.MAX_SAFE_INTEGER;
   const before = await group.ask(leader, { kind: "usage" }, "usage");
   const command = { kind: "load", clients, bytes, writes, seconds } as const;

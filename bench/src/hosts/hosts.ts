@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
-import { type Launch, ProcessGroup } from "../process-group.ts";
+import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { HostConfig } from "./host-process.ts";
 
 /** The compiled program of a host, for the source as well as for the build. */
@@ -45,12 +45,12 @@ export async function withHosts<T>(
   system: HostSystem,
   groups: number,
   parent: string,
-  work: (hosts: ProcessGroup) => Promise<T>,
+  work: (hosts: ReplicaGroup) => Promise<T>,
 ): Promise<T> {
   const dir = mkdtempSync(join(parent, "hosts-"));
   const ports = await freePorts(3);
   const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
-  const hosts = new ProcessGroup(system.launcher(groups), cluster, dir);
+  const hosts = new ReplicaGroup(system.launcher(groups), cluster, dir);
   try {
     await Promise.all(hosts.ids.map((id) => hosts.startReplica(id)));
     await hosts.ask(1, { kind: "serve", groups: numbersTo(groups), isWrite: true }, "served");
@@ -69,7 +69,7 @@ export function numbersTo(count: number): number[] {
 
 /** The groups that each running host leads, once all have a leader and none changes it any more. */
 export async function restingLeads(
-  hosts: ProcessGroup,
+  hosts: ReplicaGroup,
   groups: number,
 ): Promise<(readonly number[])[]> {
   let before = "";

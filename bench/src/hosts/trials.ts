@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { ProcessGroup } from "../process-group.ts";
+import type { ReplicaGroup } from "../replica-group.ts";
 import { residentBytesOf } from "../process-memory.ts";
 import { numbersTo, restingLeads } from "./hosts.ts";
 
@@ -15,7 +15,7 @@ export interface Idle {
 }
 
 /** Watches each host for `seconds`, after as long a rest. */
-export async function watchIdle(hosts: ProcessGroup, seconds: number): Promise<Idle[]> {
+export async function watchIdle(hosts: ReplicaGroup, seconds: number): Promise<Idle[]> {
   const framesOf = async (id: number): Promise<number> =>
     (await hosts.ask(id, { kind: "host-status" }, "host-status")).frames ?? Number.NaN;
   const watch = async (id: number): Promise<Idle> => {
@@ -44,7 +44,7 @@ export interface Outage {
 }
 
 /** Kills the host that leads the most groups, and starts it again. */
-export async function killAndStart(hosts: ProcessGroup, groups: number): Promise<Outage> {
+export async function killAndStart(hosts: ReplicaGroup, groups: number): Promise<Outage> {
   // A host that has just returned gets its leaderships back after two election timeouts.
   await delay(3000);
   const leads = await restingLeads(hosts, groups);
@@ -69,7 +69,7 @@ export async function killAndStart(hosts: ProcessGroup, groups: number): Promise
 
 /** The writes a second of all groups, with `clients` for each in the process of its leader. */
 export async function writeRate(
-  hosts: ProcessGroup,
+  hosts: ReplicaGroup,
   load: { readonly clients: number; readonly bytes: number; readonly seconds: number },
 ): Promise<number> {
   const command = { kind: "load", writes: Number.MAX_SAFE_INTEGER, ...load } as const;

@@ -1,9 +1,9 @@
-import type { ProcessGroup } from "../process-group.ts";
+import type { ReplicaGroup } from "../replica-group.ts";
 import { type MissingPeer, reasonOf } from "./peer-figures.ts";
 
 /** The running groups of systems that take turns. A peer that fails drops out; the product must not fail. */
 export class Competitors<System extends { readonly name: string }> {
-  readonly groups: Map<System, ProcessGroup> = new Map();
+  readonly groups: Map<System, ReplicaGroup> = new Map();
   /** The peers that have dropped out. */
   readonly failed: MissingPeer[] = [];
   readonly #product: System;

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { electionMs, failOver, failoverOf } from "../failover.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ReplicaGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
 import { Competitors } from "./competitors.ts";
 import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
@@ -19,7 +19,7 @@ const voters = 3;
 /** A system that takes part in a run. */
 interface System {
   readonly name: string;
-  readonly start: (dir: string) => Promise<ProcessGroup>;
+  readonly start: (dir: string) => Promise<ReplicaGroup>;
   readonly samples: number[];
 }
 
@@ -37,12 +37,12 @@ export async function measureFailoverPeers(
   const { built, missing } = await buildPeers(chosen, log);
   const product: System = {
     name: "Quorate",
-    start: (at) => ProcessGroup.start(voters, at, electionMs / 10),
+    start: (at) => ReplicaGroup.start(voters, at, electionMs / 10),
     samples: [],
   };
   const peers = built.map(({ peer, program }): System => {
     const launch = peerLauncher(program, electionMs);
-    const start = (at: string): Promise<ProcessGroup> => ProcessGroup.launch(launch, voters, at);
+    const start = (at: string): Promise<ReplicaGroup> => ReplicaGroup.launch(launch, voters, at);
     return { name: peer.name, start, samples: [] };
   });
   const field = new Competitors(product);

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { createWriteStream, mkdirSync } from "node:fs";
 import { createInterface } from "node:readline";
-import type { Launch } from "../process-group.ts";
+import type { Launch } from "../replica-group.ts";
 import type { Reply } from "../replica-protocol.ts";
 import type { PeerProgram } from "./peer-builds.ts";
 

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Figure, Floor } from "../figure.ts";
 import { firstWrites } from "../first-writes.ts";
 import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
-import { ProcessGroup } from "../process-group.ts";
+import { ReplicaGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
@@ -31,7 +31,7 @@ export interface Setting {
 /** A system that takes part in a run, with its results: one of each kind for every round. */
 export interface System {
   readonly name: string;
-  readonly start: (dir: string) => Promise<ProcessGroup>;
+  readonly start: (dir: string) => Promise<ReplicaGroup>;
   readonly firstWrites: LoadResult[];
   readonly loads: Map<Setting, LoadResult[]>;
 }
@@ -59,13 +59,13 @@ export interface Plan {
 
 /** The product as a library, with its clients in the leader's process. */
 export function librarySystem(): System {
-  return newSystem("Quorate", (at) => ProcessGroup.start(voters, at, electionMs / 10));
+  return newSystem("Quorate", (at) => ReplicaGroup.start(voters, at, electionMs / 10));
 }
 
 /** The system whose nodes are run by `program`. */
 export function peerSystem(name: string, program: PeerProgram): System {
   const launch = peerLauncher(program, electionMs);
-  return newSystem(name, (at) => ProcessGroup.launch(launch, voters, at));
+  return newSystem(name, (at) => ReplicaGroup.launch(launch, voters, at));
 }
 
 function newSystem(name: string, start: System["start"]): System {
@@ -141,7 +141,7 @@ async function measureRound(
 
 async function loadFor(
   seconds: number,
-  group: ProcessGroup,
+  group: ReplicaGroup,
   { clients, bytes }: Setting,
   writes: number = Number.MAX_SAFE_INTEGER,
 ): Promise<LoadResult> {

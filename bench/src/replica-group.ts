@@ -25,7 +25,7 @@ export type Launch = (
 ) => ReplicaChannel;
 
 /** A group of replicas on loopback, each in a separate process, with real files. */
-export class ProcessGroup {
+export class ReplicaGroup {
   readonly #launch: Launch;
   readonly #cluster: Readonly<Record<number, string>>;
   readonly #dir: string;
@@ -46,17 +46,17 @@ export class ProcessGroup {
     dir: string,
     tickMs: number,
     settings?: ReplicaSettings,
-  ): Promise<ProcessGroup> {
+  ): Promise<ReplicaGroup> {
     const launch: Launch = (id, cluster, dataDir) =>
       forkReplica({ id, cluster, dataDir, tickMs, settings }, ["--expose-gc"]);
-    return ProcessGroup.launch(launch, size, dir);
+    return ReplicaGroup.launch(launch, size, dir);
   }
 
   /** Starts `size` replicas with their files in `dir`, and waits for a leader. */
-  static async launch(launch: Launch, size: number, dir: string): Promise<ProcessGroup> {
+  static async launch(launch: Launch, size: number, dir: string): Promise<ReplicaGroup> {
     const ports = await freePorts(size);
     const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
-    const group = new ProcessGroup(launch, cluster, dir);
+    const group = new ReplicaGroup(launch, cluster, dir);
     try {
       await Promise.all(ports.map((_, i) => group.startReplica(i + 1)));
       await group.leader();
@@ -207,8 +207,8 @@ export class ProcessGroup {
 /** Calls `work` with a group in a new directory below `parent`. Both are gone afterwards. */
 export async function withGroup<T>(
   parent: string,
-  start: (dir: string) => Promise<ProcessGroup>,
-  work: (group: ProcessGroup) => Promise<T>,
+  start: (dir: string) => Promise<ReplicaGroup>,
+  work: (group: ReplicaGroup) => Promise<T>,
 ): Promise<T> {
   const dir = mkdtempSync(join(parent, "group-"));
   const group = await start(dir);
