@@ -1,4 +1,3 @@
-import { fork } from "node:child_process";
 import {
   closeSync,
   fdatasync,
@@ -13,6 +12,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { promisify } from "node:util";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Floor } from "./figure.ts";
 import { Samples } from "./samples.ts";
 
@@ -136,21 +136,16 @@ function received(socket: Socket, bytes: number): Promise<void> {
 }
 
 async function withEcho<T>(use: (socket: Socket) => Promise<T>): Promise<T> {
-  const child = fork(new URL("./echo-process.js", import.meta.url));
-  try {
-    const port = await new Promise<number>((resolve, reject) => {
-      child.once("message", (message) => resolve(Number(message)));
-      child.once("error", reject);
-    });
+  const program = new URL("./echo-process.js", import.meta.url);
+  return ProcessGroup.with(async (processes) => {
+    const port = Number(await processes.fork([...process.execArgv, program]).nextMessage());
     const socket = connect({ port, host: "127.0.0.1", noDelay: true });
     try {
       return await use(socket);
     } finally {
       socket.destroy();
     }
-  } finally {
-    child.kill();
-  }
+  });
 }
 
 /**

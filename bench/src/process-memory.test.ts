@@ -1,7 +1,6 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { forgetPeak, parseStatus, peakBytesOf, residentBytesOf } from "./process-memory.ts";
 
 test("parseStatus reads a field of kibibytes as bytes", () => {
@@ -26,21 +25,14 @@ const program = `
 test.runIf(process.platform === "linux")(
   "a peak is what was in use, until it is forgotten",
   async () => {
-    const child = spawn(process.execPath, ["--expose-gc", "--eval", program], {
-      stdio: ["pipe", "pipe", "inherit"],
-    });
-    const { pid = 0 } = child;
-    try {
-      await once(child.stdout, "data");
-      // A separate thread returns memory to the kernel.
-      while (residentBytesOf(pid) > 200 * mebi) await delay(10);
-      expect(peakBytesOf(pid)).toBeGreaterThan(256 * mebi);
-      forgetPeak(pid);
-      expect(peakBytesOf(pid)).toBeLessThan(256 * mebi);
-      expect(peakBytesOf(pid)).toBeGreaterThan(0);
-    } finally {
-      child.stdin.end();
-      await once(child, "exit");
-    }
+    const child = testProcesses().node(["--expose-gc", "--eval", program], { input: "open" });
+    const { pid } = child;
+    await child.printed(/./s);
+    // A separate thread returns memory to the kernel.
+    while (residentBytesOf(pid) > 200 * mebi) await delay(10);
+    expect(peakBytesOf(pid)).toBeGreaterThan(256 * mebi);
+    forgetPeak(pid);
+    expect(peakBytesOf(pid)).toBeLessThan(256 * mebi);
+    expect(peakBytesOf(pid)).toBeGreaterThan(0);
   },
 );

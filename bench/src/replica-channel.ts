@@ -1,4 +1,4 @@
-import { type ChildProcess, fork } from "node:child_process";
+import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 
 /** The compiled program of a replica, for the source as well as for the build. */
@@ -6,7 +6,7 @@ const program = new URL("../dist/replica-process.js", import.meta.url);
 
 /** A replica's process, and how to communicate with it. */
 export interface ReplicaChannel {
-  readonly child: ChildProcess;
+  readonly child: Subprocess;
   /** Sends a command; the answer has the same id. */
   send(command: Command & { readonly id: number }): void;
   /** Passes all answers to `listener`, which may be set only once. */
@@ -14,12 +14,20 @@ export interface ReplicaChannel {
 }
 
 /** Starts a replica of the product in a separate process, with IPC; `flags` are for Node.js. */
-export function forkReplica(config: ReplicaConfig, flags: readonly string[] = []): ReplicaChannel {
-  const child = fork(program, { execArgv: [...flags] });
+export function forkReplica(
+  processes: ProcessGroup,
+  config: ReplicaConfig,
+  flags: readonly string[] = [],
+): ReplicaChannel {
+  return channelTo(processes.fork([...flags, program]), config);
+}
+
+/** The channel to a process that has IPC, and expects `config` as its first message. */
+export function channelTo(child: Subprocess, config: object): ReplicaChannel {
   child.send(config);
   return {
     child,
     send: (command) => child.send(command),
-    onReply: (listener) => child.on("message", listener),
+    onReply: (listener) => child.onMessage(listener),
   };
 }

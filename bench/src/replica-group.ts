@@ -1,8 +1,8 @@
-import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import { clog } from "./clog.ts";
 import { forkReplica, type ReplicaChannel } from "./replica-channel.ts";
 import type { Command, ReplicaSettings, Reply } from "./replica-protocol.ts";
@@ -19,6 +19,7 @@ const waitMsMax = 60_000;
 
 /** Starts the process of replica `id` of `cluster`, with its files in `dir`. */
 export type Launch = (
+  processes: ProcessGroup,
   id: number,
   cluster: Readonly<Record<number, string>>,
   dir: string,
@@ -26,6 +27,7 @@ export type Launch = (
 
 /** A group of replicas on loopback, each in a separate process, with real files. */
 export class ReplicaGroup {
+  readonly #processes = new ProcessGroup();
   readonly #launch: Launch;
   readonly #cluster: Readonly<Record<number, string>>;
   readonly #dir: string;
@@ -47,8 +49,8 @@ export class ReplicaGroup {
     tickMs: number,
     settings?: ReplicaSettings,
   ): Promise<ReplicaGroup> {
-    const launch: Launch = (id, cluster, dataDir) =>
-      forkReplica({ id, cluster, dataDir, tickMs, settings }, ["--expose-gc"]);
+    const launch: Launch = (processes, id, cluster, dataDir) =>
+      forkReplica(processes, { id, cluster, dataDir, tickMs, settings }, ["--expose-gc"]);
     return ReplicaGroup.launch(launch, size, dir);
   }
 
@@ -70,30 +72,23 @@ export class ReplicaGroup {
   /** Starts replica `id`, which must not be running. */
   async startReplica(id: number): Promise<void> {
     if (this.#cluster[id] === undefined) throw new Error(`the group has no replica ${id}`);
-    const channel = this.#launch(id, this.#cluster, this.directoryOf(id));
+    const channel = this.#launch(this.#processes, id, this.#cluster, this.directoryOf(id));
     this.#channels.set(id, channel);
-    await new Promise<void>((resolve, reject) => {
-      channel.child.once("error", reject);
-      channel.child.once("exit", (code) => {
-        reject(new Error(`replica ${id} exited with ${String(code)}`));
-      });
+    const started = new Promise<void>((resolve) => {
       channel.onReply((reply) => {
         if (reply.kind === "started") resolve();
         this.#waiting.get(reply.id)?.(reply);
         this.#waiting.delete(reply.id);
       });
     });
+    await channel.child.awaiting(`starting replica ${id}`, started);
   }
 
   /** Kills replica `id` abruptly. */
   async kill(id: number): Promise<void> {
     const child = this.#channels.get(id)?.child;
     this.#channels.delete(id);
-    if (child === undefined || hasEnded(child)) return;
-    await new Promise<void>((resolve) => {
-      child.once("exit", () => resolve());
-      child.kill("SIGKILL");
-    });
+    await child?.kill();
   }
 
   /**
@@ -101,27 +96,18 @@ export class ReplicaGroup {
    * answer. Kill it afterwards.
    */
   async vanish(id: number): Promise<void> {
-    process.kill(this.pidOf(id), "SIGSTOP");
+    this.#channelOf(id).child.signal("SIGSTOP");
     const address = this.#cluster[id] ?? "";
     await clog(Number(address.slice(address.lastIndexOf(":") + 1)));
   }
 
   /** Sends a command to replica `id`, and waits for the answer, which must be of the given kind. */
   async ask<K extends Reply["kind"]>(id: number, command: Command, kind: K): Promise<Answer<K>> {
-    const channel = this.#channels.get(id);
-    if (channel === undefined || hasEnded(channel.child)) {
-      throw new Error(`replica ${id} does not run`);
-    }
+    const channel = this.#channelOf(id);
     const requestId = this.#nextId++;
-    const reply = await new Promise<Reply>((resolve, reject) => {
-      const onExit = (): void => reject(new Error(`replica ${id} ended before it answered`));
-      channel.child.once("exit", onExit);
-      this.#waiting.set(requestId, (answer) => {
-        channel.child.off("exit", onExit);
-        resolve(answer);
-      });
-      channel.send({ ...command, id: requestId });
-    });
+    const answered = new Promise<Reply>((resolve) => this.#waiting.set(requestId, resolve));
+    channel.send({ ...command, id: requestId });
+    const reply = await channel.child.awaiting(`the answer of replica ${id}`, answered);
     if (isAnswer(reply, kind)) return reply;
     throw new Error(`replica ${id} answered ${JSON.stringify(reply)}`);
   }
@@ -142,9 +128,7 @@ export class ReplicaGroup {
 
   /** The process id of replica `id`, which must be running. */
   pidOf(id: number): number {
-    const pid = this.#channels.get(id)?.child.pid;
-    if (pid === undefined) throw new Error(`replica ${id} does not run`);
-    return pid;
+    return this.#channelOf(id).child.pid;
   }
 
   status(id: number): Promise<Status> {
@@ -200,7 +184,14 @@ export class ReplicaGroup {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.running.map((id) => this.kill(id)));
+    this.#channels.clear();
+    await this.#processes.close();
+  }
+
+  #channelOf(id: number): ReplicaChannel {
+    const channel = this.#channels.get(id);
+    if (channel?.child.isRunning !== true) throw new Error(`replica ${id} does not run`);
+    return channel;
   }
 }
 
@@ -222,8 +213,3 @@ export async function withGroup<T>(
 
 /** The result of one look at the group: what was awaited, or how far it has got. */
 type PollResult = { readonly result: number } | { readonly progress: number };
-
-/** Whether a process ended by itself, or never started. */
-function hasEnded({ pid, exitCode, signalCode }: ChildProcess): boolean {
-  return pid === undefined || exitCode !== null || signalCode !== null;
-}

@@ -1,10 +1,10 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Client, type ClientCredentials } from "@quorate/client";
 import { freePorts } from "@quorate/node";
+import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Secrets } from "./secrets.ts";
 
 /** The ports of a node under attack. */
@@ -22,28 +22,21 @@ const noDialling =
   "Socket.prototype.connect=function(){return this.destroy(new Error('no dialling'))}";
 /** The maximum time that a node may take to start or to answer, in milliseconds. */
 const waitMsMax = 60_000;
-/** How many characters of the process's output are kept. */
-const logMax = 64 * 1024;
+/** How many bytes of the process's output are kept. */
+const keptBytes = 64 * 1024;
 
 /** A `quorate serve` in a separate process: a group of one, to which no attacker belongs. */
 export class ServeProcess {
   readonly ports: Ports;
   readonly client: Client;
-  readonly #child: ChildProcess;
-  #log = "";
+  readonly #processes = new ProcessGroup();
+  readonly #child: Subprocess;
   #count = 0;
 
   private constructor(ports: Ports, commandLine: readonly string[], client: ClientCredentials) {
     this.ports = ports;
     const node = ["--expose-gc", "--import", collector, "--import", noDialling, program];
-    this.#child = spawn(process.execPath, [...node, ...commandLine], {
-      stdio: ["ignore", "pipe", "pipe", "ipc"],
-    });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.on("data", (chunk: Buffer) => {
-        this.#log = (this.#log + chunk.toString()).slice(-logMax);
-      });
-    }
+    this.#child = this.#processes.node([...node, ...commandLine], { ipc: true, keptBytes });
     const scheme = client.tls === undefined ? "http" : "https";
     const endpoints = [`${scheme}://127.0.0.1:${ports.http}`];
     this.client = new Client({ ...client, endpoints, timeoutMs: waitMsMax });
@@ -79,7 +72,7 @@ export class ServeProcess {
       await this.client.put(key, value);
       const found = await this.client.get(key);
       if (!value.equals(found.value ?? Buffer.alloc(0))) throw new Error("it lost a write");
-      if (this.#child.exitCode !== null) throw new Error("the process is gone");
+      if (!this.#child.isRunning) throw new Error("the process is gone");
     } catch (error) {
       throw this.#brokenBy(error);
     }
@@ -99,28 +92,24 @@ export class ServeProcess {
   /** The memory of the process after a garbage collection, in bytes. Linux only. */
   async memoryBytes(): Promise<number> {
     for (let round = 0; round < 3; round++) {
-      this.#child.kill("SIGUSR2");
+      this.#child.signal("SIGUSR2");
       await delay(300);
     }
-    const status = await readFile(`/proc/${this.#child.pid ?? 0}/status`, "utf8");
+    const status = await readFile(`/proc/${this.#child.pid}/status`, "utf8");
     return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? Number.NaN) * 1024;
   }
 
   /** Describes a node that `error` shows to be broken: the state of its process, and its last output. */
   #brokenBy(error: unknown): Error {
-    const { exitCode, signalCode } = this.#child;
-    const state = `exit ${String(exitCode)}, signal ${String(signalCode)}`;
-    const message = `the node serves no more (${state}): ${String(error)}\n${this.#log}`;
+    const { exit, output } = this.#child;
+    const state = `exit ${String(exit?.status ?? null)}, signal ${String(exit?.signal ?? null)}`;
+    const message = `the node serves no more (${state}): ${String(error)}\n${output}`;
     return new Error(message, { cause: error });
   }
 
   /** Ends the process. */
   async stop(): Promise<void> {
     this.client.close();
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    await new Promise((done) => {
-      this.#child.once("close", done);
-      this.#child.kill("SIGKILL");
-    });
+    await this.#processes.close();
   }
 }

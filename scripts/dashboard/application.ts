@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ProcessGroup } from "../processes/group.ts";
 import { root } from "../tree.ts";
 
 /** A shop with five jobs, one of which begins to fail. It names its host as a container would be named. */
@@ -24,10 +24,10 @@ void store.lead("importer", () => new Promise(() => {}));
 void store.lock("migrate", { timeoutMs: 600_000 });
 `;
 
-/** Starts three processes of an application, as clients of `endpoints`. The caller ends them. */
-export function startApplication(endpoints: readonly string[]): ChildProcess[] {
-  return ["shop-1", "shop-2", "shop-3"].map((host) => {
+/** Starts three processes of an application, as clients of `endpoints`. */
+export function startApplication(processes: ProcessGroup, endpoints: readonly string[]): void {
+  for (const host of ["shop-1", "shop-2", "shop-3"]) {
     const args = ["--input-type=module", "--eval", program, host, ...endpoints];
-    return spawn(process.execPath, args, { cwd: root, stdio: "inherit" });
-  });
+    processes.node(args, { cwd: root, showsOutput: true });
+  }
 }

@@ -1,30 +1,55 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Browser, chromium } from "playwright-core";
 import { chromiumOptions } from "../chromium.ts";
+import { ProcessGroup, type Subprocess } from "../processes/group.ts";
 import { root } from "../tree.ts";
 
 /** A running node. */
 export interface Served {
   readonly url: string;
-  readonly process: ChildProcess;
+  readonly process: Subprocess;
+}
+
+/** What to do with a browser and running nodes. Further `processes` end with the nodes. */
+export type Work = (
+  browser: Browser,
+  nodes: readonly Served[],
+  processes: ProcessGroup,
+) => Promise<void>;
+
+/** Runs `work` with a browser and the nodes that `start` returns, and then ends all of them. */
+export function withNodes(
+  start: (processes: ProcessGroup) => Promise<Served[]>,
+  work: Work,
+): Promise<void> {
+  return ProcessGroup.with(async (processes) => {
+    const nodes = await start(processes);
+    const browser = await chromium.launch(await chromiumOptions());
+    try {
+      await work(browser, nodes, processes);
+    } finally {
+      await browser.close();
+    }
+  });
 }
 
 /**
- * Runs `work` with a browser and a new group of `count` nodes that is ready, and then ends all of them. With
- * `zones`, the group forms itself, and its instances take these in turn.
+ * Runs `work` with a new group of `count` nodes that is ready. With `zones`, the group forms itself, and its
+ * instances take these in turn.
  */
-export async function withGroup(
+export function withGroup(count: number, work: Work, zones: readonly string[] = []): Promise<void> {
+  return withNodes((processes) => startGroup(processes, count, zones), work);
+}
+
+async function startGroup(
+  processes: ProcessGroup,
   count: number,
-  work: (browser: Browser, nodes: readonly Served[]) => Promise<void>,
-  zones: readonly string[] = [],
-): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-dashboard-"));
+  zones: readonly string[],
+): Promise<Served[]> {
+  const folder = processes.directory();
   const addresses = await freeAddresses(2 * count);
   const cluster = addresses.slice(count).map((address, offset) => `${offset + 1}=${address}`);
   const start = (http: string, offset: number): Served => {
@@ -36,30 +61,17 @@ export async function withGroup(
         : { discover: "local", zone, host: `app-${id}`, http, "data-dir": folder };
     const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
     const args = [join(root, "bin/quorate.js"), "serve", ...words];
-    return { url: `http://${http}/`, process: spawn(process.execPath, args, { stdio: "ignore" }) };
+    return { url: `http://${http}/`, process: processes.node(args) };
   };
   const nodes: Served[] = [];
-  const ends: Promise<unknown>[] = [];
-  try {
-    for (const [offset, http] of addresses.slice(0, count).entries()) {
-      const node = start(http, offset);
-      nodes.push(node);
-      ends.push(once(node.process, "exit"));
-      // So that ids follow the names of the hosts.
-      if (zones.length > 0) await untilReady(node.url);
-    }
-    for (const { url } of nodes) await untilReady(url);
-    const browser = await chromium.launch(await chromiumOptions());
-    try {
-      await work(browser, nodes);
-    } finally {
-      await browser.close();
-    }
-  } finally {
-    for (const node of nodes) node.process.kill("SIGKILL");
-    await Promise.all(ends);
-    rmSync(folder, { recursive: true });
+  for (const [offset, http] of addresses.slice(0, count).entries()) {
+    const node = start(http, offset);
+    nodes.push(node);
+    // So that ids follow the names of the hosts.
+    if (zones.length > 0) await untilReady(node.url);
   }
+  for (const { url } of nodes) await untilReady(url);
+  return nodes;
 }
 
 async function untilReady(url: string): Promise<void> {

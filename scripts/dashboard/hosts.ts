@@ -1,12 +1,7 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Browser, chromium } from "playwright-core";
-import { chromiumOptions } from "../chromium.ts";
+import type { ProcessGroup } from "../processes/group.ts";
 import { root } from "../tree.ts";
-import { freeAddresses, type Served } from "./group.ts";
+import { freeAddresses, type Served, withNodes, type Work } from "./group.ts";
 
 /** One host of a shop with 128 groups, a few of which are busy. It serves the page once it has all. */
 const program = `
@@ -35,33 +30,21 @@ for (;;) {
 `;
 
 /** Runs `work` with a browser and four new hosts that serve the page, and then ends all of them. */
-export async function withHosts(
-  work: (browser: Browser, hosts: readonly Served[]) => Promise<void>,
-): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-dashboard-"));
+export function withHosts(work: Work): Promise<void> {
+  return withNodes(startHosts, work);
+}
+
+async function startHosts(processes: ProcessGroup): Promise<Served[]> {
+  const folder = processes.directory();
   const addresses = await freeAddresses(8);
   const hosts = addresses.slice(0, 4).map((http, offset): Served => {
     const id = String(offset + 1);
     const words = [id, join(folder, id), http, ...addresses.slice(4)];
-    const child = spawn(process.execPath, ["--input-type=module", "--eval", program, ...words], {
+    const child = processes.fork(["--input-type=module", "--eval", program, ...words], {
       cwd: root,
-      stdio: ["ignore", "inherit", "inherit", "ipc"],
     });
     return { url: `http://${http}/`, process: child };
   });
-  const ends = hosts.map((host) => once(host.process, "exit"));
-  try {
-    const signal = AbortSignal.timeout(600_000);
-    await Promise.all(hosts.map((host) => once(host.process, "message", { signal })));
-    const browser = await chromium.launch(await chromiumOptions());
-    try {
-      await work(browser, hosts);
-    } finally {
-      await browser.close();
-    }
-  } finally {
-    for (const host of hosts) host.process.kill("SIGKILL");
-    await Promise.all(ends);
-    rmSync(folder, { recursive: true });
-  }
+  await Promise.all(hosts.map((host) => host.process.nextMessage(undefined, 600_000)));
+  return hosts;
 }

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
+import type { ProcessGroup } from "../processes/group.ts";
 import { startApplication } from "./application.ts";
 import { type Served, withGroup } from "./group.ts";
 import { withHosts } from "./hosts.ts";
@@ -47,31 +48,34 @@ async function takeFailure(browser: Browser, [node]: readonly Served[]): Promise
 }
 
 /** The jobs of an application, one of which has begun to fail, and its locks. */
-async function takeJobs(browser: Browser, nodes: readonly Served[]): Promise<void> {
-  const processes = startApplication(nodes.map(({ url }) => url));
-  try {
-    const base = nodes[0]?.url ?? "";
-    const page = await opened(browser, 616, `${base}#jobs&name=send+invoices`);
-    await page.locator(".runs").waitFor();
-    for (const [action, name] of [
-      ["run", "backup"],
-      ["pause", "newsletter"],
-    ] as const) {
-      await page.request.post(`${base}v1/coordination/jobs/${action}`, {
-        data: { name },
-        failOnStatusCode: true,
-      });
-    }
-    await page.locator(".runs").getByText("ETIMEDOUT").nth(2).waitFor({ timeout: 120_000 });
-    await page.locator(".bars .is-failed").nth(2).waitFor();
-    await take(page, "jobs");
-    await page.setViewportSize({ width: 1280, height: 726 });
-    await page.goto(`${base}#locks`);
-    await page.getByText("Show its keys").first().waitFor();
-    await take(page, "locks");
-  } finally {
-    for (const each of processes) each.kill("SIGKILL");
+async function takeJobs(
+  browser: Browser,
+  nodes: readonly Served[],
+  processes: ProcessGroup,
+): Promise<void> {
+  startApplication(
+    processes,
+    nodes.map(({ url }) => url),
+  );
+  const base = nodes[0]?.url ?? "";
+  const page = await opened(browser, 616, `${base}#jobs&name=send+invoices`);
+  await page.locator(".runs").waitFor();
+  for (const [action, name] of [
+    ["run", "backup"],
+    ["pause", "newsletter"],
+  ] as const) {
+    await page.request.post(`${base}v1/coordination/jobs/${action}`, {
+      data: { name },
+      failOnStatusCode: true,
+    });
   }
+  await page.locator(".runs").getByText("ETIMEDOUT").nth(2).waitFor({ timeout: 120_000 });
+  await page.locator(".bars .is-failed").nth(2).waitFor();
+  await take(page, "jobs");
+  await page.setViewportSize({ width: 1280, height: 726 });
+  await page.goto(`${base}#locks`);
+  await page.getByText("Show its keys").first().waitFor();
+  await take(page, "locks");
 }
 
 /** A group that forms itself, with five voters, one of whose standbys has stopped. */
@@ -80,7 +84,7 @@ async function takeForming(browser: Browser, nodes: readonly Served[]): Promise<
   await page.getByText("5 voters, 2 standbys").waitFor({ timeout: 120_000 });
   for (const { url, process } of nodes.slice(1)) {
     if (!/^quorate_instance_voter 0$/m.test(await (await fetch(`${url}metrics`)).text())) continue;
-    process.kill("SIGSTOP");
+    process.signal("SIGSTOP");
     break;
   }
   await page.getByText("1 standby is ready").waitFor();
@@ -109,7 +113,7 @@ async function takeLive(browser: Browser, nodes: readonly Served[]): Promise<voi
   }
   const page = await opened(browser, 1000, shown.url);
   await write(shown.url, 50);
-  stopped.process.kill("SIGSTOP");
+  stopped.process.signal("SIGSTOP");
   await Promise.all([write(shown.url, 12), delay(10_000).then(() => take(page, "live"))]);
 }
 

@@ -1,13 +1,11 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { bundle } from "../bundle/bundler.ts";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
+import { testProcesses } from "../processes/of-test.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
@@ -38,18 +36,12 @@ describe("a project that installs the tarball of quorate", () => {
   test("runs the first program of the README", async () => {
     const readme = readFileSync(join(installed, "README.md"), "utf8");
     writeFileSync(join(folder, "job.mjs"), /```ts\n([^]*?)```/.exec(readme)?.[1] ?? "");
-    const job = spawn(process.execPath, ["job.mjs"], {
+    const job = testProcesses().node(["job.mjs"], {
       cwd: folder,
-      env: { ...process.env, QUORATE_DISCOVER: "local" },
-      stdio: ["ignore", "pipe", "inherit"],
+      env: { QUORATE_DISCOVER: "local" },
     });
-    const ended = once(job, "close");
-    onTestFinished(async () => {
-      job.kill("SIGKILL");
-      await ended;
-    });
-    const lines: unknown[] = await once(createInterface(job.stdout), "line");
-    expect(lines).toEqual([expect.stringMatching(/^report for/)]);
+    const line = new Promise((resolve) => job.onLine("stdout", resolve));
+    expect(await job.awaiting("a line", line)).toMatch(/^report for/);
   });
 
   test("starts the command", async () => {

@@ -1,4 +1,4 @@
-import { fork } from "node:child_process";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { inSteps } from "../progress.ts";
 import { type ReplicaGroup, withGroup } from "../replica-group.ts";
@@ -177,11 +177,11 @@ function allocationFigures(
 
 /** For all cores of a group together, in a process that has not run anything else. */
 async function coreFigures(setting: CoreSetting): Promise<readonly Figure[]> {
-  const child = fork(new URL("./core-count-process.js", import.meta.url));
-  child.send(setting);
-  const { objects, bytes } = await new Promise<Allocations>((resolve, reject) => {
-    child.once("message", resolve);
-    child.once("exit", () => reject(new Error("the process ended before it told what it counted")));
+  const program = new URL("./core-count-process.js", import.meta.url);
+  const { objects, bytes } = await ProcessGroup.with((processes) => {
+    const child = processes.fork([...process.execArgv, program]);
+    child.send(setting);
+    return child.nextMessage<Allocations>();
   });
   const from = `core only, ${setting.voters} voters, 16 B, ${setting.perReady} per Ready`;
   const common = { group: "counts", better: "less" } as const;

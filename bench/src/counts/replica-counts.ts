@@ -26,14 +26,14 @@ export const heartbeatsPerSecond: number = 1000 / tickMs;
 
 /** Starts a group in which everything that its processes do is counted. */
 export function startCounted(size: number, dir: string): Promise<ReplicaGroup> {
-  return startWarm(size, dir, (id, cluster, dataDir) =>
-    forkReplica({ id, cluster, dataDir, tickMs, isCounted: true }),
+  return startWarm(size, dir, (processes, id, cluster, dataDir) =>
+    forkReplica(processes, { id, cluster, dataDir, tickMs, isCounted: true }),
   );
 }
 
 /** Starts a replica that collects no garbage for a while, so that its allocations can be counted. */
-export const launchUncollected: Launch = (id, cluster, dataDir) =>
-  forkReplica({ id, cluster, dataDir, tickMs }, collectionFlags);
+export const launchUncollected: Launch = (processes, id, cluster, dataDir) =>
+  forkReplica(processes, { id, cluster, dataDir, tickMs }, collectionFlags);
 
 /** Starts a group whose allocations can be counted. */
 export function startForAllocations(size: number, dir: string): Promise<ReplicaGroup> {

@@ -1,9 +1,8 @@
-import { type ChildProcess, fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Launch, Said, Task } from "./instance-process.ts";
 
 /** The longest time that a process may take to answer, in milliseconds. */
@@ -13,22 +12,22 @@ const answerMsMax = 300_000;
 export class StoreProcess {
   /** Resolves with the milliseconds from its start until its first write was done. */
   readonly ready: Promise<number>;
-  readonly #child: ChildProcess;
-  readonly #exit: Promise<unknown>;
-  #onAnswer: (answer: readonly number[]) => void = () => {};
+  readonly #child: Subprocess;
 
-  constructor(launch: Launch, onWrite: (writeMs: number) => void = () => {}) {
+  constructor(
+    processes: ProcessGroup,
+    launch: Launch,
+    onWrite: (writeMs: number) => void = () => {},
+  ) {
     const startMs = performance.now();
     const program = new URL("instance-process.js", import.meta.url);
-    const execArgv = [...process.execArgv, "--expose-gc"];
     // To read the machine's authorities doubles the time in which Node.js starts.
-    const env = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
-    this.#child = fork(program, { execArgv, env });
+    const env = { NODE_EXTRA_CA_CERTS: "" };
+    this.#child = processes.fork([...process.execArgv, "--expose-gc", program], { env });
     this.#child.send(launch);
-    this.#exit = once(this.#child, "exit");
-    this.#child.on("message", (said: Said) =>
-      "answer" in said ? this.#onAnswer(said.answer) : onWrite(said.writeMs),
-    );
+    this.#child.onMessage((said: Said) => {
+      if ("writeMs" in said) onWrite(said.writeMs);
+    });
     this.ready = this.#answer().then(() => performance.now() - startMs);
   }
 
@@ -40,18 +39,13 @@ export class StoreProcess {
   /** Resolves with the milliseconds from `signal` until the process has ended. */
   async stop(signal: NodeJS.Signals): Promise<number> {
     const startMs = performance.now();
-    this.#child.kill(signal);
-    await this.#exit;
+    await this.#child.stop(signal);
     return performance.now() - startMs;
   }
 
-  #answer(): Promise<readonly number[]> {
-    return new Promise((resolve, reject) => {
-      this.#onAnswer = resolve;
-      const fail = (what: string): void => reject(new Error(`a process of the benchmark ${what}`));
-      setTimeout(() => fail("does not answer"), answerMsMax).unref();
-      void this.#exit.then(() => fail("has ended"));
-    });
+  async #answer(): Promise<readonly number[]> {
+    type Answer = Extract<Said, { answer: unknown }>;
+    return (await this.#child.nextMessage<Answer>((said) => "answer" in said, answerMsMax)).answer;
   }
 }
 
@@ -61,20 +55,17 @@ export class Fleet {
   longestWriteMs = 0;
   readonly #addresses = new Map<StoreProcess, string>();
   readonly #secret = randomBytes(32).toString("base64url");
+  readonly #processes: ProcessGroup;
   readonly #dir: string;
 
   /** Calls `work` with a fleet below `parent`, and kills what is left of it afterwards. */
   static async with<T>(parent: string, work: (fleet: Fleet) => Promise<T>): Promise<T> {
-    const fleet = new Fleet(mkdtempSync(join(parent, "fleet-")));
-    try {
-      return await work(fleet);
-    } finally {
-      await Promise.all(fleet.running.map((instance) => instance.stop("SIGKILL")));
-    }
+    return ProcessGroup.with((processes) => work(new Fleet(processes, parent)));
   }
 
-  private constructor(dir: string) {
-    this.#dir = dir;
+  private constructor(processes: ProcessGroup, parent: string) {
+    this.#processes = processes;
+    this.#dir = processes.directory(parent);
   }
 
   /** Oldest first. */
@@ -91,6 +82,7 @@ export class Fleet {
     const readies = addresses.map((listen) => {
       const dataDir = mkdtempSync(join(this.#dir, "instance-"));
       const instance = new StoreProcess(
+        this.#processes,
         { dataDir, group: { listen, secret: this.#secret, listPath, isHost } },
         (writeMs) => (this.longestWriteMs = Math.max(this.longestWriteMs, writeMs)),
       );

@@ -2,6 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure, Floor } from "../figure.ts";
 import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
@@ -168,7 +169,7 @@ async function measureReplaced(fleet: Fleet, effort: FormingEffort): Promise<Fig
 }
 
 function startAlone(dir: string): StoreProcess {
-  return new StoreProcess({ dataDir: mkdtempSync(join(dir, "alone-")) });
+  return new StoreProcess(new ProcessGroup(), { dataDir: mkdtempSync(join(dir, "alone-")) });
 }
 
 function floorOf(name: string, values: readonly number[]): Floor {

@@ -1,8 +1,8 @@
-import { fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
+import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { HostConfig } from "./host-process.ts";
 
@@ -29,14 +29,9 @@ export const typedProduct: HostSystem = {
 };
 
 function launcherOf(isTyped: boolean): HostSystem["launcher"] {
-  return (groups) => (id, cluster, dataDir) => {
-    const child = fork(program);
-    child.send({ id, cluster, dataDir, groups, isTyped } satisfies HostConfig);
-    return {
-      child,
-      send: (command) => child.send(command),
-      onReply: (listener) => child.on("message", listener),
-    };
+  return (groups) => (processes, id, cluster, dataDir) => {
+    const config: HostConfig = { id, cluster, dataDir, groups, isTyped };
+    return channelTo(processes.fork([...process.execArgv, program]), config);
   };
 }
 

@@ -1,9 +1,8 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { reportShare } from "../progress.ts";
 import { Samples } from "../samples.ts";
@@ -29,16 +28,12 @@ export async function measureHttp(dir: string, isQuick: boolean): Promise<Figure
     ...[`--http=127.0.0.1:${port}`, `--data-dir=${join(dir, String(at + 1))}`],
     ...["--http-rate=1000000", "--log-level=error"],
   ]);
-  const children = [[floorProgram, String(floorPort)], ...members].map((args) =>
-    spawn(process.execPath, args, { stdio: ["ignore", "ignore", "inherit"] }),
-  );
-  const ends = children.map((child) => once(child, "close"));
-  try {
+  return ProcessGroup.with(async (processes) => {
+    for (const args of [[floorProgram, String(floorPort)], ...members]) {
+      processes.node(args).onLine("stderr", (line) => console.error(line));
+    }
     return [await compare(await leaderAmong(httpPorts), floorPort, isQuick ? 3 : 7)];
-  } finally {
-    for (const child of children) child.kill("SIGKILL");
-    await Promise.all(ends);
-  }
+  });
 }
 
 async function compare(port: number, floorPort: number, rounds: number): Promise<Figure> {

@@ -1,6 +1,4 @@
-import { spawn } from "node:child_process";
 import { createWriteStream, mkdirSync } from "node:fs";
-import { createInterface } from "node:readline";
 import type { Launch } from "../replica-group.ts";
 import type { Reply } from "../replica-protocol.ts";
 import type { PeerProgram } from "./peer-builds.ts";
@@ -11,10 +9,10 @@ export function peerLauncher(
   electionMs: number,
   flags: readonly string[] = [],
 ): Launch {
-  return (id, cluster, dir) => {
+  return (processes, id, cluster, dir) => {
     mkdirSync(dir, { recursive: true });
     const addresses = Object.entries(cluster).map(([node, address]) => `${node}=${address}`);
-    const child = spawn(path, [
+    const words = [
       ...args,
       "node",
       ...["--id", String(id)],
@@ -22,15 +20,16 @@ export function peerLauncher(
       ...["--dir", dir],
       ...["--election-ms", String(electionMs)],
       ...flags,
-    ]);
-    child.stderr.pipe(createWriteStream(`${dir}.log`));
-    // If the process has ended, its exit event reports that.
-    child.stdin.on("error", () => {});
+    ];
+    const child = processes.start(path, words, { input: "open", keptBytes: 0 });
+    const log = createWriteStream(`${dir}.log`);
+    child.onLine("stderr", (line) => log.write(`${line}\n`));
+    void child.exited.then(() => log.end());
     return {
       child,
-      send: (command) => child.stdin.write(`${JSON.stringify(command)}\n`),
+      send: (command) => child.write(`${JSON.stringify(command)}\n`),
       onReply: (listener) => {
-        createInterface(child.stdout).on("line", (line) => {
+        child.onLine("stdout", (line) => {
           const reply: unknown = JSON.parse(line);
           if (!isReply(reply)) throw new Error(`${path} said ${line}`);
           listener(reply);

@@ -1,5 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { inSteps } from "../progress.ts";
 import { Samples } from "../samples.ts";
@@ -8,12 +9,9 @@ import { Member } from "../store/measure-store.ts";
 /** Three replicas with default options, in turns with three processes that do only what they must. */
 export async function measureSkeleton(dir: string, isQuick: boolean): Promise<Figure[]> {
   const ports = await freePorts(6);
-  const all: Member[] = [];
-  const start = (kind: "bare" | "skeleton", id: number): Member => {
-    const member = new Member(kind, id, dir, kind === "bare" ? ports.slice(0, 3) : ports.slice(3));
-    all.push(member);
-    return member;
-  };
+  const processes = new ProcessGroup();
+  const start = (kind: "bare" | "skeleton", id: number): Member =>
+    new Member(processes, kind, id, dir, kind === "bare" ? ports.slice(0, 3) : ports.slice(3));
   try {
     await Promise.all([2, 3].map((id) => start("skeleton", id).ask("listens")));
     const [skeleton, replica] = [start("skeleton", 1), start("bare", 1)];
@@ -23,7 +21,7 @@ export async function measureSkeleton(dir: string, isQuick: boolean): Promise<Fi
     const figures = await measureLoads(skeleton, replica, isQuick ? 3 : 7);
     return [...figures, await measureWaves(skeleton, replica, isQuick ? 5 : 60)];
   } finally {
-    await Promise.all(all.map((member) => member.kill()));
+    await processes.close();
   }
 }
 

@@ -1,6 +1,5 @@
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { inSteps } from "../progress.ts";
 import type { JobCosts } from "./job-process.ts";
@@ -17,34 +16,20 @@ export async function measureJobs(dir: string, isQuick: boolean): Promise<Figure
     },
     client: { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: `http://127.0.0.1:${http}` },
   };
-  const children: ChildProcess[] = [];
   const figures: Figure[] = [];
-  try {
-    for (const [kind, own] of inSteps(Object.entries(variables))) {
+  await ProcessGroup.with(async (processes) => {
+    for (const [kind, env] of inSteps(Object.entries(variables))) {
       const program = new URL("job-process.js", import.meta.url);
-      const env = { ...process.env, ...own };
-      const child = fork(program, ["2000", isQuick ? "6000" : "30000"], { env, execArgv: [] });
-      children.push(child);
-      await answerOf(child);
+      const child = processes.fork([program, "2000", isQuick ? "6000" : "30000"], { env });
+      await child.nextMessage();
       child.send("measure");
-      const { percent, residentMb, lastStartMs } = await answerOf(child);
+      const { percent, residentMb, lastStartMs } = await child.nextMessage<JobCosts>();
       figures.push(
         figureOf(`2,000 idle jobs in a ${kind}`, "% of a core", [percent]),
         figureOf(`2,000 idle jobs in a ${kind}, resident`, "MB", [residentMb]),
         figureOf(`the last of 2,000 jobs starts in a ${kind}`, "ms", [lastStartMs]),
       );
     }
-  } finally {
-    const running = children.filter(({ connected }) => connected);
-    for (const child of running) child.kill("SIGKILL");
-    await Promise.all(running.map((child) => once(child, "exit")));
-  }
-  return figures;
-}
-
-function answerOf(child: ChildProcess): Promise<JobCosts> {
-  return new Promise((resolve, reject) => {
-    child.once("message", resolve);
-    child.once("exit", () => reject(new Error("the process with the jobs has ended")));
   });
+  return figures;
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { at } from "@quorate/core";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { buildPeers, npmProgram } from "../peers/peer-builds.ts";
 import { reportShare } from "../progress.ts";
@@ -12,7 +13,8 @@ import { figureOf, Member } from "./measure-store.ts";
 /** What locks cost in a group of three processes, and the same for redlock. */
 export async function measureLocks(dir: string, isQuick: boolean): Promise<Figure[]> {
   const ports = await freePorts(3);
-  const start = (id: number): Member => new Member("store", id, dir, ports);
+  const processes = new ProcessGroup();
+  const start = (id: number): Member => new Member(processes, "store", id, dir, ports);
   const members = [1, 2, 3].map(start);
   const rounds = isQuick ? 2 : 5;
   const figures: Figure[] = [];
@@ -31,7 +33,7 @@ export async function measureLocks(dir: string, isQuick: boolean): Promise<Figur
     figures.push(figureOf("lead moves after an orderly end", "ms", resigned));
     figures.push(figureOf("lead moves after kill -9 of the Raft leader", "ms", killed));
   } finally {
-    await Promise.all(members.map((member) => member.kill()));
+    await processes.close();
   }
   return [...figures, ...(await measureRedlock(dir))];
 }

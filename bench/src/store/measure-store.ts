@@ -1,19 +1,18 @@
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { join } from "node:path";
 import { at } from "@quorate/core";
 import { freePorts } from "@quorate/app/testing";
+import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { inSteps } from "../progress.ts";
 import { Samples } from "../samples.ts";
 
 /** A process with a replica, which does one of its tasks at a time. */
 export class Member {
-  readonly #child: ChildProcess;
-  readonly #exit: Promise<unknown>;
+  readonly #child: Subprocess;
   readonly #started: Promise<unknown>;
 
   constructor(
+    processes: ProcessGroup,
     kind: "bare" | "store" | "skeleton",
     id: number,
     dir: string,
@@ -22,41 +21,33 @@ export class Member {
   ) {
     const addresses = ports.map((port) => `127.0.0.1:${port}`);
     const given = [kind, String(id), join(dir, `${kind}-${id}`), role, ...addresses];
-    const execArgv = [...process.execArgv, "--expose-gc"];
-    this.#child = fork(new URL("./member-process.js", import.meta.url), given, { execArgv });
-    this.#exit = once(this.#child, "exit");
-    this.#started = this.#answer();
+    const program = new URL("./member-process.js", import.meta.url);
+    this.#child = processes.fork([...process.execArgv, "--expose-gc", program, ...given]);
+    this.#started = this.#child.nextMessage();
   }
 
   async ask(task: string, ...given: number[]): Promise<number[]> {
     await this.#started;
     this.#child.send([task, ...given]);
-    return this.#answer();
+    return this.#child.nextMessage();
   }
 
-  async kill(): Promise<void> {
-    this.#child.kill("SIGKILL");
-    await this.#exit;
-  }
-
-  #answer(): Promise<number[]> {
-    return new Promise((resolve, reject) => {
-      this.#child.once("message", (answer: number[]) => resolve(answer));
-      void this.#exit.then(() => reject(new Error("a process of the benchmark has ended")));
-    });
+  kill(): Promise<void> {
+    return this.#child.kill();
   }
 }
 
 /** What the store costs, with keys of 32 bytes and values of 100. */
 export async function measureStore(dir: string, isQuick: boolean): Promise<Figure[]> {
   const ports = await freePorts(6);
-  const bare = [1, 2, 3].map((id) => new Member("bare", id, dir, ports.slice(0, 3)));
-  const store = [1, 2, 3].map((id) => new Member("store", id, dir, ports.slice(3)));
+  const processes = new ProcessGroup();
+  const bare = [1, 2, 3].map((id) => new Member(processes, "bare", id, dir, ports.slice(0, 3)));
+  const store = [1, 2, 3].map((id) => new Member(processes, "store", id, dir, ports.slice(3)));
   let figures: Figure[];
   try {
     figures = await measureGroup(at(bare, 0), store, isQuick ? 2 : 7);
   } finally {
-    await Promise.all([...bare, ...store].map((member) => member.kill()));
+    await processes.close();
   }
   return [...figures, ...(await measureLarge(join(dir, "large"), isQuick ? 100_000 : 1_000_000))];
 }
@@ -139,12 +130,13 @@ async function measureReads(member: Member, keyCount: number): Promise<Figure> {
 /** A group of one, so that its pauses are not those of processes that wait for a core. */
 async function measureLarge(dir: string, count: number): Promise<Figure[]> {
   const ports = await freePorts(2);
+  const processes = new ProcessGroup();
   const figures: Figure[] = [];
   const add = (name: string, unit: string, value = 0): void => {
     figures.push(figureOf(`${count} keys: ${name}`, unit, [value]));
   };
-  let member = new Member("store", 1, dir, ports.slice(0, 1));
-  const learner = new Member("store", 2, dir, ports, "joins");
+  let member = new Member(processes, "store", 1, dir, ports.slice(0, 1));
+  const learner = new Member(processes, "store", 2, dir, ports, "joins");
   const watchPauses = async (task: string, ...given: number[]): Promise<void> => {
     const [ms, pauseMs] = await member.ask(task, ...given);
     add(task, "ms", ms);
@@ -159,7 +151,7 @@ async function measureLarge(dir: string, count: number): Promise<Figure[]> {
     for (const task of ["list", "compact", "snapshot"]) await watchPauses(task, count);
     await member.kill();
     let startMs = performance.now();
-    member = new Member("store", 1, dir, ports.slice(0, 1));
+    member = new Member(processes, "store", 1, dir, ports.slice(0, 1));
     await member.ask("reach", count);
     add("restart", "ms", performance.now() - startMs);
     startMs = performance.now();
@@ -168,7 +160,7 @@ async function measureLarge(dir: string, count: number): Promise<Figure[]> {
     await learner.kill();
     await watchPauses("expire", count, 5000 + count / 12);
   } finally {
-    await Promise.all([member.kill(), learner.kill()]);
+    await processes.close();
   }
   return figures;
 }

@@ -1,5 +1,3 @@
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { createInterface } from "node:readline";
 import {
   type ConfChange,
   decodeConfState,
@@ -7,6 +5,7 @@ import {
   type MemberChange,
   type NodeId,
 } from "@quorate/core";
+import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Applied, InitialState, Member, MemberStatus, Outcome, Request } from "./member.ts";
 import { nameOf } from "./quorate-member.ts";
 
@@ -46,13 +45,13 @@ interface ProgramAnswer {
 
 /** The process in which all nodes of etcd's library run. */
 export class EtcdProcess {
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: Subprocess;
   readonly #waiting: ((line: string) => void)[] = [];
 
   constructor(command: string) {
-    this.#child = spawn(command, { stdio: ["pipe", "pipe", "pipe"] });
-    this.#child.stderr.pipe(process.stderr);
-    createInterface({ input: this.#child.stdout }).on("line", (line) => {
+    this.#child = new ProcessGroup().start(command, [], { input: "open", keptBytes: 0 });
+    this.#child.onLine("stderr", (line) => console.error(line));
+    this.#child.onLine("stdout", (line) => {
       this.#waiting.shift()?.(line);
     });
   }
@@ -70,14 +69,9 @@ export class EtcdProcess {
   }
 
   async ask(request: ProgramRequest): Promise<ProgramAnswer> {
-    const line = await new Promise<string>((resolve, reject) => {
-      this.#child.once("exit", reject);
-      this.#waiting.push((answer) => {
-        this.#child.off("exit", reject);
-        resolve(answer);
-      });
-      this.#child.stdin.write(`${JSON.stringify(request)}\n`);
-    });
+    const answered = new Promise<string>((resolve) => this.#waiting.push(resolve));
+    this.#child.write(`${JSON.stringify(request)}\n`);
+    const line = await this.#child.awaiting("an answer", answered);
     const answer: unknown = JSON.parse(line);
     if (!isAnswer(answer)) throw new Error(`the program says what nobody expects: ${line}`);
     if (answer.panic !== "") throw new Error(`a node of etcd gave up: ${answer.panic}`);
@@ -85,7 +79,7 @@ export class EtcdProcess {
   }
 
   close(): void {
-    this.#child.stdin.end();
+    this.#child.endInput();
   }
 }
 

@@ -54,7 +54,7 @@ describe.concurrent("instances with variables", { timeout: 360_000 }, () => {
       /"east".*"rack-2"/.test(await founder.ask("forming"));
     await until("the leader knows where both stand", isKnown, 180_000);
     await founder.seesVoters(2);
-    await joiner.end("SIGTERM");
+    await joiner.process.stop("SIGTERM");
     expect(await founder.ask("voters")).toBe("2");
   });
 
@@ -79,7 +79,7 @@ describe.concurrent("instances with variables", { timeout: 360_000 }, () => {
     const second = await start({ ...common, QUORATE_DATA_DIR: "b" }).ready();
     await first.seesVoters(2);
     await first.ask("put a");
-    await second.end("SIGKILL");
+    await second.process.kill();
     await first.says(/^continued/m);
     context.expect(await first.ask("keys")).toBe("a");
   });

@@ -1,10 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { type TestContext, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { startNode } from "./node-process.ts";
 
 /**
  * What every program begins with. `later` runs something after a time in which the process would have ended,
@@ -21,18 +18,18 @@ const later = (then) => void setTimeout(then, 400).unref();
 `;
 
 /** Starts programs that share a directory and three addresses. */
-async function machine({ onTestFinished }: TestContext) {
+async function machine(context: TestContext) {
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const directory = await mkdtemp(join(tmpdir(), "quorate-ending-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const processes = testProcesses(context);
+  const directory = processes.directory();
   const start = (program: string, variables: Record<string, string> = {}) => {
     const places = { DIRECTORY: directory, QUORATE_DATA_DIR: directory };
-    const env = { ...process.env, ...places, ADDRESSES: addresses.join(), ...variables };
+    const env = { ...places, ADDRESSES: addresses.join(), ...variables };
     const args = ["--input-type=module", "-e", prelude + program];
-    const started = startNode(args, { cwd: import.meta.dirname, env }, onTestFinished);
+    const started = processes.node(args, { cwd: import.meta.dirname, env, input: "open" });
     return Object.assign(started, {
       /** All that it has printed, and how it has ended. */
-      end: started.closed.then(([status]): string => `${started.output}status ${String(status)}`),
+      end: started.exited.then(({ status }): string => `${started.output}status ${String(status)}`),
     });
   };
   return { addresses, start };
@@ -111,13 +108,11 @@ test.concurrent("mirrors outlast a restart, and let a client end without a serve
     look();
     process.stdin.resume();`);
   await until("it has the value", () => program.output.endsWith("1\n"));
-  first.child.kill("SIGKILL");
-  await first.closed;
+  await first.kill();
   const second = serve(2);
   await until("it has the next", () => program.output.endsWith("2\n"));
-  second.child.kill("SIGKILL");
-  await second.closed;
-  program.child.stdin?.end();
+  await second.kill();
+  program.endInput();
   context.expect(await program.end).toMatch(/1\n2\nstatus 0$/);
 });
 
@@ -186,7 +181,7 @@ test.concurrent.for([
   );
   await until("all are up", () => all.every(({ output }) => /^up$/m.test(output)));
   await until("work begins", () => all.some(({ output }) => output.includes("begins")));
-  for (const { child } of all) child.kill("SIGTERM");
+  for (const each of all) each.signal("SIGTERM");
   const ends = await Promise.all(
     all.map(async ({ end }) => (await end).replace(/^[^]*^up$/m, "up")),
   );

@@ -1,20 +1,10 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { openStore } from "../src/open-store.ts";
 
-async function directory(): Promise<string> {
-  const path = await mkdtemp(join(tmpdir(), "quorate-expiry-"));
-  onTestFinished(() => rm(path, { recursive: true, force: true }));
-  return path;
-}
-
 test("a key whose time ran out while its store was closed is gone for the first read", async () => {
-  const dataDir = await directory();
+  const dataDir = testProcesses().directory();
   const first = await openStore({ dataDir });
   await first.put("brief", 1, { ttlMs: 3000 });
   await first.put("lasting", 1, { ttlMs: 3_600_000 });
@@ -31,16 +21,13 @@ test("a key whose time ran out while its store was closed is gone for the first 
 });
 
 test("a key is gone on time although its process was killed right after the put", async () => {
-  const dataDir = await directory();
+  const dataDir = testProcesses().directory();
   const script = `
     import { openStore } from ${JSON.stringify(new URL("../../../dist/index.mjs", import.meta.url))};
     const store = await openStore({ dataDir: process.argv[1] });
     await store.put("brief", 1, { ttlMs: 1900, timeoutMs: 60000 });
     process.kill(process.pid, "SIGKILL");`;
-  const child = spawn(process.execPath, ["--input-type=module", "-e", script, dataDir], {
-    stdio: "inherit",
-  });
-  await once(child, "exit");
+  await testProcesses().node(["--input-type=module", "-e", script, dataDir]).exited;
   await sleep(2000);
   const store = await openStore({ dataDir });
   try {

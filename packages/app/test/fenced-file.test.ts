@@ -1,10 +1,8 @@
-import { fork } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { sampled } from "../../../scripts/suite/effort.ts";
 
 /** The writes to a file in which one counts only if no greater fence precedes it. */
@@ -23,8 +21,8 @@ function writesTo(file: string) {
 const calls = sampled(["withLock", "lead"], 1);
 
 test.each(calls)("%s moves on from a stopped and a killed holder", async (call) => {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-fenced-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const processes = testProcesses();
+  const directory = processes.directory();
   const file = join(directory, "file");
   writeFileSync(file, "");
   const ports = await freePorts(3);
@@ -32,15 +30,7 @@ test.each(calls)("%s moves on from a stopped and a killed holder", async (call) 
   const children = [1, 2, 3].map((id) => {
     const dataDir = join(directory, String(id));
     const options = { call, file, id, cluster, dataDir, tickMs: 30, segmentBytes: 2 ** 16 };
-    const child = fork(new URL("fenced-child.mjs", import.meta.url), [JSON.stringify(options)], {
-      execArgv: [],
-    });
-    const exit = once(child, "exit");
-    onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await exit;
-    });
-    return child;
+    return processes.fork([new URL("fenced-child.mjs", import.meta.url), JSON.stringify(options)]);
   });
   const written = (prefix: string, after = 0) =>
     vi.waitUntil(
@@ -52,11 +42,11 @@ test.each(calls)("%s moves on from a stopped and a killed holder", async (call) 
   writeFileSync(`${file}.stop`, "");
   const stopped = await written("SIGSTOP");
   await written("data", stopped.fence);
-  children[stopped.id - 1]?.kill("SIGCONT");
+  children[stopped.id - 1]?.signal("SIGCONT");
   expect(await written("woke")).toMatchObject({ what: "woke-aware", counts: false });
 
   const killed = await written("data", stopped.fence);
-  children[killed.id - 1]?.kill("SIGKILL");
+  children[killed.id - 1]?.signal("SIGKILL");
   expect(await written("data", killed.fence)).toMatchObject({ counts: true });
   const writes = writesTo(file);
   const owners = new Set(writes.map(({ id, fence }) => `${id} ${fence}`));

@@ -1,10 +1,8 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { TestContext } from "vitest";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { type NodeProcess, startNode } from "./node-process.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -13,22 +11,16 @@ const application = fileURLToPath(new URL("instance-child.mjs", import.meta.url)
 
 /** A process of instance-child.mjs. */
 export class App {
-  readonly process: NodeProcess;
+  readonly process: Subprocess;
   #questionCount = 0;
 
-  constructor(process: NodeProcess) {
+  constructor(process: Subprocess) {
     this.process = process;
   }
 
   /** Waits until it has printed a match, and returns that, or its first group. */
-  async says(pattern: RegExp): Promise<string> {
-    await until(`${pattern}`, () => pattern.test(this.process.output), timeoutMs).catch(
-      (cause: unknown) => {
-        throw new Error(`no ${pattern} in:\n${this.process.output}`, { cause });
-      },
-    );
-    const [whole = "", group = whole] = pattern.exec(this.process.output) ?? [];
-    return group;
+  says(pattern: RegExp): Promise<string> {
+    return this.process.printed(pattern, timeoutMs);
   }
 
   async ready(): Promise<this> {
@@ -38,7 +30,7 @@ export class App {
 
   ask(line: string): Promise<string> {
     const number = ++this.#questionCount;
-    this.process.child.stdin?.write(`${number} ${line}\n`);
+    this.process.write(`${number} ${line}\n`);
     return this.says(new RegExp(`^${number}: (.*)\n`, "m"));
   }
 
@@ -54,12 +46,6 @@ export class App {
   get origins(): string[] {
     return Array.from(this.process.output.matchAll(/^joined (\w+)/gm), ([, origin = ""]) => origin);
   }
-
-  /** Resolves with its status and its signal. */
-  end(signal: NodeJS.Signals): Promise<unknown[]> {
-    this.process.child.kill(signal);
-    return this.process.closed;
-  }
 }
 
 /** The working directory of one test, and how to start applications in it. */
@@ -68,14 +54,18 @@ export interface Machine {
   readonly start: (variables: Variables, ...words: string[]) => App;
 }
 
-export async function newMachine({ onTestFinished }: TestContext): Promise<Machine> {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-instances-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
-  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("QUORATE_"));
-  const start = (variables: Variables, ...words: string[]): App => {
-    const env = { ...Object.fromEntries(inherited), ...variables, NODE_ENV: "test" };
-    return new App(startNode([application, ...words], { cwd: directory, env }, onTestFinished));
-  };
+export async function newMachine(context: TestContext): Promise<Machine> {
+  const processes = testProcesses(context);
+  const directory = processes.directory();
+  const start = (variables: Variables, ...words: string[]): App =>
+    new App(
+      processes.node([application, ...words], {
+        cwd: directory,
+        inherits: (name) => !name.startsWith("QUORATE_"),
+        env: { ...variables, NODE_ENV: "test" },
+        input: "open",
+      }),
+    );
   return { directory, start };
 }
 

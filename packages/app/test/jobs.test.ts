@@ -1,17 +1,16 @@
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts, lockDirectory } from "@quorate/node";
-import { expect, onTestFailed, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { until } from "../../node/test/until.ts";
 import { claimWaitMs, defaultStore, tryDefaultStore } from "../src/default-store.ts";
 import { schedule } from "../src/schedule.ts";
 import { shared } from "../src/shared.ts";
-import { startNode } from "./node-process.ts";
 
 const examples = "../../../examples/services/dist";
 
@@ -19,21 +18,17 @@ const examples = "../../../examples/services/dist";
 async function machine(size = 3) {
   const [port = 0, ...ports] = await freePorts(4);
   const addresses = ports.map((each) => `127.0.0.1:${each}`);
-  const directory = await mkdtemp(join(tmpdir(), "quorate-jobs-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const processes = testProcesses();
+  const directory = processes.directory();
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv("QUORATE_CLUSTER", addresses.slice(0, size).join());
   vi.stubEnv("QUORATE_DATA_DIR", directory);
-  const all: { output: string }[] = [];
-  onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
-  const start = (path: string, variables: Record<string, string> = {}, ...args: string[]) => {
-    const program = fileURLToPath(new URL(path, import.meta.url));
-    const started = startNode([program, ...args], { env: { ...process.env, ...variables } });
-    all.push(started);
-    return started;
-  };
+  const start = (path: string, env: Record<string, string> = {}, ...args: string[]) =>
+    processes.node([new URL(path, import.meta.url), ...args], { env, input: "open" });
   const numbers = (pattern = /report (\d+)/g): number[] =>
-    all.flatMap(({ output }) => [...output.matchAll(pattern)].map((match) => Number(match[1])));
+    processes.all.flatMap(({ output }) =>
+      [...output.matchAll(pattern)].map((match) => Number(match[1])),
+    );
   return { port, url: `http://127.0.0.1:${port}`, addresses, start, numbers };
 }
 
@@ -49,9 +44,9 @@ longTest(
     await until("all three take part", async () => (await store.jobs())[0]?.processes.length === 3);
     const since = Date.now();
     await until("the middle clock rules", () => numbers().some((slot) => slot > since));
-    right.child.kill("SIGUSR2");
+    right.signal("SIGUSR2");
     await until("a run hangs", () => right.output.includes("hangs"));
-    right.child.kill("SIGKILL");
+    right.signal("SIGKILL");
     const [hung = 0] = numbers(/(\d+) hangs/g);
     await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));
     start("scheduler.mjs", {}, "0");
@@ -112,8 +107,8 @@ async function reportOnce(name: string): Promise<void> {
   const all = [1, 2, 3].map(() => start(`${examples}/${name}.js`, { PORT: "0" }));
   await until("a report", () => numbers().length > 0);
   const reporter = all.find(({ output }) => /report \d/.test(output));
-  reporter?.child.kill("SIGTERM");
-  await reporter?.closed;
+  reporter?.signal("SIGTERM");
+  await reporter?.exited;
   const count = numbers().length;
   await until("the others go on", () => numbers().length > count);
   expect(numbers()).toEqual([...new Set(numbers())]);

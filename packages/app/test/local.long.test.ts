@@ -13,7 +13,7 @@ async function touchLogOf(app: App, root: string): Promise<void> {
   const later = new Date(Date.now() + 3_600_000);
   for (const folder of ["1", "2", "3"].map((name) => join(root, name))) {
     const address = await readFile(join(folder, "address"), "utf8");
-    if (!address.startsWith(`${app.process.child.pid} `)) continue;
+    if (!address.startsWith(`${app.process.pid} `)) continue;
     const logs = (await readdir(folder)).filter((name) => name.endsWith(".wal"));
     for (const name of logs) await utimes(join(folder, name), later, later);
   }
@@ -24,10 +24,10 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const { start } = await newMachine(context);
     const first = await start(local).ready();
     await first.ask("put a");
-    await first.end("SIGTERM");
+    await first.process.stop("SIGTERM");
     const second = await start(local).ready();
     await second.ask("put b");
-    await second.end("SIGKILL");
+    await second.process.kill();
     const third = await start(local).ready();
     context.expect(await third.ask("keys")).toBe("a,b");
   });
@@ -39,16 +39,16 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     expect(new Set(three.map((app) => app.origins[0])).size).toBe(1);
     await at(three, 0).seesVoters(3);
     // Its log lacks the key.
-    at(three, 2).process.child.kill("SIGSTOP");
+    at(three, 2).process.signal("SIGSTOP");
     await at(three, 0).ask("put a");
-    await Promise.all(three.map((app) => app.end("SIGKILL")));
+    await Promise.all(three.map((app) => app.process.kill()));
     await touchLogOf(at(three, 2), join(directory, "quorate-data"));
 
     const one = await start(local).ready();
     await one.ask("put b");
     expect(one.process.output).not.toContain("may be lost");
     // With the old logs, these two would be a majority.
-    await one.end("SIGKILL");
+    await one.process.kill();
     const two = await allReady([start(local), start(local)]);
     for (const app of two) expect(await app.ask("keys")).toBe("a,b");
   });
@@ -60,10 +60,10 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const other = await start(local).ready();
     await survivor.seesVoters(2);
     await other.ask("put a");
-    other.process.child.kill("SIGSTOP");
+    other.process.signal("SIGSTOP");
     await survivor.says(/has no leader/);
     expect(survivor.process.output).not.toContain("continued");
-    await other.end("SIGKILL");
+    await other.process.kill();
     await survivor.says(/^continued/m);
     expect(await survivor.ask("keys")).toBe("a");
   });
@@ -73,7 +73,7 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const old = await start(local).ready();
     await old.ask("put a");
     const next = await start(local).ready();
-    await old.end("SIGINT");
+    await old.process.stop("SIGINT");
     await next.ask("put b");
     context.expect([await next.ask("keys"), next.origins]).toEqual(["a,b", old.origins]);
   });
@@ -86,7 +86,7 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const members = await allReady([start(fixed), start(fixed)]);
     await at(members, 0).ask("put a");
     const one = start(local);
-    await Promise.all(members.map((app) => app.end("SIGKILL")));
+    await Promise.all(members.map((app) => app.process.kill()));
     await one.ready();
     context.expect(await one.ask("keys")).toBe("a");
   });

@@ -3,7 +3,8 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type Child, startProgram, temporaryDirectory } from "../../node/test/processes.ts";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
+import { startProgram, temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -23,8 +24,8 @@ async function saved(code: string): Promise<string> {
   return path;
 }
 
-function said(child: Child, text: string): Promise<void> {
-  return until(`a program says "${text}"`, () => child.output().includes(text));
+function said(child: Subprocess, text: string): Promise<void> {
+  return until(`a program says "${text}"`, () => child.output.includes(text));
 }
 
 test("the README has no other programs than those that are run here", () => {
@@ -41,28 +42,28 @@ test("the job of the README goes on in a second process when the first is ended"
   await said(first, "report for");
   const second = startProgram(path);
   await said(second, "ready");
-  first.process.kill("SIGINT");
-  await first.exit;
-  const before = second.output().length;
-  await until("the second reports", () => second.output().includes("report for", before));
+  first.signal("SIGINT");
+  await first.exited;
+  const before = second.output.length;
+  await until("the second reports", () => second.output.includes("report for", before));
 });
 
 test("the store of the README counts the starts of two processes", async () => {
   const path = await saved(store);
   const both = [startProgram(path), startProgram(path)];
   await Promise.all(both.map((child) => said(child, "start number")));
-  const numbers = both.map((child) => /start number (\d+)/.exec(child.output())?.[1]);
+  const numbers = both.map((child) => /start number (\d+)/.exec(child.output)?.[1]);
   expect(new Set(numbers)).toEqual(new Set(["1", "2"]));
 });
 
 test("the typed state of the README says what is left, and ends", async () => {
   const child = startProgram(await saved(transformSync("stock.ts", typed).code));
-  expect(await child.firstLine).toBe("98 left");
-  expect(await child.exit).toBe(0);
+  expect(await child.firstLine()).toBe("98 left");
+  expect((await child.exited).status).toBe(0);
 });
 
 test("each RaftNode of the README applies the command", async () => {
   const child = startProgram(await saved(core));
   for (const id of [1, 2, 3]) await said(child, `${id} applies 42\n`);
-  expect(await child.exit).toBe(0);
+  expect((await child.exited).status).toBe(0);
 });

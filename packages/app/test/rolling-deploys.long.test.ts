@@ -1,12 +1,11 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
-import { startNode } from "./node-process.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const ids = [1, 2, 3];
@@ -24,19 +23,14 @@ async function program(): Promise<string> {
 
 test("rolling deploys miss no slot, and repeat none", async () => {
   const code = await program();
-  const directory = await mkdtemp(join(tmpdir(), "quorate-deploys-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
+  const processes = testProcesses();
+  const directory = processes.directory();
   const cluster = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
-  const env = { ...process.env, QUORATE_CLUSTER: cluster, QUORATE_DATA_DIR: directory };
-  const all: { output: string }[] = [];
-  onTestFailed(() => void process.stderr.write(all.map(({ output }) => output).join("\n")));
+  const env = { QUORATE_CLUSTER: cluster, QUORATE_DATA_DIR: directory };
+  const { all } = processes;
   const start = (id: number) => {
     const options = { cwd: root, env: { ...env, QUORATE_ID: String(id) } };
-    const started = Object.assign(startNode(["--input-type=module", "--eval", code], options), {
-      id,
-    });
-    all.push(started);
-    return started;
+    return { id, child: processes.node(["--input-type=module", "--eval", code], options) };
   };
   const slots = (): number[] =>
     all
@@ -45,16 +39,16 @@ test("rolling deploys miss no slot, and repeat none", async () => {
       .toSorted((one, other) => one - other);
 
   const running = ids.map(start);
-  await until("all are ready", () => running.every(({ output }) => output.includes("ready\n")));
+  await until("all are ready", () => all.every(({ output }) => output.includes("ready\n")));
   await until("a slot runs", () => slots().length > 0);
-  for (const { id, child, closed } of running) {
+  for (const { id, child } of running) {
     if (all.length === ids.length + replacementCount) break;
-    child.kill("SIGTERM");
-    await until("it ends", () => (child.exitCode ?? child.signalCode) !== null);
-    expect(await closed).toEqual([0, null]);
+    child.signal("SIGTERM");
+    await until("it ends", () => !child.isRunning);
+    expect(await child.exited).toEqual({ status: 0, signal: null });
     const next = start(id);
     running.push(next);
-    await until("its successor is ready", () => next.output.includes("ready\n"));
+    await until("its successor is ready", () => next.child.output.includes("ready\n"));
   }
   const endMs = Date.now();
   await until("the job goes on", () => slots().some((slot) => slot > endMs));

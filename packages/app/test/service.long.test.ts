@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { startNode } from "./node-process.ts";
 import { linesOf, Service, type ServiceInstance } from "./service.ts";
 
 /** For how long a stall of the machine may show in the group, in milliseconds: a call's timeout, and more. */
@@ -67,14 +67,14 @@ test("a run that is under way at SIGTERM ends before the process does", async ()
       await working;
       console.log("done");
     });`;
-  const env = { ...process.env, QUORATE_DISCOVER: "local", QUORATE_DATA_DIR: directory };
-  const started = startNode(["--input-type=module", "--eval", code], {
+  const env = { QUORATE_DISCOVER: "local", QUORATE_DATA_DIR: directory };
+  const started = testProcesses().node(["--input-type=module", "--eval", code], {
     cwd: import.meta.dirname,
     env,
   });
   await until("a run begins", () => started.output.includes("begun"));
-  started.child.kill("SIGTERM");
-  expect(await started.closed).toEqual([null, "SIGTERM"]);
+  started.signal("SIGTERM");
+  expect(await started.exited).toEqual({ status: null, signal: "SIGTERM" });
   expect(started.output.match(/^(begun|done)$/gm)?.at(-1)).toBe("done");
 });
 

@@ -1,17 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, open, rm } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { assert } from "@quorate/core";
 import { expect, onTestFinished } from "vitest";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { NameServer } from "../../node/test/name-server.ts";
 import { until } from "../../node/test/until.ts";
-import { type NodeProcess, startNode } from "./node-process.ts";
 
 const program = fileURLToPath(new URL("service-child.mjs", import.meta.url));
 const name = "peers.test";
@@ -32,7 +31,7 @@ type Line =
 type LineOf<Kind extends Line["kind"]> = Extract<Line, { kind: Kind }>;
 
 /** One process of a service. */
-export interface ServiceInstance extends NodeProcess {
+export interface ServiceInstance extends Subprocess {
   readonly lines: Line[];
 }
 
@@ -44,41 +43,39 @@ export class Service {
   /** When the disk or this process was held up. */
   readonly #stalls: Line[] = [];
   readonly #secret = randomBytes(32).toString("base64url");
+  readonly #processes = testProcesses();
   readonly #names: NameServer;
-  readonly #directory: string;
+  readonly #directory = this.#processes.directory();
   readonly #port: number;
 
   static async open(): Promise<Service> {
     const names = await NameServer.start();
-    const directory = await mkdtemp(join(tmpdir(), "quorate-service-"));
     // While this listens, the system gives the port to nobody else.
     const holder = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
     await once(holder, "listening");
     const address = holder.address();
     assert(typeof address === "object" && address !== null, "it has a port");
-    const service = new Service(names, directory, address.port);
+    const service = new Service(names, address.port);
     const ending = new AbortController();
     const watching = service.#watchDisk(ending.signal);
     onTestFinished(async () => {
       ending.abort();
+      await watching;
+      await service.#processes.close();
       holder.close();
-      await Promise.all([watching, names.close()]);
-      await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+      await names.close();
     });
     return service;
   }
 
-  private constructor(names: NameServer, directory: string, port: number) {
+  private constructor(names: NameServer, port: number) {
     this.#names = names;
-    this.#directory = directory;
     this.#port = port;
   }
 
   /** The ids of the processes that were killed. */
   get killed(): number[] {
-    return this.#all.flatMap(({ child }) =>
-      child.signalCode === "SIGKILL" ? (child.pid ?? []) : [],
-    );
+    return this.#all.flatMap(({ exit, pid }) => (exit?.signal === "SIGKILL" ? pid : []));
   }
 
   /** Starts `count` instances at once, and waits until all are ready. */
@@ -92,17 +89,15 @@ export class Service {
   /** Signals all of `instances` at once, and waits until the signal has ended them. */
   async stop(instances: readonly ServiceInstance[], signal: NodeJS.Signals): Promise<void> {
     this.running = this.running.filter((one) => !instances.includes(one));
-    for (const { child } of instances) child.kill(signal);
-    await until("they end", () =>
-      instances.every(({ child }) => (child.exitCode ?? child.signalCode) !== null),
-    );
-    for (const { closed } of instances) expect(await closed).toEqual([null, signal]);
+    for (const instance of instances) instance.signal(signal);
+    await until("they end", () => instances.every(({ isRunning }) => !isRunning));
+    for (const { exited } of instances) expect(await exited).toEqual({ status: null, signal });
   }
 
   /** What `instance` has stored, and who it is. */
   async stateOf(instance: ServiceInstance): Promise<LineOf<"state">> {
     const count = linesOf(instance, "state").length;
-    instance.child.stdin?.write("\n");
+    instance.write("\n");
     await until("it answers", () => linesOf(instance, "state").length > count);
     const state = linesOf(instance, "state")[count];
     assert(state !== undefined, "it has answered");
@@ -126,7 +121,6 @@ export class Service {
     const { records } = this.#names;
     records.set(name, [...(records.get(name) ?? []), host]);
     const env = {
-      ...process.env,
       QUORATE_DISCOVER: `dns://${this.#names.address}/${name}:${this.#port}`,
       QUORATE_SECRET: this.#secret,
       // A container would have an address and a file system to itself.
@@ -134,19 +128,19 @@ export class Service {
       QUORATE_DATA_DIR: join(this.#directory, host),
     };
     const lines: Line[] = [];
-    const instance = Object.assign(startNode([program], { env }), { lines });
-    const { stdout, stderr } = instance.child;
-    assert(stdout !== null && stderr !== null, "it has pipes");
-    createInterface(stdout).on("line", (text) => {
+    const instance = Object.assign(this.#processes.node([program], { env, input: "open" }), {
+      lines,
+    });
+    instance.onLine("stdout", (text) => {
       const line: unknown = JSON.parse(text);
       if (isLine(line)) lines.push(line);
     });
-    createInterface(stderr).on("line", (text) =>
+    instance.onLine("stderr", (text) =>
       lines.push({ kind: "warned", text: `${host}: ${text}`, at: Date.now() }),
     );
     const forget = (): void =>
       void records.set(name, records.get(name)?.filter((each) => each !== host) ?? []);
-    instance.child.once("exit", () => setTimeout(forget, staleMs).unref());
+    void instance.exited.then(() => setTimeout(forget, staleMs).unref());
     this.#all.push(instance);
     return instance;
   }

@@ -13,7 +13,9 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     const leaver = await start(local, "passive", "job").ready();
     const other = await start(local).ready();
     await other.seesVoters(2);
-    context.expect(await leaver.end("SIGTERM")).toEqual([null, "SIGTERM"]);
+    context
+      .expect(await leaver.process.stop("SIGTERM"))
+      .toEqual({ status: null, signal: "SIGTERM" });
     context.expect(leaver.process.output).toMatch(/^left .*\n(ran\n)*cleaned up\n/m);
     await other.seesVoters(1);
     context.expect(other.origins).toEqual(leaver.origins);
@@ -24,13 +26,15 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     const leaver = await start(local, "handler").ready();
     const other = await start(local, "handler").ready();
     await other.seesVoters(2);
-    leaver.process.child.kill("SIGTERM");
+    leaver.process.signal("SIGTERM");
     await leaver.says(/draining[^]*^left/m);
     await leaver.ask("put a");
     context.expect([await other.ask("keys"), await other.ask("voters")]).toEqual(["a", "1"]);
-    context.expect(await leaver.end("SIGTERM")).toEqual([null, "SIGTERM"]);
+    context
+      .expect(await leaver.process.stop("SIGTERM"))
+      .toEqual({ status: null, signal: "SIGTERM" });
     await other.ask("close");
-    context.expect(await other.process.closed).toEqual([0, null]);
+    context.expect(await other.process.exited).toEqual({ status: 0, signal: null });
   });
 
   test("gives up its vote before the server of Next.js exits", async (context) => {
@@ -38,7 +42,7 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     const leaver = await start(local, "next").ready();
     const other = await start(local).ready();
     await other.seesVoters(2);
-    context.expect(await leaver.end("SIGTERM")).toEqual([143, null]);
+    context.expect(await leaver.process.stop("SIGTERM")).toEqual({ status: 143, signal: null });
     context.expect(leaver.process.output).toMatch(/^left /m);
     await other.seesVoters(1);
   });
@@ -53,20 +57,20 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     context
       .expect(await app.ask("late"))
       .toMatch(/give mayFound to defaultStore before any other call/);
-    context.expect(await app.end("SIGINT")).toEqual([null, "SIGINT"]);
+    context.expect(await app.process.stop("SIGINT")).toEqual({ status: null, signal: "SIGINT" });
     context.expect(app.process.output.match(/^(the copy has )?left/gm)).toHaveLength(2);
   });
 
   test("leaves signals alone if it is told to", async (context) => {
     const { start } = await newMachine(context);
     const app = await start({ ...local, QUORATE_LEAVES_AT_SIGNAL: "0" }).ready();
-    context.expect(await app.end("SIGTERM")).toEqual([null, "SIGTERM"]);
+    context.expect(await app.process.stop("SIGTERM")).toEqual({ status: null, signal: "SIGTERM" });
     context.expect(app.process.output).not.toContain("left");
   });
 
   test.for([
-    { words: [], end: [null, "SIGTERM"] },
-    { words: ["handler", "job"], end: [1, null] },
+    { words: [], end: { status: null, signal: "SIGTERM" } },
+    { words: ["handler", "job"], end: { status: 1, signal: null } },
   ])(
     "that seeks its group keeps no process $words from ending",
     async ({ words, end }, context) => {
@@ -74,7 +78,7 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
       const [port] = await freePorts(1);
       const app = start({ QUORATE_DISCOVER: `127.0.0.1:${port}`, QUORATE_INSECURE: "1" }, ...words);
       await app.says(/1 of the 3 instances/);
-      context.expect(await app.end("SIGTERM")).toEqual(end);
+      context.expect(await app.process.stop("SIGTERM")).toEqual(end);
     },
   );
 
@@ -82,6 +86,6 @@ describe.concurrent("an instance", { timeout: 360_000 }, () => {
     const { start } = await newMachine(context);
     const primary = start(local, "cluster", "job");
     await primary.says(/^left [^]*the worker has ended with 0/m);
-    context.expect(await primary.process.closed).toEqual([0, null]);
+    context.expect(await primary.process.exited).toEqual({ status: 0, signal: null });
   });
 });

@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,6 +5,7 @@ import { join } from "node:path";
 import { at } from "@quorate/core";
 import { freePorts } from "@quorate/node";
 import { afterAll, test, vi } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { openStore } from "../src/open-store.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-takeover-"));
@@ -26,20 +26,16 @@ test.concurrent("a leader that is killed is replaced without its lease", async (
   const ports = await freePorts(3);
   const cluster = Object.fromEntries(ports.map((port, place) => [place + 1, `127.0.0.1:${port}`]));
   const leaders: number[] = [];
+  const processes = testProcesses(context);
   const children = [1, 2, 3].map((id) => {
     const options = { id, cluster, dataDir: join(directory, String(id)), segmentBytes: 2 ** 16 };
     const argv = ["--input-type=module", "-e", candidate, JSON.stringify(options)];
-    const child = spawn(process.execPath, argv, { cwd: import.meta.dirname });
-    child.stdout.on("data", () => leaders.push(id));
-    const exit = once(child, "exit");
-    context.onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await exit;
-    });
+    const child = processes.node(argv, { cwd: import.meta.dirname, input: "open" });
+    child.onLine("stdout", () => leaders.push(id));
     return child;
   });
   await vi.waitUntil(() => leaders.length > 0, { timeout: 60_000 });
-  at(children, at(leaders, 0) - 1).kill("SIGKILL");
+  at(children, at(leaders, 0) - 1).signal("SIGKILL");
   await vi.waitUntil(() => leaders.length > 1, { timeout: 60_000 });
   context.expect(new Set(leaders).size).toBe(2);
 });

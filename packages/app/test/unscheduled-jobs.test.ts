@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { hastenLooksAtJobs, unscheduledJob } from "../../node/test/unscheduled-job.ts";
 import { until } from "../../node/test/until.ts";
 import { openStore } from "../src/open-store.ts";
-import { startNode } from "./node-process.ts";
 
 test("a store tells its onError of a job that no process schedules", async () => {
   hastenLooksAtJobs();
@@ -17,6 +17,6 @@ test("a store tells its onError of a job that no process schedules", async () =>
 
 test("looking at the jobs keeps no program alive", async () => {
   const script = `import { openStore } from "quorate"; await openStore({ inMemory: true });`;
-  const program = startNode(["--input-type=module", "--eval", script], {});
-  expect([await program.closed, program.output]).toEqual([[0, null], ""]);
+  const program = testProcesses().node(["--input-type=module", "--eval", script]);
+  expect([await program.exited, program.output]).toEqual([{ status: 0, signal: null }, ""]);
 });

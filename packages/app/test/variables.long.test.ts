@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
 import { afterAll, beforeAll, describe, test } from "vitest";
+import { ProcessGroup, type Subprocess } from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { Authority, type Certified } from "../../node/test/certificates.ts";
 import { until } from "../../node/test/until.ts";
-import { type NodeProcess, startNode } from "./node-process.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
-type AtEnd = (end: () => Promise<void>) => void;
 
 const application = fileURLToPath(new URL("variables-child.mjs", import.meta.url));
 const command = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));
@@ -62,16 +62,19 @@ beforeAll(async () => {
 afterAll(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
 
 /** Starts a process that has no other variables of Quorate than `variables`. */
-function start(args: readonly string[], variables: Variables, atEnd: AtEnd): NodeProcess {
-  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("QUORATE_"));
-  const env = { ...Object.fromEntries(inherited), NODE_ENV: "test", ...variables };
-  return startNode(args, { cwd: directory, env }, atEnd);
+function start(args: readonly string[], variables: Variables, processes: ProcessGroup): Subprocess {
+  return processes.node(args, {
+    cwd: directory,
+    inherits: (name) => !name.startsWith("QUORATE_"),
+    env: { NODE_ENV: "test", ...variables },
+    input: "open",
+  });
 }
 
 /** Runs a process to its end: its status, and its lines but for those that a slow server causes. */
-async function run(args: readonly string[], variables: Variables, atEnd: AtEnd) {
-  const started = start(args, variables, atEnd);
-  const [status] = await started.closed;
+async function run(args: readonly string[], variables: Variables, processes: ProcessGroup) {
+  const started = start(args, variables, processes);
+  const { status } = await started.exited;
   return {
     status,
     lines: linesOf(started).filter(
@@ -80,22 +83,17 @@ async function run(args: readonly string[], variables: Variables, atEnd: AtEnd) 
   };
 }
 
-function linesOf({ output }: NodeProcess): string[] {
+function linesOf({ output }: Subprocess): string[] {
   return output.split("\n").slice(0, -1);
 }
 
 /** Waits for the first line of `started` that matches. */
-async function lineOf(started: NodeProcess, pattern: RegExp): Promise<string> {
+async function lineOf(started: Subprocess, pattern: RegExp): Promise<string> {
   const found = (): string | undefined => linesOf(started).find((line) => pattern.test(line));
   await until(`a line like ${pattern}`, () => found() !== undefined).catch((cause: unknown) => {
     throw new Error(`it has said: ${started.output}`, { cause });
   });
   return found() ?? "";
-}
-
-async function kill({ child, closed }: NodeProcess): Promise<void> {
-  child.kill("SIGKILL");
-  await closed;
 }
 
 async function addresses(count: number): Promise<string[]> {
@@ -107,7 +105,12 @@ function newDataDir(): string {
 }
 
 /** Starts `quorate serve`, whose own certificates and tokens have no variables. */
-async function serve(id: number, flags: readonly string[], variables: Variables, atEnd: AtEnd) {
+async function serve(
+  id: number,
+  flags: readonly string[],
+  variables: Variables,
+  processes: ProcessGroup,
+) {
   const [own, http] = await addresses(2);
   const place = ["--id", `${id}`, "--cluster", `${id}=${own}`, "--http", `${http}`];
   const data = ["--data-dir", newDataDir(), "--segment-bytes", "65536", "--reserve-bytes", "0"];
@@ -116,7 +119,7 @@ async function serve(id: number, flags: readonly string[], variables: Variables,
     started: start(
       [command, "serve", ...place, ...data, "--log-format", "json", ...flags],
       variables,
-      atEnd,
+      processes,
     ),
   };
 }
@@ -126,39 +129,38 @@ function httpsFlags(id: number): string[] {
 }
 
 describe.concurrent("members", () => {
-  test("with certificates and tokens run a job, and replace one that has lost its folder", async ({
-    expect,
-    onTestFinished: atEnd,
-  }) => {
+  test("with certificates and tokens run a job, and replace one that has lost its folder", async (context) => {
+    const { expect } = context;
+    const processes = testProcesses(context);
     const [one, two, three, http = ""] = await addresses(4);
     const shared = { ...peerTls, QUORATE_DATA_DIR: newDataDir(), QUORATE_TOKEN_FILE: "tokens" };
     const before = { ...shared, QUORATE_CLUSTER: `${one},${two},${three}` };
     const after = { ...shared, QUORATE_CLUSTER: `${one},4=${two},${three}`, QUORATE_JOIN: "4" };
-    const member = (variables: Variables) => start([application, "job"], variables, atEnd);
+    const member = (variables: Variables) => start([application, "job"], variables, processes);
     const first = member({ ...before, QUORATE_ID: "1", QUORATE_HTTP: http });
     const second = member({ ...before, QUORATE_ID: "2", QUORATE_LISTEN: two });
     const third = member({ ...before, QUORATE_ID: "3" });
     const greeting = await lineOf(first, /^greeting \d/);
     for (const each of [second, third]) expect(await lineOf(each, /^greeting/)).toBe(greeting);
 
-    await kill(second);
+    await second.kill();
     await rm(join(directory, shared.QUORATE_DATA_DIR, "2"), { recursive: true });
     const wiped = member({ ...before, QUORATE_ID: "2" });
     expect(await lineOf(wiped, /wrong_identity/)).toContain("a new id belongs in QUORATE_JOIN");
-    await kill(wiped);
+    await wiped.kill();
 
     // It has no id: the folders of the others are taken.
     const fourth = member(after);
     const replace = [command, "member", "replace", "2", "4", `${two}`, ...patiently];
     const operator = { QUORATE_ENDPOINTS: `http://${http}` };
-    const refused = await run(replace, { ...operator, QUORATE_TOKEN: readToken }, atEnd);
+    const refused = await run(replace, { ...operator, QUORATE_TOKEN: readToken }, processes);
     expect(refused.lines).toEqual(["quorate: forbidden: the token allows reading only"]);
-    const replaced = await run(replace, { ...operator, QUORATE_TOKEN_FILE: "tokens" }, atEnd);
+    const replaced = await run(replace, { ...operator, QUORATE_TOKEN_FILE: "tokens" }, processes);
     expect(replaced).toMatchObject({ status: 0 });
     expect(await lineOf(fourth, /^greeting/)).toBe(greeting);
 
     // The variables stay as they are, for every instance; and the new member counts for a majority.
-    await Promise.all([first, third, fourth].map(kill));
+    await Promise.all([first, third, fourth].map((each) => each.kill()));
     const again = ["3", "4"].map((id) => member({ ...after, QUORATE_ID: id }));
     for (const each of again) expect(await lineOf(each, /^greeting/)).toBe(greeting);
     await until("the job runs", () => again.some((each) => linesOf(each).includes("ran")));
@@ -180,7 +182,7 @@ describe.concurrent("members", () => {
     const [own, http] = await addresses(2);
     const right = { QUORATE_CLUSTER: own, QUORATE_HTTP: http, QUORATE_DATA_DIR: newDataDir() };
     const variables = { ...peerTls, ...right, ...wrong };
-    const started = start([application, "job"], variables, context.onTestFinished);
+    const started = start([application, "job"], variables, testProcesses(context));
     await lineOf(started, /invalid_options/);
     context.expect(linesOf(started)).toEqual([context.expect.stringMatching(reason)]);
   });
@@ -193,7 +195,7 @@ describe.concurrent("members", () => {
     const shared = { QUORATE_CLUSTER: cluster, QUORATE_DATA_DIR: newDataDir() };
     const both = [peerTls, wrong].map((own, at) => {
       const variables = { ...shared, ...own, QUORATE_CLUSTER_ID: "shop", QUORATE_ID: `${at + 1}` };
-      return start([application, "job"], variables, context.onTestFinished);
+      return start([application, "job"], variables, testProcesses(context));
     });
     for (const each of both) {
       context
@@ -210,16 +212,16 @@ describe.concurrent("clients of a server that demands a certificate and a token"
     QUORATE_KEY: "client.key",
     QUORATE_TOKEN: token,
   };
-  const ends: (() => unknown)[] = [];
+  const shared = new ProcessGroup();
 
   beforeAll(async () => {
     const flags = [...httpsFlags(1), "--tls-ca", "ca.pem", "--token-file", "tokens"];
-    const { started, http } = await serve(1, flags, {}, (end) => void ends.push(end));
+    const { started, http } = await serve(1, flags, {}, shared);
     await lineOf(started, /node 1 leads/);
     right["QUORATE_ENDPOINTS"] = `https://${http}`;
   });
 
-  afterAll(() => Promise.all(ends.map((end) => end())));
+  afterAll(() => shared.close());
 
   test.for([
     {},
@@ -230,9 +232,11 @@ describe.concurrent("clients of a server that demands a certificate and a token"
       QUORATE_TOKEN_FILE: "utf16-tokens",
       QUORATE_TOKEN: "the-file-counts-and-not-this",
     },
-  ])("are served with %o", async (more, { expect, onTestFinished }) => {
+  ])("are served with %o", async (more, context) => {
+    const { expect } = context;
+    const processes = testProcesses(context);
     for (const client of clients) {
-      expect(await run(client, { ...right, ...more }, onTestFinished)).toMatchObject({ status: 0 });
+      expect(await run(client, { ...right, ...more }, processes)).toMatchObject({ status: 0 });
     }
   });
 
@@ -250,36 +254,42 @@ describe.concurrent("clients of a server that demands a certificate and a token"
     [{ QUORATE_TOKEN: readToken }, /the token allows reading only$/],
     [{ QUORATE_TOKEN_FILE: "other-tokens" }, /unauthenticated: unknown token$/],
     [{ QUORATE_TOKEN_FILE: "client.key" }, /line 1 of client.key is not a token/],
-  ] as const)("with %o end, and say why", async ([wrong, reason], { expect, onTestFinished }) => {
+  ] as const)("with %o end, and say why", async ([wrong, reason], context) => {
+    const { expect } = context;
+    const processes = testProcesses(context);
     for (const client of clients) {
-      const { status, lines } = await run(client, { ...right, ...wrong }, onTestFinished);
+      const { status, lines } = await run(client, { ...right, ...wrong }, processes);
       expect(lines).toEqual([expect.stringMatching(reason)]);
       expect(status).toBeGreaterThan(0);
     }
   });
 
-  test("that trust another authority say so while they try", async ({ onTestFinished }) => {
+  test("that trust another authority say so while they try", async (context) => {
+    const processes = testProcesses(context);
     const variables = { ...right, QUORATE_CA: "other-ca.pem" };
-    const started = clients.map((client) => start(client, variables, onTestFinished));
+    const started = clients.map((client) => start(client, variables, processes));
     for (const each of started) await lineOf(each, /certificate is not from a trusted authority/);
   });
 
-  test("may be a node that joins", async ({ onTestFinished }) => {
+  test("may be a node that joins", async (context) => {
+    const processes = testProcesses(context);
     const flags = ["--learner", "--join", `${right["QUORATE_ENDPOINTS"]}`, ...httpsFlags(2)];
     const variables = { QUORATE_CA: "ca.pem", QUORATE_TOKEN: token };
-    const { started } = await serve(2, flags, variables, onTestFinished);
+    const { started } = await serve(2, flags, variables, processes);
     await lineOf(started, hasJoined);
   });
 });
 
-test.concurrent("clients, and a node that joins, log in", async ({ expect, onTestFinished }) => {
+test.concurrent("clients, and a node that joins, log in", async (context) => {
+  const { expect } = context;
+  const processes = testProcesses(context);
   const [etcd] = await addresses(1);
   const flags = ["--etcd", `${etcd}`];
-  const { started, http } = await serve(1, flags, {}, onTestFinished);
+  const { started, http } = await serve(1, flags, {}, processes);
   await lineOf(started, /node 1 leads/);
   const endpoints = `http://${http}`;
   const [, put = []] = clients;
-  await run(put, { QUORATE_ENDPOINTS: endpoints }, onTestFinished);
+  await run(put, { QUORATE_ENDPOINTS: endpoints }, processes);
   for (const [path, body] of [
     ["user/add", { name: "root", password: "secret" }],
     ["user/grant", { user: "root", role: "root" }],
@@ -290,15 +300,15 @@ test.concurrent("clients, and a node that joins, log in", async ({ expect, onTes
   }
   const right = { QUORATE_ENDPOINTS: endpoints, QUORATE_USER: "root", QUORATE_PASSWORD: "secret" };
   for (const client of clients) {
-    expect(await run(client, right, onTestFinished)).toMatchObject({ status: 0 });
+    expect(await run(client, right, processes)).toMatchObject({ status: 0 });
     for (const [password, reason] of [
       ["wrong", /unauthenticated: .*password/],
       [undefined, /needs .*QUORATE_PASSWORD$/],
     ] as const) {
-      const { lines } = await run(client, { ...right, QUORATE_PASSWORD: password }, onTestFinished);
+      const { lines } = await run(client, { ...right, QUORATE_PASSWORD: password }, processes);
       expect(lines).toEqual([expect.stringMatching(reason)]);
     }
   }
-  const joining = await serve(2, ["--learner", "--join", endpoints], right, onTestFinished);
+  const joining = await serve(2, ["--learner", "--join", endpoints], right, processes);
   await lineOf(joining.started, hasJoined);
 });

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { freePorts, inspectDataDir } from "@quorate/node";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CommandProcess, run } from "./command-process.ts";
+import { ProcessGroup } from "../../../scripts/processes/group.ts";
+import { run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let directory: string;
@@ -18,15 +19,17 @@ beforeAll(async () => {
   left = [join(directory, "1"), join(directory, "2")];
   const [a, b, c, d, e] = await freePorts(5);
   const cluster = `1=127.0.0.1:${a},2=127.0.0.1:${b},3=127.0.0.1:${c}`;
-  const nodes = left.map((dataDir, at) => {
+  const processes = new ProcessGroup();
+  for (const [at, dataDir] of left.entries()) {
     const http = `127.0.0.1:${at === 0 ? d : e}`;
     const own = ["--id", String(at + 1), "--data-dir", dataDir, "--http", http];
     const usual = ["--cluster-id", "docs", "--tick-ms", "50", "--segment-bytes", "4096"];
-    return new CommandProcess(
+    startCommand(
       ["serve", ...own, ...usual, "--cluster", cluster, "--exit-with-parent"],
-      { tied: true },
+      { ipc: true },
+      processes,
     );
-  });
+  }
   const client = new Client({ endpoints: [`http://127.0.0.1:${d}`, `http://127.0.0.1:${e}`] });
   const put = (key: string, value: Uint8Array): Promise<unknown> =>
     client.put(Buffer.from(key), value, { timeoutMs: 60_000 });
@@ -35,7 +38,7 @@ beforeAll(async () => {
   for (let at = 0; at < 20; at++) await put("long", Buffer.alloc(300, "x"));
   lastIndex = (await client.delete(Buffer.from("long"), { timeoutMs: 60_000 }))?.index ?? 0;
   client.close();
-  await Promise.all(nodes.map((node) => node.kill()));
+  await processes.close();
 }, 120_000);
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
@@ -157,7 +160,7 @@ test("log verify tells a whole log, a damaged one, and none", async () => {
 });
 
 test("a reader that stops early ends an inspection, without a complaint", async () => {
-  const inspection = new CommandProcess(["log", "inspect", left[0], "--entries", "1-100"]);
+  const inspection = startCommand(["log", "inspect", left[0], "--entries", "1-100"]);
   inspection.stopReading();
   expect(await inspection.exited).toEqual({ status: 0, signal: null });
   expect(inspection.stderr).toBe("");

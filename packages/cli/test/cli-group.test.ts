@@ -16,17 +16,18 @@ import {
   test,
   vi,
 } from "vitest";
+import { ProcessGroup, type Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
-import { CommandProcess, run } from "./command-process.ts";
+import { run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let replica: MemoryReplica;
 let server: HttpServer;
 let endpoints: string[];
 let directory: string;
-const processes: CommandProcess[] = [];
+const processes = new ProcessGroup();
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-cli-"));
@@ -39,17 +40,16 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await Promise.all(processes.splice(0).map((process) => process.kill()));
+  await processes.close();
   await server.close();
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
 /** Starts a node, and waits until it serves at `http`. */
-async function serve(http: string, options: readonly string[]): Promise<CommandProcess> {
+async function serve(http: string, options: readonly string[]): Promise<Subprocess> {
   const usual = ["--tick-ms", "20", "--segment-bytes", "65536"];
-  const node = new CommandProcess(["serve", ...options, "--http", http, ...usual]);
-  processes.push(node);
+  const node = startCommand(["serve", ...options, "--http", http, ...usual], {}, processes);
   const isReady = (): Promise<boolean> =>
     fetch(`http://${http}/readyz`).then(
       (response) => response.ok,

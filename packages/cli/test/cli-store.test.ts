@@ -1,8 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterNode } from "./cluster.ts";
-import { CommandProcess, run } from "./command-process.ts";
+import { run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -59,9 +60,9 @@ test("keys are written under conditions, listed, read from the history and delet
 longTest("watch goes on across a restart, and ends at a signal or a closed pipe", async () => {
   const { node, say } = await serving();
   await say("put a/1 one --json");
-  const [watch, head] = [["--list", "--previous"], []].map(
-    (options) => new CommandProcess(["watch", "a/", "--endpoints", node.url, ...options]),
-  ) as [CommandProcess, CommandProcess];
+  const [watch, head] = [["--list", "--previous"], []].map((options) =>
+    startCommand(["watch", "a/", "--endpoints", node.url, ...options]),
+  ) as [Subprocess, Subprocess];
   try {
     await until("both watch", () =>
       [watch, head].every(({ stderr }) => stderr.includes("watching")),

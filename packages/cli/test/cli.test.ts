@@ -18,11 +18,12 @@ import {
   test,
   vi,
 } from "vitest";
+import { ProcessGroup, type Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
 import { isAboutLoad } from "./cluster.ts";
-import { CommandProcess, run } from "./command-process.ts";
+import { run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 
 let replica: MemoryReplica;
@@ -30,7 +31,7 @@ let server: HttpServer;
 let url: string;
 let endpoints: string[];
 let directory: string;
-const processes: CommandProcess[] = [];
+const processes = new ProcessGroup();
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-cli-"));
@@ -44,7 +45,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await Promise.all(processes.splice(0).map((process) => process.kill()));
+  await processes.close();
   await server.close();
 });
 
@@ -66,10 +67,8 @@ async function serveOptions(
   };
 }
 
-function start(commandLine: readonly string[]): CommandProcess {
-  const process = new CommandProcess(commandLine);
-  processes.push(process);
-  return process;
+function start(commandLine: readonly string[]): Subprocess {
+  return startCommand(commandLine, {}, processes);
 }
 
 function isReady(http: string): () => Promise<boolean> {
@@ -264,8 +263,7 @@ test("a Node.js that is too old is named as such, with status 2", async () => {
 
 test("whoever reads the output may stop before its end", async () => {
   for (const command of ["--help", "serve --help", "sim --seed 1"]) {
-    const process = new CommandProcess(command.split(" "));
-    processes.push(process);
+    const process = startCommand(command.split(" "), {}, processes);
     process.stopReading();
     expect([command, (await process.exited).status, process.stderr]).toEqual([command, 0, ""]);
   }

@@ -1,18 +1,22 @@
-import { cp, mkdtemp, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Client, type NodeStatus } from "@quorate/client";
 import { freePorts } from "@quorate/node";
-import { onTestFailed, onTestFinished } from "vitest";
+import {
+  type ProcessExit,
+  ProcessGroup,
+  type Subprocess,
+} from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { CommandProcess, type ProcessExit } from "./command-process.ts";
+import { startCommand } from "./command-process.ts";
 
 /** Whether `text` has the code of a finding that any node may have while the machine is busy. */
 export function isAboutLoad(text: string): boolean {
   return /\b(disk_stuck|disk_slow|loop_late)\b/.test(text);
 }
 
-const loading = new Set<CommandProcess>();
+const loading = new Set<Subprocess>();
 
 /** Whether the process of some node is still loading its code: it has neither logged anything nor ended. */
 export function isNodeLoading(): boolean {
@@ -30,21 +34,24 @@ export class ClusterNode {
   readonly address: string;
   readonly dataDir: string;
   readonly #commandLine: readonly string[];
-  readonly #lives: CommandProcess[] = [];
+  readonly #processes: ProcessGroup;
+  readonly #lives: Subprocess[] = [];
 
   constructor(
     { id, url, address, dataDir }: Pick<ClusterNode, "id" | "url" | "address" | "dataDir">,
     commandLine: readonly string[],
+    processes: ProcessGroup,
   ) {
     this.id = id;
     this.url = url;
     this.address = address;
     this.dataDir = dataDir;
     this.#commandLine = commandLine;
+    this.#processes = processes;
   }
 
   /** The present life. Throws if the node was never started. */
-  get process(): CommandProcess {
+  get process(): Subprocess {
     const present = this.#lives.at(-1);
     if (present === undefined) throw new Error(`node ${this.id} was never started`);
     return present;
@@ -65,15 +72,14 @@ export class ClusterNode {
   start(options: readonly string[] = [], other?: string): void {
     if (this.isRunning) throw new Error(`node ${this.id} is running`);
     const commandLine = [...this.#commandLine, ...options, "--exit-with-parent"];
-    const life = new CommandProcess(commandLine, { tied: true, program: other });
+    const life = startCommand(commandLine, { ipc: true, program: other }, this.#processes);
     this.#lives.push(life);
     loading.add(life);
   }
 
   /** Asks the process to stop, and resolves with how it ended. */
   async stop(): Promise<ProcessExit> {
-    this.process.signal("SIGTERM");
-    return this.process.exited;
+    return this.process.stop();
   }
 
   /** Ends the process at once, and takes its disk away. */
@@ -111,11 +117,13 @@ export class ClusterNode {
 /** A cluster of real processes, with real files and sockets, in a temporary directory. */
 export class Cluster {
   readonly #nodes: ClusterNode[] = [];
+  readonly #processes: ProcessGroup;
   readonly #directory: string;
   readonly #options: readonly string[];
 
-  constructor(directory: string, options: readonly string[]) {
-    this.#directory = directory;
+  private constructor(processes: ProcessGroup, options: readonly string[]) {
+    this.#processes = processes;
+    this.#directory = processes.directory();
     this.#options = options;
   }
 
@@ -133,26 +141,27 @@ export class Cluster {
     return cluster;
   }
 
-  /** The same, with node 2 as a leader that stays: no busy machine exceeds an election timeout of 20 s. */
+  /** Starts nodes, of which node 2 stays the leader: no busy machine exceeds an election timeout of 20 s. */
   static async led(count: number): Promise<Cluster> {
     const cluster = await Cluster.prepare(count, ["--election-timeout-ticks", "400"]);
     await cluster.elect();
     return cluster;
   }
 
-  /** The same, with nodes that are yet to be started. */
+  /** Prepares nodes for the running test, which starts them itself. */
   static async prepare(count: number, options: readonly string[], data?: string): Promise<Cluster> {
-    const cluster = await Cluster.lasting(count, options, data);
-    onTestFinished(() => cluster.close());
-    onTestFailed(() => cluster.printLogs());
-    return cluster;
+    return Cluster.lasting(count, options, data, testProcesses());
   }
 
-  /** The same for several tests: it lasts until `close`. */
-  static async lasting(count: number, options: readonly string[], data?: string): Promise<Cluster> {
-    const directory = await mkdtemp(join(tmpdir(), "quorate-e2e-"));
-    if (data !== undefined) await cp(data, directory, { recursive: true });
-    const cluster = new Cluster(directory, options);
+  /** Prepares nodes that several tests can share. They last until the cluster or `processes` is closed. */
+  static async lasting(
+    count: number,
+    options: readonly string[],
+    data?: string,
+    processes = new ProcessGroup(),
+  ): Promise<Cluster> {
+    const cluster = new Cluster(processes, options);
+    if (data !== undefined) await cp(data, cluster.#directory, { recursive: true });
     const ports = await freePorts(2 * count);
     const addresses = ports.slice(0, count).map((port) => `127.0.0.1:${port}`);
     const members = addresses.map((address, at) => `${at + 1}=${address}`).join(",");
@@ -197,7 +206,11 @@ export class Cluster {
       "--log-format": "json",
     };
     const commandLine = ["serve", ...Object.entries(own).flat(), ...options, ...this.#options];
-    const node = new ClusterNode({ id, url: `http://${http}`, address, dataDir }, commandLine);
+    const node = new ClusterNode(
+      { id, url: `http://${http}`, address, dataDir },
+      commandLine,
+      this.#processes,
+    );
     this.#nodes.push(node);
     return node;
   }
@@ -266,14 +279,11 @@ export class Cluster {
 
   /** Writes the logs of all nodes to standard error. */
   printLogs(): void {
-    process.stderr.write(
-      this.nodes.map(({ id, url, log }) => `node ${id} ${url}\n${log}`).join("\n"),
-    );
+    process.stderr.write(this.#processes.log);
   }
 
   /** Kills all nodes, and removes their data. */
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill()));
-    await rm(this.#directory, { recursive: true, force: true });
+    await this.#processes.close();
   }
 }

@@ -2,13 +2,14 @@ import { chmod, readdir, readFile } from "node:fs/promises";
 import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
 import { KvStore } from "@quorate/server";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { plainRequest } from "../../server/test/plain-request.ts";
 import { Cluster } from "./cluster.ts";
-import { CommandProcess } from "./command-process.ts";
+import { startCommand } from "./command-process.ts";
 import { servePage } from "./page-server.ts";
 import { runHere } from "./run-here.ts";
 
@@ -16,9 +17,8 @@ import { runHere } from "./run-here.ts";
 async function serving(
   commandLine: readonly string[],
   env: Record<string, string>,
-): Promise<{ command: CommandProcess; link: URL }> {
-  const command = new CommandProcess(commandLine, { env });
-  onTestFinished(() => command.kill());
+): Promise<{ command: Subprocess; link: URL }> {
+  const command = startCommand(commandLine, { env });
   await until("it serves", () => command.stdout.includes("Ctrl-C") || command.exit !== undefined);
   expect(command.stderr).toBe("");
   return { command, link: new URL(/http:\S+/.exec(command.stdout)?.[0] ?? "") };

@@ -1,12 +1,12 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeStatus } from "@quorate/client";
 import { assert } from "@quorate/core";
 import { freePorts, newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
+import type { ProcessExit, ProcessGroup, Subprocess } from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until as untilWithin } from "../../node/test/until.ts";
-import { CommandProcess, type CommandSetting, type ProcessExit } from "./command-process.ts";
+import { type CommandSetting, startCommand } from "./command-process.ts";
 
 const placeCount = 6;
 const usualFlags = [
@@ -28,29 +28,19 @@ export class Instances {
   readonly secret: string = newSecret();
   readonly httpPort: number;
   readonly #peerPort: number;
-  readonly #running = new Map<number, CommandProcess>();
-  readonly #all: CommandProcess[] = [];
+  readonly #running = new Map<number, Subprocess>();
+  readonly #processes: ProcessGroup;
 
-  private constructor(directory: string, [peerPort = 0, httpPort = 0]: readonly number[]) {
-    this.directory = directory;
+  private constructor(processes: ProcessGroup, [peerPort = 0, httpPort = 0]: readonly number[]) {
+    this.#processes = processes;
+    this.directory = processes.directory();
     this.#peerPort = peerPort;
     this.httpPort = httpPort;
   }
 
   /** All are killed at the end of the test, and their data is removed. */
-  static async prepare({ onTestFinished, onTestFailed }: TestContext): Promise<Instances> {
-    const directory = await mkdtemp(join(tmpdir(), "quorate-instances-"));
-    const instances = new Instances(directory, await freePorts(2));
-    onTestFailed(() => {
-      for (const { commandLine, stdout, stderr } of instances.#all) {
-        process.stderr.write(`${commandLine.join(" ")}\n${stdout}${stderr}\n`);
-      }
-    });
-    onTestFinished(async () => {
-      await Promise.all(instances.#all.map((one) => one.kill()));
-      await rm(directory, { recursive: true, force: true });
-    });
-    return instances;
+  static async prepare(context: TestContext): Promise<Instances> {
+    return new Instances(testProcesses(context), await freePorts(2));
   }
 
   /** All places. */
@@ -82,27 +72,16 @@ export class Instances {
   }
 
   /** Starts the command, or the `program` of the setting, with those variables and its own. */
-  start(
-    place: number,
-    flags: readonly string[] = [],
-    setting: CommandSetting = {},
-  ): CommandProcess {
+  start(place: number, flags: readonly string[] = [], setting: CommandSetting = {}): Subprocess {
     const env = { ...this.variables(place), ...setting.env };
     const commandLine = ["serve", ...usualFlags, ...flags];
-    const started = new CommandProcess(commandLine, {
-      ...setting,
-      env,
-      tied: true,
-    });
+    const started = startCommand(commandLine, { ...setting, env, ipc: true }, this.#processes);
     this.#running.set(place, started);
-    this.#all.push(started);
     return started;
   }
 
   async stop(place: number): Promise<ProcessExit | undefined> {
-    const running = this.#running.get(place);
-    running?.signal("SIGTERM");
-    return running?.exited;
+    return this.#running.get(place)?.stop();
   }
 
   /** The whole lines that the last process at `place` has logged. */

@@ -1,9 +1,6 @@
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { promisify } from "node:util";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { program } from "./command-process.ts";
+import { startCommand } from "./command-process.ts";
 import { connected, served } from "../../server/test/served-store.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -11,22 +8,14 @@ import { until } from "../../node/test/until.ts";
 const stubborn = 'trap "" TERM; sleep 100 & echo $QUORATE_FENCE; wait';
 
 function run(url: string, line: string, script?: string) {
-  const argv = [
-    program,
-    ...line.split(" "),
-    ...(script === undefined ? [] : ["--", "sh", "-c", script]),
-  ];
-  const child = spawn(process.execPath, argv, { env: { ...process.env, QUORATE_ENDPOINTS: url } });
-  onTestFinished(() => void child.kill("SIGKILL"));
+  const argv = [...line.split(" "), ...(script === undefined ? [] : ["--", "sh", "-c", script])];
+  const child = startCommand(argv, { env: { QUORATE_ENDPOINTS: url }, input: "open" });
   const lines: string[] = [];
-  child.stdout.on("data", (data) => void lines.push(...String(data).trim().split("\n")));
-  const errors: string[] = [];
-  child.stderr.on("data", (data) => void errors.push(String(data)));
-  const status = once(child, "close").then(() => child.exitCode);
+  child.onLine("stdout", (line) => lines.push(line));
+  const status = child.exited.then((exit) => exit.status);
   return {
     child,
     lines,
-    errors,
     status,
     printed: (count = 1) => until("output", () => lines.length >= count),
   };
@@ -36,14 +25,14 @@ test("lock passes on input, signals and the exit status, and keeps others out me
   const { url } = await served();
   const store = await connected([url]);
   const holder = run(url, "lock x", 'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait');
-  holder.child.stdin.write("hello\n");
+  holder.child.write("hello\n");
   await holder.printed();
   expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
   const waiter = run(url, "lock x", "echo never");
   await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
-  waiter.child.kill("SIGINT");
+  waiter.child.signal("SIGINT");
   expect([await waiter.status, waiter.lines]).toEqual([130, []]);
-  holder.child.kill("SIGTERM");
+  holder.child.signal("SIGTERM");
   expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
   expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
   expect(await store.count()).toBe(0);
@@ -56,11 +45,11 @@ longTest("lock and lead say who keeps them waiting", async () => {
   await run(url, "lead x", "echo leads; sleep 100").printed();
   const refused = run(url, "lock x --wait-ms 0 --timeout-ms 60000", "true");
   expect(await refused.status).toBe(6);
-  expect(refused.errors.join("")).toMatch(`:${process.pid}" since 2`);
+  expect(refused.child.stderr).toMatch(`:${process.pid}" since 2`);
   const waiters = ["lock", "lead"].map((kind) => run(url, `${kind} x --timeout-ms 60000`, "true"));
-  for (const { errors } of waiters) {
-    await until("it says so", () => errors.join("").endsWith("\n"));
-    expect(errors.join("")).toMatch(
+  for (const { child } of waiters) {
+    await until("it says so", () => child.stderr.endsWith("\n"));
+    expect(child.stderr).toMatch(
       new RegExp(`^quorate: waiting for the l.* x, which is held by ".*:\\d+" since 2.*Z\n$`),
     );
   }
@@ -80,12 +69,12 @@ longTest("lead ends its command when stopped or killed, and runs it again", asyn
   const line = "lead x --ttl-ms 6000";
   const leader = run(url, line, `trap "echo ended" TERM; (${stubborn}) & wait; wait`);
   await leader.printed();
-  leader.child.kill("SIGSTOP");
+  leader.child.signal("SIGSTOP");
   await leader.printed(2);
-  leader.child.kill("SIGCONT");
+  leader.child.signal("SIGCONT");
   await leader.printed(3);
   expect(Number(leader.lines[2])).toBeGreaterThan(Number(leader.lines[0]));
-  leader.child.kill("SIGKILL");
+  leader.child.signal("SIGKILL");
   expect(await leader.status).toBeNull();
 });
 
@@ -101,7 +90,7 @@ longTest(
     const watch = run(url, "watch k --from-revision 1");
     await watch.printed();
     await until("they wait", async () => (await store.count("_quorate/l")) === 4);
-    for (const { child } of [...all, watch]) child.kill("SIGHUP");
+    for (const { child } of [...all, watch]) child.signal("SIGHUP");
     expect(await Promise.all([...all, watch].map(({ status }) => status))).toEqual([129, 129, 129]);
     expect([await store.count("_quorate/l"), all.flatMap(({ lines }) => lines)]).toEqual([2, []]);
   },
@@ -119,9 +108,9 @@ longTest("after a kill, the next leads when the command has ended, and not befor
   const second = run(url, line, `kill -0 ${String(first.lines[0])} || echo alone`);
   await until("it waits", async () => (await store.count("_quorate/leaders/")) === 2);
   // By the time this has been passed on, the process group of the command is known.
-  first.child.kill("SIGHUP");
+  first.child.signal("SIGHUP");
   await first.printed(2);
-  first.child.kill("SIGKILL");
+  first.child.signal("SIGKILL");
   expect([await second.status, second.lines]).toEqual([0, ["alone"]]);
 });
 
@@ -149,12 +138,11 @@ longTest("what a holder has started waits its turn for the same lock, with a war
   const { url } = await served();
   const store = await connected([url]);
   const lock = await store.lock("x");
-  const env = { ...process.env, QUORATE_ENDPOINTS: url, QUORATE_LOCK: "x" };
-  const argv = [program, "lock", "x", "--", "echo", "second"];
-  const waiter = promisify(execFile)(process.execPath, argv, { env });
-  onTestFinished(() => void waiter.child.kill("SIGKILL"));
+  const env = { QUORATE_ENDPOINTS: url, QUORATE_LOCK: "x" };
+  const waiter = startCommand(["lock", "x", "--", "echo", "second"], { env });
   await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
   await lock.release();
-  const { stdout, stderr } = await waiter;
+  expect((await waiter.exited).status).toBe(0);
+  const { stdout, stderr } = waiter;
   expect([stdout, stderr]).toEqual(["second\n", expect.stringContaining("not re-entrant")]);
 });

@@ -7,7 +7,7 @@ import process from "node:process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { CommandProcess, program, run } from "./command-process.ts";
+import { program, run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -144,7 +144,7 @@ longTest("a campaign that is interrupted says what it has seen", async () => {
   const failures = join(directory, "interrupted.jsonl");
   await writeFile(failures, '{"level":"core","seed":5,"commit":"0","what":"I1: two leaders"}\n');
   const range = ["--seeds", "1-100000000", "--jobs", "2", "--failures", failures];
-  const command = new CommandProcess(["sim", ...range], { cwd: directory });
+  const command = startCommand(["sim", ...range], { cwd: directory });
   try {
     await until("it has begun", () => command.stdout.includes("seed 5 failed before"));
     command.signal("SIGINT");

@@ -1,9 +1,9 @@
-import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { mkdtemp, rm, statfs, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
+import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { onTestFinished } from "vitest";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 
 const exec = promisify(execFile);
 
@@ -15,32 +15,28 @@ const exec = promisify(execFile);
 export class SmallDisk {
   /** Where it is mounted, as those see it who have entered. */
   readonly path: string;
-  readonly #holder: ChildProcess;
+  readonly #holder: Subprocess;
 
-  private constructor(path: string, holder: ChildProcess) {
+  private constructor(path: string, holder: Subprocess) {
     this.path = path;
     this.#holder = holder;
   }
 
   /** Mounts one with room for `bytes`, for the test that runs. Throws if this system lets nobody do that. */
   static async mount(bytes: number): Promise<SmallDisk> {
-    const path = await mkdtemp(join(tmpdir(), "q-disk-"));
+    const processes = testProcesses();
+    const path = processes.directory();
     const script = `mount -t tmpfs -o size=${bytes} tmpfs ${path} && echo mounted && exec sleep infinity`;
-    const holder = spawn("unshare", ["--user", "--map-root-user", "--mount", "sh", "-c", script]);
-    onTestFinished(async () => {
-      holder.kill("SIGKILL");
-      await rm(path, { recursive: true, force: true });
-    });
-    await new Promise<void>((resolve, reject) => {
-      let said = "";
-      const refuse = (why: string): void =>
-        reject(new Error(`this test needs a small disk, and none can be mounted: ${why}`));
-      holder.stdout.on("data", (chunk: Buffer) => {
-        if (chunk.toString().includes("mounted")) resolve();
-      });
-      holder.stderr.on("data", (chunk: Buffer) => (said += chunk.toString()));
-      holder.once("error", (error) => refuse(error.message));
-      holder.once("close", () => refuse(said));
+    const holder = processes.start("unshare", [
+      "--user",
+      "--map-root-user",
+      "--mount",
+      "sh",
+      "-c",
+      script,
+    ]);
+    await holder.printed(/^mounted$/m).catch((cause: unknown) => {
+      throw new Error("this test needs a small disk, and none can be mounted", { cause });
     });
     return new SmallDisk(path, holder);
   }

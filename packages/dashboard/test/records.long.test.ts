@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { Cluster } from "../../cli/test/cluster.ts";
-import { CommandProcess, withoutWait } from "../../cli/test/command-process.ts";
+import { startCommand, withoutWait } from "../../cli/test/command-process.ts";
 import { runHere } from "../../cli/test/run-here.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
@@ -64,10 +64,9 @@ test("a node's flight record is dropped, stepped back through, and opened by rep
   await expectAccessible(page);
 
   const elected = marks.findLast(({ text }) => text.includes("is elected"))?.position ?? 0;
-  const command = new CommandProcess(["replay", path, "--open", "--at", String(elected)], {
+  const command = startCommand(["replay", path, "--open", "--at", String(elected)], {
     env: { BROWSER: `${path}.no-browser` },
   });
-  onTestFinished(() => command.kill());
   await until("it serves", () => command.stdout.includes("Ctrl-C") || command.exit !== undefined);
   const linked = await openPage(/http:\S+/.exec(command.stdout)?.[0] ?? command.stderr);
   await expectStep(linked, path, elected);

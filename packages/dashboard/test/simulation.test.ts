@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { CommandProcess, run } from "../../cli/test/command-process.ts";
+import { run, startCommand } from "../../cli/test/command-process.ts";
 import { until } from "../../node/test/until.ts";
 import { stories } from "../src/stories/catalogue.ts";
 import { expectAccessible, openPage, servePage } from "./browser.ts";
@@ -211,8 +211,7 @@ longTest("a run that a mutant broke opens from its seed, at the step that broke"
     found = /^seed (\d+): Violation: (I1: .*)/m.exec(stdout);
   }
   const [, seed = "", violation = ""] = found;
-  const command = new CommandProcess(["sim", "--seed", seed, "--open"], setting);
-  onTestFinished(() => command.kill());
+  const command = startCommand(["sim", "--seed", seed, "--open"], setting);
   await until("the link is printed", () => command.stdout.includes("Ctrl-C"));
   const page = await openPage(/http:\S+/.exec(command.stdout)?.[0] ?? "");
   await page.getByText("Failed at this step: I1 Election Safety").waitFor();

@@ -58,7 +58,7 @@ test("a server with 64 MiB of heap cuts off floods, and serves others meanwhile"
     [],
     ["--max-old-space-size=64", "--input-type=module", "-e"],
   );
-  const url = await server.firstLine;
+  const url = await server.firstLine();
   const port = Number(new URL(url).port);
   const honest = new Connection(url);
   onTestFinished(() => honest.close());
@@ -74,5 +74,5 @@ test("a server with 64 MiB of heap cuts off floods, and serves others meanwhile"
   }
   await pingUnread(port);
   await put();
-  expect(server.output()).toBe(`${url}\n`);
+  expect(server.output).toBe(`${url}\n`);
 });

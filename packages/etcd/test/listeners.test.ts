@@ -36,7 +36,7 @@ test("a server listens at several places, and replaces the socket of a killed pr
   const path = join(await newFolder(), "s");
   const listening = `net.createServer().listen(process.argv[1], () => console.log("listens"))`;
   const killed = startProgram(listening, [path], ["-e"]);
-  expect(await killed.firstLine).toBe("listens");
+  expect(await killed.firstLine()).toBe("listens");
   await killed.kill();
   const stage = await openStage({
     listen: ["http://localhost:0/", `unix://${path}`],

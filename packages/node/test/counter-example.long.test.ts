@@ -9,8 +9,8 @@ const program = join(root, "examples", "counter", "dist", "counter.js");
 
 test("the counter example counts on three replicas and ends by itself", async () => {
   const counter = startProgram(program, [String(await freeRange(3))]);
-  expect(await counter.exit, counter.output()).toBe(0);
-  expect(counter.output().replaceAll(/, entry \d+/g, "")).toBe(
+  expect((await counter.exited).status, counter.output).toBe(0);
+  expect(counter.output.replaceAll(/, entry \d+/g, "")).toBe(
     "node 1: the counter is 1\nnode 2: the counter is 2\nnode 3: the counter is 3\n" +
       "node 1: reads 3\nnode 2: reads 3\nnode 3: reads 3\n",
   );

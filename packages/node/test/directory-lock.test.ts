@@ -33,7 +33,7 @@ test("lockDirectory refuses a directory that this process has, until it is relea
 test("lockDirectory names the directory and the process that has it", async () => {
   const directory = await temporaryDirectory();
   const holder = startChild("lock-child.mjs", [directory]);
-  expect(await holder.firstLine).toBe("held");
+  expect(await holder.firstLine()).toBe("held");
   await expect(lockDirectory(directory)).rejects.toThrow(
     `locked: ${directory} is in use by process ${holder.pid}`,
   );
@@ -43,7 +43,7 @@ test("a killed holder leaves nothing that stands in the way", async () => {
   const directory = await temporaryDirectory();
   for (let round = 0; round < sized(1, 3); round++) {
     const holder = startChild("lock-child.mjs", [directory]);
-    expect(await holder.firstLine).toBe("held");
+    expect(await holder.firstLine()).toBe("held");
     await holder.kill();
   }
   expect(await readdir(directory)).toHaveLength(1);
@@ -55,8 +55,8 @@ test("a killed holder leaves nothing that stands in the way", async () => {
 longTest("a stopped holder still has the lock", async () => {
   const directory = await temporaryDirectory();
   const holder = startChild("lock-child.mjs", [directory]);
-  expect(await holder.firstLine).toBe("held");
-  holder.process.kill("SIGSTOP");
+  expect(await holder.firstLine()).toBe("held");
+  holder.signal("SIGSTOP");
   await expect(lockDirectory(directory)).rejects.toThrow(
     `locked: ${directory} is in use by process ${holder.pid}`,
   );
@@ -70,11 +70,11 @@ longTest(
     const directory = await temporaryDirectory();
     for (let round = 0; round < 5; round++) {
       const crashed = startChild("lock-child.mjs", [directory]);
-      expect(await crashed.firstLine).toBe("held");
+      expect(await crashed.firstLine()).toBe("held");
       await crashed.kill();
       const startMs = String(Date.now() + 300);
       const racers = [1, 2, 3].map(() => startChild("lock-child.mjs", [directory, startMs]));
-      const lines = await Promise.all(racers.map((racer) => racer.firstLine));
+      const lines = await Promise.all(racers.map((racer) => racer.firstLine()));
       expect(lines.filter((line) => line === "held")).toHaveLength(1);
       expect(lines.filter((line) => line.startsWith("locked "))).toHaveLength(2);
       await Promise.all(racers.map((racer) => racer.kill()));
@@ -96,7 +96,7 @@ longTest("lockDirectory works where the path is too long for a socket", async ()
   const directory = join(await temporaryDirectory(), "d".repeat(120));
   await mkdir(directory);
   const holder = startChild("lock-child.mjs", [directory]);
-  expect(await holder.firstLine).toBe("held");
+  expect(await holder.firstLine()).toBe("held");
   expect(await codeOf(lockDirectory(directory))).toBe("locked");
   await holder.kill();
   const lock = await lockDirectory(directory);

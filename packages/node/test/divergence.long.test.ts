@@ -1,14 +1,15 @@
 import { join } from "node:path";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { type Child, startChild, temporaryDirectory } from "./processes.ts";
+import type { Subprocess } from "../../../scripts/processes/group.ts";
+import { startChild, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
 /** One node of a group that sums up numbers, in a process of its own. */
 interface SummingNode {
   readonly id: number;
-  readonly child: Child;
+  readonly child: Subprocess;
   /** What it answers, or why it does not. */
   ask(path: string): Promise<string>;
   status(): Promise<ReplicaStatus>;
@@ -23,7 +24,7 @@ async function startSummer(
 ): Promise<SummingNode> {
   const args = [String(id), dataDir, JSON.stringify(cluster), isWrong ? "wrong" : "right"];
   const child = startChild("differing-child.mjs", args);
-  const url = await child.firstLine;
+  const url = await child.firstLine();
   const ask = async (path: string): Promise<string> => (await fetch(`${url}${path}`)).text();
   return { id, child, ask, status: async () => JSON.parse(await ask("/status")) as ReplicaStatus };
 }
@@ -77,7 +78,7 @@ test.each(["leader", "follower"] as const)(
     );
     for (const each of right) {
       expect((await each.status()).state).toBe("running");
-      await until("it says who differs", () => each.child.output().includes(`differ ${index} 1\n`));
+      await until("it says who differs", () => each.child.output.includes(`differ ${index} 1\n`));
       const sums = await Promise.all(right.map((one) => one.ask("/sum?how=linearizable")));
       expect(new Set(sums).size).toBe(1);
     }
@@ -91,7 +92,7 @@ test.each(["leader", "follower"] as const)(
         JSON.stringify(cluster),
         how,
       ]);
-      const line = await again.firstLine;
+      const line = await again.firstLine();
       expect(line).toContain(`diverged: after entry ${index} of term`);
       expect(line).toContain("add one with a new id and an empty disk");
     }

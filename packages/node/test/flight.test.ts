@@ -94,17 +94,17 @@ longTest("a node whose core has a bug leaves a record, by which it fails again",
   await leader.acknowledged(1);
   // As after a loss: the leader repeats what it does not know to have arrived.
   leader.append(2);
-  await until("the bug has ended the node", () => node.process.exitCode !== null);
-  expect(await node.exit).toBe(1);
+  await until("the bug has ended the node", () => !node.isRunning);
+  expect((await node.exited).status).toBe(1);
   const path = join(dataDir, "flight-1.qfr");
-  expect(node.output()).toContain("wrote a flight record");
-  expect(node.output()).toContain(path);
+  expect(node.output).toContain("wrote a flight record");
+  expect(node.output).toContain(path);
 
   const played = startProgram(program, ["replay", path, "--from", "1"], bug);
-  expect(await played.exit).toBe(0);
-  const lines = played.output().trimEnd().split("\n");
+  expect((await played.exited).status).toBe(0);
+  const lines = played.output.trimEnd().split("\n");
   expect(lines.at(-1)).toMatch(/^step \d+ fails as recorded: AssertionError: /);
-  expect(played.output()).toContain("n2 -> n1 append-entries term=1000");
+  expect(played.output).toContain("n2 -> n1 append-entries term=1000");
 
   // Without the bug the same steps are no failure.
   const replay = new FlightReplay(await readFile(path));
@@ -130,8 +130,8 @@ longTest("a signal makes a node write a record, and it goes on", async () => {
   );
   await fetch(`${url}/v1/kv/greeting`, { method: "PUT", body: "hello" });
   for (const number of [1, 2]) {
-    node.process.kill("SIGUSR2");
-    await until("the record is written", () => node.output().includes(`flight-${number}.qfr`));
+    node.signal("SIGUSR2");
+    await until("the record is written", () => node.output.includes(`flight-${number}.qfr`));
     const replay = new FlightReplay(await readFile(join(dataDir, `flight-${number}.qfr`)));
     replay.goTo(replay.stepCount);
     expect(replay.verdict).toEqual({ kind: "same" });
@@ -142,10 +142,10 @@ longTest("a signal makes a node write a record, and it goes on", async () => {
   expect(new FlightReplay(new Uint8Array(await answer.arrayBuffer())).stepCount).toBeGreaterThan(0);
   const copy = join(dataDir, "..", "copy.qfr");
   const asked = startProgram(program, ["flight-record", "--endpoints", url, "--out", copy]);
-  expect(await asked.exit).toBe(0);
+  expect((await asked.exited).status).toBe(0);
   expect(new FlightReplay(await readFile(copy)).stepCount).toBeGreaterThan(0);
-  node.process.kill("SIGTERM");
-  expect(await node.exit).toBe(0);
+  node.signal("SIGTERM");
+  expect((await node.exited).status).toBe(0);
   // A data directory with records in it is one that a node starts from.
   const replica = await startReplica({
     id: 1,

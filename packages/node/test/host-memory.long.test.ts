@@ -12,7 +12,7 @@ test("a copy of typed state that was written to keeps little memory", async () =
   const addresses = await freeAddresses(3);
   const cluster = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
   const setup = JSON.stringify({ cluster, directory: await temporaryDirectory() });
-  const line = await startProgram(program, [setup], flags).firstLine;
+  const line = await startProgram(program, [setup], flags).firstLine();
   const { heapBytes, bufferBytes } = JSON.parse(line) as { heapBytes: number; bufferBytes: number };
   expect(bufferBytes).toBeLessThan(7000);
   expect(heapBytes).toBeLessThan(80_000);

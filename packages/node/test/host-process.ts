@@ -1,6 +1,5 @@
-import { fork } from "node:child_process";
-import { once } from "node:events";
-import { expect, onTestFinished } from "vitest";
+import { expect } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "./until.ts";
 
 /** What the clients of all hosts were told, and what the hosts have reported to `onError`. */
@@ -60,34 +59,21 @@ export function startHostProcess(
   writes: WriteOutcomes,
 ): HostProcess {
   const program = new URL("host-child.mjs", import.meta.url);
-  const child = fork(program, [JSON.stringify(settings)], { execArgv: [] });
-  const exit = once(child, "close").then(([status]: unknown[]) => status);
-  const kill = (): Promise<unknown> => {
-    child.kill("SIGKILL");
-    return exit;
-  };
-  onTestFinished(async () => void (await kill()));
-  let onAnswer: (answer: unknown) => void;
-  child.on("message", ({ acknowledged, refused, error, answer }: Told) => {
+  const child = testProcesses().fork([program, JSON.stringify(settings)]);
+  child.onMessage(({ acknowledged, refused, error }: Told) => {
     if (acknowledged !== undefined) writes.acknowledged.push(acknowledged);
     else if (refused !== undefined) writes.refused.push(refused);
     else if (error !== undefined) writes.errors.push(error);
-    else onAnswer(answer);
   });
-  const answered = (): Promise<unknown> =>
-    new Promise((done, fail) => {
-      onAnswer = done;
-      void exit.then((status) => {
-        fail(new Error(`${settings.run} has ended with ${String(status)}`));
-      });
-    });
+  const answered = async (): Promise<unknown> =>
+    (await child.nextMessage((told: Told) => "answer" in told)).answer;
   const started = answered();
-  // Whoever asks it something is told.
+  // If the start fails, `ask` rejects.
   started.catch(() => {});
   const ask = async (call: string, argument?: unknown): Promise<unknown> => {
     await started;
     child.send({ call, argument });
     return answered();
   };
-  return { ask, kill, exit };
+  return { ask, kill: () => child.kill(), exit: child.exited.then(({ status }) => status) };
 }

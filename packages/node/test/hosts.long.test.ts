@@ -48,8 +48,8 @@ test("a fourth host takes its share under load, across a kill, and no write is l
 test("the example of shards moves them to another host, and ends by itself", async () => {
   const program = resolve(import.meta.dirname, "../../../examples/shards/dist/shards.js");
   const example = startProgram(program, [String(await freeRange(4))]);
-  expect(await example.exit, example.output()).toBe(0);
-  expect(example.output()).toBe(
+  expect((await example.exited).status, example.output).toBe(0);
+  expect(example.output).toBe(
     "host 1 has 0 copies\nhost 2 has 8 copies\nhost 3 has 8 copies\nhost 4 has 8 copies\n" +
       "ada has [ 'apple', 'pear' ]\n",
   );

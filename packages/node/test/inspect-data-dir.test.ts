@@ -144,9 +144,9 @@ test("findHolder tells the process that has a directory, and leaves no trace in 
   await lock.release();
 
   const holder = startChild("lock-child.mjs", [directory]);
-  expect(await holder.firstLine).toBe("held");
+  expect(await holder.firstLine()).toBe("held");
   expect(await findHolder(directory)).toEqual({ pid: holder.pid });
-  holder.process.kill("SIGSTOP");
+  holder.signal("SIGSTOP");
   expect(await findHolder(directory)).toEqual({ pid: holder.pid });
   await holder.kill();
   const left = await readdir(directory);

@@ -1,6 +1,5 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { machineAnswers } from "../src/addresses/reachability.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
@@ -13,13 +12,10 @@ const listener = `
 `;
 
 test("a machine answers for a process that is stopped, until nothing more fits", async () => {
-  const child = spawn(process.execPath, ["-e", listener]);
-  onTestFinished(() => {
-    child.kill("SIGKILL");
-  });
-  const port = await once(child.stdout, "data").then(([line]: unknown[]) => Number(String(line)));
+  const child = testProcesses().node(["-e", listener]);
+  const port = Number(await child.firstLine());
   const address = { host, port };
-  child.kill("SIGSTOP");
+  child.signal("SIGSTOP");
   expect(await machineAnswers(address, 10_000)).toBe(true);
   // To the kernel, this is the same as no machine: packets get lost.
   const answers: boolean[] = [];

@@ -228,7 +228,7 @@ longTest("a data directory in use is refused, and named", async () => {
   const group = await newGroup();
   await mkdir(group.dataDir(1));
   const holder = startChild("lock-child.mjs", [group.dataDir(1)]);
-  expect(await holder.firstLine).toBe("held");
+  expect(await holder.firstLine()).toBe("held");
   expect(await failureOf(group.start(1))).toBe(
     `locked: ${group.dataDir(1)} is in use by process ${holder.pid}`,
   );

@@ -1,13 +1,13 @@
 import { fileURLToPath } from "node:url";
 import { test } from "vitest";
-import { startNode } from "../node-process.ts";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 
 // Jest is no dependency of the repository: scripts/platforms installs it.
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const vitest = pathOf("../../../../node_modules/vitest/vitest.mjs");
 const cwd = pathOf("../../../../examples/testing");
-/** Without those by which this runner would be taken for the child's. */
+/** The only variables of a child. With those of this runner, it would take itself for a worker. */
 const env = { PATH: process.env["PATH"], NO_COLOR: "1" };
 const flags = ["--testTimeout=500000", "--hookTimeout=500000", "--no-cache", "--pool=threads"];
 
@@ -17,9 +17,10 @@ test.concurrent.for([
   ["mock timers before the import", [pathOf("mocked.mjs"), "before"], /^done$/m],
   ["mock timers after the import", [pathOf("mocked.mjs"), "after"], /^done$/m],
   ["endless work", [pathOf("endless.mjs")], /job "stuck" still runs after 2000 ms.*workWaitMs/],
-] as const)("%s, and the process ends", async ([, args, said], { expect, onTestFinished }) => {
-  const started = startNode(args, { cwd, env }, onTestFinished);
-  const [status] = await started.closed;
+] as const)("%s, and the process ends", async ([, args, said], context) => {
+  const { expect } = context;
+  const started = testProcesses(context).node(args, { cwd, env, inherits: () => false });
+  const { status } = await started.exited;
   expect(started.output).toMatch(said);
   expect(status).toBe(0);
 });

@@ -3,6 +3,7 @@ import { mkdir, readdir, symlink } from "node:fs/promises";
 import { Cluster, KV, Maintenance } from "@quorate/etcd/internal";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { gather } from "../../../etcd/test/backups.ts";
 import { Connection } from "../../../etcd/test/client.ts";
@@ -11,17 +12,11 @@ import { keys, pair, shown } from "../../../etcd/test/shorthand.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type CommandSetting, program } from "../command-process.ts";
+import { program, startCommand } from "../command-process.ts";
 
 const readyLine = "ready to serve client requests";
 
-function start(commandLine: readonly string[], setting: CommandSetting = {}): CommandProcess {
-  const process = new CommandProcess(commandLine, setting);
-  onTestFinished(() => process.kill());
-  return process;
-}
-
-async function ready(process: CommandProcess): Promise<void> {
+async function ready(process: Subprocess): Promise<void> {
   const output = (): string => process.stdout + process.stderr;
   const isOver = (): boolean => output().includes(readyLine) || process.exit !== undefined;
   await until("a member is ready", isOver);
@@ -70,8 +65,8 @@ longTest("members started as etcd found a cluster, grow, die, return and leave",
     `ETCD_${name.toUpperCase().replaceAll("-", "_")}`,
     value,
   ]);
-  const first = start([...flags(initial(0, 2)), "--http", http], setting);
-  const second = start([], {
+  const first = startCommand([...flags(initial(0, 2)), "--http", http], setting);
+  const second = startCommand([], {
     ...setting,
     env: Object.fromEntries(variables) as Record<string, string>,
   });
@@ -83,11 +78,14 @@ longTest("members started as etcd found a cluster, grow, die, return and leave",
   const cluster = connect(client(1)).client(Cluster);
   const { member } = await cluster.memberAdd({ peerURLs: [peer(2)] });
   const yaml = initial(2, 3).map((line) => line.join(": "));
-  const third = start(["--config-file", await files.write("m2.yml", yaml.join("\n"))], setting);
+  const third = startCommand(
+    ["--config-file", await files.write("m2.yml", yaml.join("\n"))],
+    setting,
+  );
   await ready(third);
 
   await first.kill();
-  const again = start(flags(lasting(0)), setting);
+  const again = startCommand(flags(lasting(0)), setting);
   await ready(again);
   await cluster.memberRemove({ ID: (await cluster.memberList()).header?.memberId ?? 0n });
   expect(await second.exited).toEqual({ status: 0, signal: null });
@@ -118,7 +116,7 @@ longTest("a member leaves etcd's data alone, imports a snapshot, and serves HTTP
     ...[`--listen-peer-urls=http://${peer}`, `--initial-advertise-peer-urls=http://${peer}`],
   ];
   await mkdir(files.path("old/member/wal"), { recursive: true });
-  const refused = start([...flags, "--data-dir", files.path("old")]);
+  const refused = startCommand([...flags, "--data-dir", files.path("old")]);
   expect((await refused.exited).status).toBe(1);
   expect(refused.stderr).toContain(`--import ${files.path("old")}`);
   expect(await readdir(files.path("old"))).toEqual(["member"]);
@@ -128,7 +126,9 @@ longTest("a member leaves etcd's data alone, imports a snapshot, and serves HTTP
   await old.client(KV).put(pair("greeting", "hello"));
   const parts = await gather(old.client(Maintenance).snapshot());
   const snapshot = await files.write("old.db", Buffer.concat(parts.map(({ blob }) => blob)));
-  await ready(start([...flags, "--import", snapshot, "--http", http], { cwd: files.path("") }));
+  await ready(
+    startCommand([...flags, "--import", snapshot, "--http", http], { cwd: files.path("") }),
+  );
   expect(existsSync(files.path("default.etcd"))).toBe(true);
   const { kvs } = await connect(`http://${client}`).client(KV).range(keys("greeting"));
   expect(kvs.map(shown)).toEqual(["greeting=hello"]);
@@ -143,7 +143,7 @@ test("serve --etcd asks for the certificates that its HTTP interface asks for", 
   const { cert, key } = await files.writeCertified("node", own);
   const [etcd = "", peer = "", http = ""] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   await ready(
-    start([
+    startCommand([
       ...["serve", "--id", "1", "--cluster", `1=${peer}`, "--data-dir", files.path("data")],
       ...["--http", http, "--etcd", etcd, "--etcd-quota-bytes", "12345"],
       ...["--segment-bytes", "65536"],
@@ -185,7 +185,11 @@ longTest(
       "cipher-suites": ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"],
     };
     await ready(
-      start(["etcd", "--config-file", await files.write("etcd.yml", JSON.stringify(config))]),
+      startCommand([
+        "etcd",
+        "--config-file",
+        await files.write("etcd.yml", JSON.stringify(config)),
+      ]),
     );
     const listed = async (options: ConstructorParameters<typeof Connection>[1]) => {
       const trust = { ca: authority.ca, checkServerIdentity: () => undefined };

@@ -1,10 +1,11 @@
 import { join } from "node:path";
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run } from "../command-process.ts";
+import { run, startCommand } from "../command-process.ts";
 import { SmallDisk } from "../small-disk.ts";
 
 const mebi = 1024 * 1024;
@@ -17,7 +18,7 @@ class Node {
   readonly client: Client;
   readonly #disk: SmallDisk;
   readonly #commandLine: readonly string[];
-  readonly #lives: CommandProcess[] = [];
+  readonly #lives: Subprocess[] = [];
 
   constructor(disk: SmallDisk, id: number, members: string, http: string) {
     this.#disk = disk;
@@ -34,18 +35,12 @@ class Node {
       "--log-format": "json",
     };
     this.#commandLine = ["serve", ...Object.entries(own).flat(), "--exit-with-parent"];
-    onTestFinished(async () => {
-      this.client.close();
-      await this.kill();
-    });
-    onTestFailed(() => {
-      process.stderr.write(this.#lives.map(({ stdout, stderr }) => stdout + stderr).join(""));
-    });
+    onTestFinished(() => this.client.close());
   }
 
   start(): void {
     const { within } = this.#disk;
-    this.#lives.push(new CommandProcess(this.#commandLine, { tied: true, within }));
+    this.#lives.push(startCommand(this.#commandLine, { ipc: true, within }));
   }
 
   async kill(): Promise<void> {

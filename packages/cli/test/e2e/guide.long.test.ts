@@ -3,15 +3,16 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type Ended, run, withoutWait } from "../command-process.ts";
+import { type Ended, run, startCommand, withoutWait } from "../command-process.ts";
 
 const guide = resolve(import.meta.dirname, "../../../../docs/guides/change-members.md");
 const machineCount = 6;
 
 let directory: string;
 let ports: number[];
-let nodes: Map<number, CommandProcess>;
+let nodes: Map<number, Subprocess>;
 let env: Record<string, string>;
 
 beforeEach(async () => {
@@ -60,7 +61,7 @@ async function serve(words: readonly string[]): Promise<void> {
   const usual = ["--segment-bytes", "65536", "--log-format", "json", "--exit-with-parent"];
   // A change of members fails if the leader changes meanwhile.
   const timeout = ["--election-timeout-ticks", "30"];
-  const node = new CommandProcess([...options, ...usual, ...timeout], { tied: true });
+  const node = startCommand([...options, ...usual, ...timeout], { ipc: true });
   nodes.set(id, node);
   await until(`node ${id} serves`, () => node.stdout.includes(`node ${id} serves`));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Cluster, type ClusterNode } from "../cluster.ts";
-import { CommandProcess, run } from "../command-process.ts";
+import { run, startCommand } from "../command-process.ts";
 import { Load } from "../load.ts";
 import { until } from "../../../node/test/until.ts";
 
@@ -26,7 +26,7 @@ test.each<[string, (cluster: Cluster, joiner: ClusterNode) => Promise<ClusterNod
   const add = ["member", "add", "4", joiner.address, ...endpoints, "--timeout-ms", "10000"];
 
   // Nothing of the change can be finished before the node runs.
-  const asking = new CommandProcess(add);
+  const asking = startCommand(add);
   await isAdded(cluster);
   const victim = await victimOf(cluster, joiner);
   joiner.start(["--join"]);

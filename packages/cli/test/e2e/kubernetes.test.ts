@@ -3,11 +3,11 @@ import { chmod, readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
-import { CommandProcess, run } from "../command-process.ts";
+import { run, startCommand } from "../command-process.ts";
 
 const guide = resolve(import.meta.dirname, "../../../../docs/guides/kubernetes.md");
 
@@ -52,8 +52,7 @@ longTest("the manifest of the guide starts three nodes that form a group", async
         ),
     );
     const own = ["--segment-bytes", "65536", "--exit-with-parent"];
-    const node = new CommandProcess([...words, ...own], { tied: true });
-    onTestFinished(() => node.kill());
+    startCommand([...words, ...own], { ipc: true });
   }
   const where = ["--endpoints", endpoints.join(","), "--timeout-ms", "60000"];
   const put = await run([

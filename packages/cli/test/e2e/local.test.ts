@@ -5,9 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freeRange } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run } from "../command-process.ts";
+import { run, startCommand } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
 
 const nodeCount = 3;
@@ -15,7 +16,7 @@ let directory: string;
 let httpPort: number;
 let peerPort: number;
 let etcdPort: number;
-let processes: CommandProcess[];
+let processes: Subprocess[];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-local-"));
@@ -32,18 +33,18 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-function start(commandLine: readonly string[]): CommandProcess {
-  const process = new CommandProcess(commandLine, { cwd: directory });
+function start(commandLine: readonly string[]): Subprocess {
+  const process = startCommand(commandLine, { cwd: directory });
   processes.push(process);
   return process;
 }
 
-function startLocal(): CommandProcess {
+function startLocal(): Subprocess {
   const ports = ["--http-port", httpPort, "--peer-port", peerPort, "--etcd-port", etcdPort];
   return start(["local", ...ports.map(String)]);
 }
 
-async function printed(command: CommandProcess, text: string | RegExp): Promise<void> {
+async function printed(command: Subprocess, text: string | RegExp): Promise<void> {
   try {
     const isThere = (): boolean =>
       typeof text === "string" ? command.stdout.includes(text) : text.test(command.stdout);
@@ -54,7 +55,7 @@ async function printed(command: CommandProcess, text: string | RegExp): Promise<
 }
 
 /** Starts `local`, and waits for all its nodes. It prints its advice as soon as two have elected a leader. */
-async function startServing(): Promise<CommandProcess> {
+async function startServing(): Promise<Subprocess> {
   const local = startLocal();
   await printed(local, "Ctrl-C stops all nodes.");
   for (let at = 0; at < nodeCount; at++) {
@@ -65,7 +66,7 @@ async function startServing(): Promise<CommandProcess> {
 }
 
 /** The process ids of the nodes, as they were printed at the start. */
-function pidsOf(local: CommandProcess): number[] {
+function pidsOf(local: Subprocess): number[] {
   return [...local.stdout.matchAll(/^ {2}node \d .* pid (\d+)$/gm)].map(([, pid]) => Number(pid));
 }
 
@@ -78,7 +79,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** The command lines in what was printed, as `npx quorate ...` or as a call to kill. */
-function suggestions(local: CommandProcess): string[][] {
+function suggestions(local: Subprocess): string[][] {
   const lines = [...local.stdout.matchAll(/^ {2}((?:npx quorate|kill) .*)$/gm)];
   return lines.map(([, line]) => (line ?? "").split(" "));
 }

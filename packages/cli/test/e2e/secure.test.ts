@@ -3,11 +3,12 @@ import { connect } from "node:tls";
 import { ApiError, Client } from "@quorate/client";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority, type Certified } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, run, withoutWait } from "../command-process.ts";
+import { run, startCommand, withoutWait } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
 
 const [token, nextToken, readToken] = [
@@ -20,7 +21,7 @@ const [token, nextToken, readToken] = [
 interface SecureGroup {
   readonly authority: Authority;
   readonly files: SecretFiles;
-  readonly processes: readonly CommandProcess[];
+  readonly processes: readonly Subprocess[];
   readonly ports: readonly number[];
   readonly endpoints: readonly string[];
   /** What the command must be told: whom to trust, and who it is. */
@@ -37,7 +38,7 @@ async function startNode(
   { authority, files }: Pick<SecureGroup, "authority" | "files">,
   id: number,
   options: Readonly<Record<string, string>>,
-): Promise<CommandProcess> {
+): Promise<Subprocess> {
   const { cert, key: certKey } = await files.writeCertified(
     `node-${id}`,
     await certify(authority, id),
@@ -58,10 +59,8 @@ async function startNode(
 }
 
 /** Starts a process that ends with the test. */
-function startTied(commandLine: readonly string[]): CommandProcess {
-  const process = new CommandProcess([...commandLine, "--exit-with-parent"], { tied: true });
-  onTestFinished(() => process.kill());
-  return process;
+function startTied(commandLine: readonly string[]): Subprocess {
+  return startCommand([...commandLine, "--exit-with-parent"], { ipc: true });
 }
 
 async function start(): Promise<SecureGroup> {
@@ -114,8 +113,7 @@ test("a group that asks for certificates and tokens serves who has both, and nob
     ]);
   }
   expect((await runHere(["get", "a", ...where, "--timeout-ms", "200"])).exit.status).toBe(3);
-  const distrust = new CommandProcess(["get", "a", ...where], { env });
-  onTestFinished(() => distrust.kill());
+  const distrust = startCommand(["get", "a", ...where], { env });
   await until("it says why", () => distrust.stderr.includes('add that authority to "ca"'));
   await distrust.kill();
 
@@ -245,7 +243,7 @@ longTest("a node with another's certificate, or none, stays out of the group", a
   expect((await run(["put", "a", "1", ...where, ...polling])).exit.status).toBe(0);
   const [, , third] = processes;
   await third?.kill();
-  const words = third?.commandLine ?? [];
+  const words = third?.commandLine.slice(2) ?? [];
   const commandLine = words.filter((word) => word !== "--exit-with-parent");
 
   const lax = [...commandLine, "--peer-tls-any-node"];

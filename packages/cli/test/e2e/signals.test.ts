@@ -5,14 +5,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess, type CommandSetting, run } from "../command-process.ts";
+import { type CommandSetting, run, startCommand } from "../command-process.ts";
 
 /** A group of one in `directory`, which serves. */
-async function startNode(directory: string, setting: CommandSetting): Promise<CommandProcess> {
+async function startNode(directory: string, setting: CommandSetting): Promise<Subprocess> {
   const [peers, http] = await freePorts(2);
-  const node = new CommandProcess(
+  const node = startCommand(
     [
       ...["serve", "--id", "1", "--cluster", `1=127.0.0.1:${peers}`, "--tick-ms", "20"],
       ...["--http", `127.0.0.1:${http}`, "--data-dir", "data", "--segment-bytes", "65536"],
@@ -20,7 +21,6 @@ async function startNode(directory: string, setting: CommandSetting): Promise<Co
     ],
     { cwd: directory, ...setting },
   );
-  onTestFinished(() => node.kill());
   const readyz = `http://127.0.0.1:${http}/readyz`;
   const isReady = (): Promise<boolean> =>
     fetch(readyz).then(

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { CommandProcess } from "../command-process.ts";
+import { startCommand } from "../command-process.ts";
 
 interface SpanLine {
   readonly name: string;
@@ -23,15 +23,14 @@ test("quorate serve goes on with the trace of a request, if a provider is regist
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
   const spans = join(directory, "spans");
   const [peer, http] = await freePorts(2);
-  const node = new CommandProcess(
+  const node = startCommand(
     [
       ...["serve", "--id", "1", "--cluster", `1=127.0.0.1:${peer}`, "--tick-ms", "20"],
       ...["--segment-bytes", "65536"],
       ...["--http", `127.0.0.1:${http}`, "--data-dir", join(directory, "1"), "--exit-with-parent"],
     ],
-    { tied: true, env: { NODE_OPTIONS: `--import ${registration}`, SPANS: spans } },
+    { ipc: true, env: { NODE_OPTIONS: `--import ${registration}`, SPANS: spans } },
   );
-  onTestFinished(() => node.kill());
   const url = `http://127.0.0.1:${http}`;
   await until("it leads", async () => {
     const ready = await fetch(`${url}/readyz`).catch(() => undefined);

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { Client } from "@quorate/client";
 import { expect, test } from "vitest";
-import type { CommandProcess } from "../command-process.ts";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
@@ -15,8 +15,8 @@ test.for(earlierPrograms("QUORATE_DISCOVER"))(
   async ([, packed], context) => {
     const [earlier, present] = [{ program: await unpack(packed) }, {}];
     const group = await Instances.prepare(context);
-    const running = new Map<number, CommandProcess>();
-    const lives: CommandProcess[] = [];
+    const running = new Map<number, Subprocess>();
+    const lives: Subprocess[] = [];
     const start = async (place: number, version: object): Promise<void> => {
       const life = group.start(place, flags, version);
       running.set(place, life);
