@@ -70,6 +70,16 @@ test.each([
   expect(process.log).toEqual(order);
 });
 
+test("a close that a listener calls during the close waits for the release too", async () => {
+  const process = new Process();
+  const { member, stopped } = await process.open();
+  const seen = new Promise((resolve) => {
+    whenAborted(stopped, () => resolve(member.close().then(() => [...process.log])));
+  });
+  await process.done(member.close());
+  expect(await seen).toEqual(["released"]);
+});
+
 test("the status of a group of one is current as soon as the store is open", async () => {
   let format = 0;
   await new Process().open({

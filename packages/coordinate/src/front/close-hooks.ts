@@ -38,7 +38,14 @@ export class CloseHooks {
    * Runs the steps in order, the first of them synchronously. Settles when all have ended, and
    * rejects with the first error. Later calls return the same promise.
    */
-  readonly close = (): Promise<void> => (this.#closing ??= this.#run());
+  readonly close = (): Promise<void> => {
+    if (this.#closing !== undefined) return this.#closing;
+    // The first step may notify a listener that calls `close` again, so the promise must exist by then.
+    let follow: ((steps: Promise<void>) => void) | undefined;
+    this.#closing = new Promise((resolve) => (follow = resolve));
+    follow?.(this.#run());
+    return this.#closing;
+  };
 
   async #run(): Promise<void> {
     const errors: unknown[] = [];
