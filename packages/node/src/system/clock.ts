@@ -12,7 +12,7 @@ function startTimer(delayMs: number, callback: () => void): Required<Timer> {
   // `setTimeout` counts whole milliseconds of another clock, and may fire slightly early by this one.
   function fire(): void {
     const leftMs = due - performance.now();
-    if (leftMs <= 0) {
+    if (leftMs <= 0 || Number.isNaN(leftMs)) {
       callback();
       return;
     }
