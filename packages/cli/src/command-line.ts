@@ -3,7 +3,7 @@ import { limitedMessage } from "@quorate/core";
 import { version } from "@quorate/server/internal";
 import { Command, CommanderError } from "commander";
 import { CommandError, type Done, exitStatus, exitStatusOf } from "./shell/exit-status.ts";
-import { generalHelp } from "./shell/help.ts";
+import { generalHelp } from "./shell/general-help.ts";
 
 /** Commands that are defined by the same modules. */
 export interface CommandGroup {

@@ -1,21 +1,4 @@
-const statuses = `
-Exit status:
-  0 done    1 no such key, or refused in the present state    2 wrong usage
-  3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect
-  6 a condition on keys is not met`;
-
-/** The text after the list of commands. */
-export const generalHelp: string = `
-Examples:
-  $ quorate local                    run a cluster of three on this machine
-  $ quorate put greeting hello
-  $ quorate get greeting
-  $ quorate put workers/a me --if-absent --ttl 30
-  $ quorate watch workers/
-  $ quorate lock backup -- ./backup.sh
-  $ quorate status --watch
-  $ quorate dashboard --open         watch a simulated group in a browser
-${statuses}`;
+import { statuses } from "./general-help.ts";
 
 /** The text after the options of `local`. */
 export const localHelp = `
@@ -179,11 +162,6 @@ Examples:
 
 Exit status:
   0 linearizable    1 illegal    2 not a history    4 unknown: the budget ran out`;
-
-/** The text after the options of every command that talks to servers. */
-export const clusterHelp: string = `
-Any node will do: the command finds one that can serve.
-${statuses}`;
 
 /** The text after the options of `replay`. */
 export const replayHelp: string = `

@@ -2,7 +2,7 @@ import { parseEndpoint } from "@quorate/client/internal";
 import { messageOf, RaftError } from "@quorate/core";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { addCredentials, type CredentialSettings } from "./credentials.ts";
-import { clusterHelp } from "./help.ts";
+import { clusterHelp } from "./general-help.ts";
 
 /** What the options of several commands have in common. */
 

@@ -1,0 +1,26 @@
+// The texts that every command loads. Those of single commands are in help.ts.
+
+/** The exit statuses of the commands that talk to servers. */
+export const statuses = `
+Exit status:
+  0 done    1 no such key, or refused in the present state    2 wrong usage
+  3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect
+  6 a condition on keys is not met`;
+
+/** The text after the list of commands. */
+export const generalHelp: string = `
+Examples:
+  $ quorate local                    run a cluster of three on this machine
+  $ quorate put greeting hello
+  $ quorate get greeting
+  $ quorate put workers/a me --if-absent --ttl 30
+  $ quorate watch workers/
+  $ quorate lock backup -- ./backup.sh
+  $ quorate status --watch
+  $ quorate dashboard --open         watch a simulated group in a browser
+${statuses}`;
+
+/** The text after the options of every command that talks to servers. */
+export const clusterHelp: string = `
+Any node will do: the command finds one that can serve.
+${statuses}`;
