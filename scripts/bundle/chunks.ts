@@ -14,13 +14,13 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(abort-signal|alerts|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
+    /\/(time\/scope|sequence-window|network\/names|model\/(keys|limits)|api\/(duration|version))\./,
   "runtime-clients":
-    /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/call-deadline)\./,
+    /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/(alerts|wait-queue))\./,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
-    /packages\/(store\/src\/(model\/|group\/(activities|waiters))|coordinate\/src\/(?!assembly|index))/,
+    /packages\/(store\/src\/(model\/|group\/activities)|coordinate\/src\/(?!assembly|index))/,
   store: /packages\/(store|typed|coordinate)\/src\//,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
@@ -41,7 +41,7 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/(http|mount|hosts)\//,
   shell:
-    /\/commander\/|cli\/src\/(shell\/(?!address|data|native)|keys\/(single|arguments|lines|with))/,
+    /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/|campaigns\/settings)/,
   "key-commands": /cli\/src\/keys\//,
   "oversight-commands": /cli\/src\/oversight\//,

@@ -9,7 +9,7 @@ import {
 } from "@quorate/core";
 import { type ForwardResult, type Runs, RunWriter } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
-import { bytesOf } from "../options/call.ts";
+import { bytesOf } from "../options/bytes.ts";
 import { AppendedProposals } from "./appended.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";

@@ -1,5 +1,4 @@
 import { RaftError, shown, shownForNumber } from "@quorate/core";
-import { encodeUtf8 } from "@quorate/wire";
 import { abortedUntouched, isSignal } from "./abort-signal.ts";
 import type { CallOptions } from "../api/replica.ts";
 
@@ -8,7 +7,9 @@ export interface ProposalOptions extends CallOptions {
   /** Whether the command may pass those that its leader holds back, since it depends on none of them. */
   readonly overtakes?: boolean;
 }
-import { callTimeoutMsMax } from "./replica.ts";
+
+/** The longest timeout of a call, in milliseconds: the limit of timers on every platform. */
+export const callTimeoutMsMax = 0x7fff_ffff;
 
 /**
  * Returns the error for `options` that no replica could accept, whatever its state. Returns
@@ -28,13 +29,6 @@ export function checkCallOptions(options: CallOptions): RaftError | undefined {
   if (!isSignal(signal)) return invalid("signal must be an AbortSignal");
   if (!signal.aborted) return undefined;
   return abortedUntouched("aborted before the call began", signal.reason);
-}
-
-/** The bytes of `given`, which is `name`: a string stands for its UTF-8. Anything but these is an error. */
-export function bytesOf(name: string, given: unknown): Uint8Array | RaftError {
-  if (given instanceof Uint8Array) return given;
-  if (typeof given === "string") return encodeUtf8(given, Number.POSITIVE_INFINITY);
-  return invalid(`${name} must be a Uint8Array or a string`);
 }
 
 function invalid(message: string): RaftError {

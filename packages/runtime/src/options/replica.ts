@@ -6,9 +6,10 @@ import {
   shown,
   type Ticks,
 } from "@quorate/core";
-import { addressFlaw, clusterIdFlaw, forwardTimeoutMsMax } from "@quorate/wire";
+import { addressFlaw, clusterIdFlaw } from "@quorate/wire";
 import type { Mended, Missing } from "../api/repair.ts";
 import { isSignal } from "./abort-signal.ts";
+import { callTimeoutMsMax } from "./call.ts";
 import { atLeast, atLeastOne, refuse, within } from "./check.ts";
 import {
   type CompleteLeadershipOptions,
@@ -280,9 +281,6 @@ export interface CompleteReplicaOptions<Query, Answer>
 }
 
 const mebi = 1024 * 1024;
-
-/** The longest timeout of a call, in milliseconds: the limit of timers on every platform. */
-export const callTimeoutMsMax: number = forwardTimeoutMsMax;
 
 /** Fills in the defaults. Throws `invalid_options` for a value of the wrong type or range. */
 export function validateReplicaOptions<Query, Answer>(

@@ -1,5 +1,5 @@
 import { type LogIndex, RaftError, viewOf } from "@quorate/core";
-import { bytesOf } from "../options/call.ts";
+import { bytesOf } from "../options/bytes.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
 import { isUint48, readUint48, uint48Bytes, uint48Max, writeUint48 } from "./uint48.ts";

@@ -1,9 +1,9 @@
 import { type LogIndex, RaftError } from "@quorate/core";
-import { bytesOf, checkCallOptions } from "../options/call.ts";
+import { bytesOf } from "../options/bytes.ts";
+import { callTimeoutMsMax, checkCallOptions } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
-import { callTimeoutMsMax } from "../options/replica.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 import { type Attempted, Attempts, type CallBudget, type Proposer } from "./attempts.ts";
 import { encodeSessionCommand } from "./command.ts";

@@ -1,5 +1,5 @@
 import { isPromiseLike } from "../api/state-machine.ts";
-import { bytesOf } from "../options/call.ts";
+import { bytesOf } from "../options/bytes.ts";
 
 /** Results of a state machine, available now or later. */
 export type Given = readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
