@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { connectStore } from "@quorate/client";
 import { beforeClose, type Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
@@ -6,9 +5,11 @@ import {
   type DiscoverOptions,
   hostName,
   networkInterfaces,
+  UnfakedClock,
   warnOfUnknownVariables,
   warnThrough,
 } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import { parseTokens } from "@quorate/server/internal";
 import { contentOf, type InstanceConfig, planOf, type StorePlan } from "./environment.ts";
 import { orTemporary } from "./instance-directory.ts";
@@ -55,11 +56,12 @@ export function defaultStore(): Promise<Store>;
 export function defaultStore(options: DefaultStoreOptions): Promise<Store>;
 export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {
   adopt(options ?? {});
-  for (const endMs = performance.now() + claimWaitMs; ; await sleep(250)) {
+  const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
+  for (; ; await scope.sleep(250)) {
     try {
       return await tryDefaultStore();
     } catch (error) {
-      if (!hasCode(error, "locked") || performance.now() > endMs) throw error;
+      if (!hasCode(error, "locked") || scope.isOverdue()) throw error;
     }
   }
 }

@@ -1,5 +1,6 @@
-import { setTimeout as delay } from "node:timers/promises";
 import type { JobAttempt, JobStatus, Store } from "@quorate/coordinate";
+import { NodeClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { Command } from "commander";
 import { report } from "../keys/lines.ts";
 import { type StoreSettings, withStore } from "../keys/with-store.ts";
@@ -89,13 +90,14 @@ async function run(store: Store<Uint8Array>, name: string, settings: Settings): 
     await report(settings, text, { name, slot });
     return exitStatus.ok;
   }
-  for (const endMs = performance.now() + settings.waitMs; ; await delay(lookMs)) {
+  const scope = new Scope(new NodeClock(), undefined, settings.waitMs);
+  for (; ; await scope.sleep(lookMs)) {
     const ended = (await store.job(name))?.recent.find((attempt) => attempt.slot === slot);
     if (ended !== undefined) {
       await report(settings, attemptText(ended), { name, ...ended });
       return ended.outcome === "succeeded" ? exitStatus.ok : exitStatus.failed;
     }
-    if (performance.now() < endMs) continue;
+    if (!scope.isOverdue()) continue;
     const message = `the run of ${timeText(slot)} has not ended yet, and goes on: see quorate jobs`;
     throw new CommandError(message, exitStatus.unknown);
   }

@@ -23,7 +23,12 @@ test.each([
   const change = async (): Promise<void> => {
     if (++attemptCount <= count) throw refusal(code);
   };
-  const outcome = await despiteReaders(change, async (ms) => void (waitedMs += ms)).then(
+  const setTimer = (ms: number, callback: () => void) => {
+    waitedMs += ms;
+    queueMicrotask(callback);
+    return { cancel() {} };
+  };
+  const outcome = await despiteReaders(change, { now: () => waitedMs, setTimer }).then(
     () => "done",
     systemCode,
   );

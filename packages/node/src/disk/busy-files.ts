@@ -1,9 +1,14 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { isError } from "@quorate/core";
+import { type Clock, type RetryPolicy, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 
-/** The pauses between attempts, in milliseconds: 2.55 s in all. */
-const pausesMs = [10, 20, 40, 80, 160, 320, 640, 1280];
+/** The eight pauses between attempts take 2.55 s in all. */
+const whileBusy: RetryPolicy = {
+  firstMs: 10,
+  longestMs: 1280,
+  shouldRetry: (error, failureCount) => failureCount <= 8 && isBusy(error),
+};
 
 /** How Windows refuses a file that somebody has open, or has had open since it was removed. */
 function isBusy(error: unknown): boolean {
@@ -15,19 +20,11 @@ function isBusy(error: unknown): boolean {
  * while another process has the file open, as a virus scanner or `quorate log` may for a moment. Nothing has
  * happened then, so it is tried again.
  */
-export async function despiteReaders(
+export function despiteReaders(
   change: () => Promise<void>,
-  pause: (ms: number) => Promise<void> = sleep,
+  clock: Pick<Clock, "now" | "setTimer"> = new UnfakedClock(),
 ): Promise<void> {
-  for (const ms of pausesMs) {
-    try {
-      return await change();
-    } catch (error) {
-      if (!isBusy(error)) throw error;
-    }
-    await pause(ms);
-  }
-  await change();
+  return new Scope(clock).retry(change, whileBusy);
 }
 
 /** Whether `error`, from `storageError`, may be that of opening a file which was removed a moment ago. */
