@@ -10,7 +10,7 @@ import type { Program } from "./process.ts";
 
 /** What a computer needs from its world. */
 export interface ComputerWorld {
-  readonly plan: WholePlan;
+  readonly plan: Pick<WholePlan, "seed" | "deferUs" | "diskUsMax" | "leaseReads" | "clockDriftPerMille">;
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
   diskCalled(node: NodeId, call: DiskCall, name: string): void;
@@ -18,6 +18,7 @@ export interface ComputerWorld {
 
 /** What a host needs from its world. */
 export interface HostWorld<Query, Answer> extends ComputerWorld {
+  readonly plan: WholePlan;
   /** Whether there are no faults any more. */
   readonly isHealed: boolean;
   /** The initial members. */

@@ -158,18 +158,6 @@ export class Cluster
     if (call === "sync" || call === "sync-directory") this.host(host).work.syncs += 1;
   }
 
-  tell(text: () => string): void {
-    this.trace.line(() => `@${this.now()}ms ${text()}`);
-  }
-
-  check(check: () => void): void {
-    try {
-      check();
-    } catch (error) {
-      this.broken(error);
-    }
-  }
-
   override worked(life: Life): void {
     const { host, machines } = this.host(life.node);
     if (host === undefined) return;

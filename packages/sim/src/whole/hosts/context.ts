@@ -2,7 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { Computer } from "../computers/computer.ts";
 import type { ComputerWorld } from "../computers/world.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
-import { faultNames } from "../plan/plan.ts";
+import { faultNames, type WholePlan } from "../plan/plan.ts";
 import { type ClusterPlan, hostOperationNames, overlapNames, troubleNames } from "./plan.ts";
 
 const eventKinds = [
@@ -69,6 +69,7 @@ export const hostsCoverageKinds: readonly HostsCoverageKind[] = [
 
 /** What the parts of a cluster need of it. */
 export interface ClusterContext extends ComputerWorld {
+  readonly plan: WholePlan;
   readonly clusterPlan: ClusterPlan;
   /** The hosts that have run at some time, and may run again. */
   readonly born: readonly NodeId[];

@@ -1,17 +1,19 @@
 import { assert, type NodeId } from "@quorate/core";
-import { type Introduction, type Network, PeerBook } from "@quorate/runtime";
+import { type Network, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkDeps } from "./network-deps.ts";
-import { type Connection, type Port, Route } from "./route.ts";
+import { type Connection, dials, type Identity, introductionOf, type Port, Route } from "./route.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
 
 /**
  * Carries frames between processes, as badly as `Network` allows: frames are lost, duplicated, delayed and
  * reordered, and links go silent or get clogged. Each direction of a link has its own connection, which ends
- * with either of its processes, so no frame reaches a process that it was not sent to. Addresses are ignored:
- * nodes are found by their ids.
+ * with either of its processes, so no frame reaches a process that it was not sent to.
+ *
+ * Links and faults are between computers, each of which has at most one replica on the network. That
+ * replica has the id of its computer and needs no address, unless it is given an `Identity`.
  */
 export class FrameNetwork {
   readonly #timeline: Timeline;
@@ -29,11 +31,16 @@ export class FrameNetwork {
     }
   }
 
-  /** The network as seen by one process. */
-  network(life: Life): Network {
+  /** The network as seen by one replica of the process with `life`. */
+  network(life: Life, identity: Identity = { id: life.node, address: "", clusterId: "" }): Network {
     let port: Port | undefined;
-    const book = new PeerBook(life.node);
+    const book = new PeerBook(identity.id);
+    if (identity.address !== "") book.setPeers([]);
     const isOpen = (): boolean => port !== undefined && this.#ports.get(life.node) === port;
+    const routeTo = (peer: NodeId): Route | undefined => {
+      const route = port?.routes.get(peer);
+      return route?.connection?.to.id === peer ? route : undefined;
+    };
     return {
       open: async (receiver, incarnation = new Uint8Array(0)) => {
         // This may still be called by a process that was ended while it was starting.
@@ -42,15 +49,13 @@ export class FrameNetwork {
         const { deadConnectionUs, lookupUs } = this.#deps;
         const names = new SlowNames(this.#timeline, life, lookupUs);
         const blackHoles = new MtuBlackHoles(this.#timeline, life, deadConnectionUs / usPerMs);
-        port = { life, receiver, incarnation, book, names, blackHoles };
+        const routes = new Map<NodeId, Route>();
+port = { life, receiver, incarnation, book, names, blackHoles, routes, isStalled: false, ...identity };
         this.#ports.set(life.node, port);
-        for (const id of this.#deps.ids) {
-          this.#connectLater(life.node, id);
-          this.#connectLater(id, life.node);
-        }
+this.#connectAll(life.node);
       },
-      send: (to, chunks) => isOpen() && life.isAlive && this.#send(life.node, to, chunks),
-      answers: (to, timeoutMs) => this.#answers(life, to, timeoutMs),
+      send: (to, chunks) => isOpen() && life.isAlive && this.#send(routeTo(to), chunks),
+      answers: (to, timeoutMs) => this.#answers(life, port?.routes.get(to)?.to ?? to, timeoutMs),
       isNarrow: (peer) => port?.blackHoles.isNarrow(peer) ?? false,
       setPeers: (peers) => {
         book.setPeers(peers);
@@ -77,7 +82,7 @@ export class FrameNetwork {
     this.#ports.delete(node);
     for (const route of this.#routes.values()) {
       if (route.connection?.from === port) {
-        this.#forgetGuest(route, route.connection.to, delay);
+        this.#forgetGuest(route, route.connection, delay);
         route.connection = undefined;
       }
       if (route.connection?.to !== port) continue;
@@ -85,9 +90,22 @@ export class FrameNetwork {
       this.#timeline.add(delay, "link", () => {
         if (route.connection !== connection) return;
         this.#disconnect(route, "the peer is gone");
-        if (!this.#ports.has(node)) this.#reportGone(route);
+        if (this.#ports.has(node) || this.#deps.refuses?.(route) === false) return;
+this.#reportGone(route, port.id);
       });
     }
+  }
+
+  /** Ends the connections of the paused process on `node`, and accepts none until it is resumed. */
+  stall(node: NodeId): void {
+    const port = this.#ports.get(node);
+    if (port === undefined || port.isStalled) return;
+    port.isStalled = true;
+    for (const id of this.#deps.ids) if (id !== node) this.#part(id, node, "the peer fell silent");
+    this.#timeline.reach(port.life, "link", () => {
+      port.isStalled = false;
+      this.#connectAll(node);
+    });
   }
 
   /** Loses all frames on these links, until each has been healed as often as it was cut. */
@@ -95,7 +113,7 @@ export class FrameNetwork {
     for (const { from, to } of links) {
       this.#route(from, to).cuts += 1;
       const notice = (route: Route): void => {
-        if (!this.#isWhole(route)) this.#disconnect(route, "the peer fell silent");
+        if (!this.isWhole(route)) this.#disconnect(route, "the peer fell silent");
       };
       // A connection needs both directions.
       this.#timeline.add(this.#deps.deadConnectionUs, "link", () => {
@@ -110,8 +128,9 @@ export class FrameNetwork {
       const route = this.#route(from, to);
       assert(route.cuts > 0, "what is healed was cut");
       route.cuts -= 1;
-      this.#connectLater(from, to);
-      this.#connectLater(to, from);
+      const backoffUs = this.#deps.backoffUs?.(route);
+      this.#connectLater(from, to, backoffUs);
+      this.#connectLater(to, from, backoffUs);
     }
   }
 
@@ -145,7 +164,7 @@ export class FrameNetwork {
   reset({ from, to }: Link): void {
     const route = this.#route(from, to);
     this.#disconnect(route, "connection reset");
-    this.#reportGone(route);
+    this.#reportGone(route, this.#idAt(to));
     this.#connectLater(from, to);
   }
 
@@ -164,10 +183,15 @@ export class FrameNetwork {
     return route.connection !== undefined && route.cuts === 0 && route.clogs === 0;
   }
 
+  /** Whether neither direction of a link is cut. */
+  isWhole({ from, to }: Link): boolean {
+    return this.#route(from, to).cuts === 0 && this.#route(to, from).cuts === 0;
+  }
+
   /** A machine answers even if its process is paused, but not if it is down. */
   #answers(life: Life, to: NodeId, timeoutMs: number): Promise<boolean> {
     const route = this.#route(life.node, to);
-    const isThere = this.#ports.has(to) && this.#isWhole(route) && route.clogs === 0;
+    const isThere = this.#ports.has(to) && this.isWhole(route) && route.clogs === 0;
     const delay = isThere ? this.#deps.connectUs : timeoutMs * usPerMs;
     return new Promise((resolve) => {
       this.#timeline.add(delay, "link", () => {
@@ -176,8 +200,7 @@ export class FrameNetwork {
     });
   }
 
-  #send(from: NodeId, to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    const route = this.#routes.get(keyOf(from, to));
+  #send(route: Route | undefined, chunks: readonly Uint8Array[]): boolean {
     const connection = route?.connection;
     if (route === undefined || connection === undefined) return false;
     const frame = decodeFrame(chunks);
@@ -192,8 +215,8 @@ export class FrameNetwork {
       this.#deps.happened("frame-lost", route);
       return true;
     }
-    const delay = this.#deps.delay(route, number);
-    const arrive = (copy: Frame) => () => this.#arrive(route, connection.to, copy, number);
+    const delay = this.#deps.delay(route, number, frame);
+    const arrive = (copy: Frame) => () => this.#arrive(route, connection, copy, number);
     if (fate?.kind === "late") {
       this.#deps.happened("frame-late", route);
       this.#timeline.add(delay + fate.late, "frame", arrive(frame));
@@ -207,29 +230,37 @@ export class FrameNetwork {
     return true;
   }
 
-  #arrive(route: Route, port: Port, frame: Frame, number: number): void {
+  #arrive(route: Route, connection: Connection, frame: Frame, number: number): void {
+const { to: port } = connection;
     if (route.cuts > 0) {
       this.#deps.happened("frame-cut-off", route);
       return;
     }
     if (route.clogs > 0) {
       this.#deps.happened("frame-clogged", route);
-      route.clogged.push(() => this.#arrive(route, port, frame, number));
+      route.clogged.push(() => this.#arrive(route, connection, frame, number));
       return;
     }
     if (this.#ports.get(route.to) !== port) return;
     if (number < route.arrivedMax) this.#deps.happened("frame-reordered", route);
     route.arrivedMax = Math.max(route.arrivedMax, number);
     this.#timeline.reach(port.life, "frame", () => {
-      port.receiver.onFrame(route.from, frame);
+      port.receiver.onFrame(connection.from.id, frame);
       this.#deps.arrived?.(route, number);
     });
   }
 
-  #connectLater(from: NodeId, to: NodeId): void {
-    const route = this.#routes.get(keyOf(from, to));
-    if (route === undefined) return;
-    this.#timeline.add(this.#deps.connectUs, "link", () => {
+  #connectAll(node: NodeId): void {
+    for (const id of this.#deps.ids) {
+      this.#connectLater(node, id);
+      this.#connectLater(id, node);
+    }
+  }
+
+  #connectLater(from: NodeId, to: NodeId, backoffUs: Microseconds = 0): void {
+    if (from === to) return;
+    const route = this.#route(from, to);
+    this.#timeline.add(backoffUs + this.#deps.connectUs, "link", () => {
       const gaveUp = (): void => this.#deps.happened("lookup-given-up", route);
       this.#ports.get(from)?.names.dial(to, () => this.#connect(route), gaveUp);
     });
@@ -238,15 +269,17 @@ export class FrameNetwork {
   #connect(route: Route): void {
     const from = this.#ports.get(route.from);
     const to = this.#ports.get(route.to);
-    if (from === undefined || to === undefined || !this.#isWhole(route)) return;
-    if (route.connection?.to === to) return;
+    if (from === undefined || to === undefined || !this.isWhole(route)) return;
+    if (route.connection?.to === to || from.isStalled || to.isStalled) return;
     // A connection that remains from an earlier process of the peer.
     this.#disconnect(route, "the peer has started again");
-    if (!from.book.knows(route.to)) return;
+    if (!dials(from, to)) return;
+    const former = from.routes.get(to.id);
+    if (former?.connection?.to.id === to.id) this.#disconnect(former, "the peer has moved");
     const introduction = introductionOf(from);
     const refusal = to.book.refusal(introduction);
     if (refusal?.code === "removed") {
-      this.#timeline.reach(from.life, "link", () => from.receiver.onRemoved(route.to));
+      this.#timeline.reach(from.life, "link", () => from.receiver.onRemoved(to.id));
       return;
     }
     const isUnwanted = from.book.reach(introductionOf(to)) !== undefined;
@@ -261,6 +294,7 @@ export class FrameNetwork {
     const { isNews, evicted } = to.book.admit(introduction);
     const connection: Connection = { from, to, isStuck: false };
     route.connection = connection;
+from.routes.set(to.id, route);
     this.#deps.happened("connected", route);
     if (this.#deps.isNarrow(route)) {
       const isOpen = (): boolean => route.connection === connection;
@@ -269,10 +303,14 @@ export class FrameNetwork {
         this.#connectLater(route.from, route.to);
       });
     }
-    this.#timeline.reach(from.life, "link", () => from.receiver.onConnected(route.to));
+    // The port may leave out the incarnation. Worlds without addresses cover that case.
+    const incarnation = to.address === "" ? undefined : to.incarnation;
+    this.#timeline.reach(from.life, "link", () => from.receiver.onConnected(to.id, incarnation));
     if (isNews) this.#timeline.reach(to.life, "link", () => to.receiver.onPeerSeen(introduction));
-    if (to.book.guests.includes(route.from)) this.#connectLater(route.to, route.from);
-    if (evicted !== undefined) this.#part(evicted, route.to, "another node took its place");
+    // The handshake may have told the peer for the first time whom to connect to, or where.
+    if (from.address !== "" || to.book.guests.includes(from.id)) this.#connectLater(route.to, route.from);
+    const evictedAt = evicted === undefined ? undefined : to.routes.get(evicted)?.to;
+    if (evictedAt !== undefined) this.#part(evictedAt, route.to, "another node took its place");
   }
 
   /** Tells `one` about `other`, with which it is not connected, if they do not belong to one group. */
@@ -286,7 +324,7 @@ export class FrameNetwork {
   #introduce(port: Port): void {
     const { node } = port.life;
     for (const id of this.#deps.ids) {
-      if (id === node || port.book.isRecorded(id)) continue;
+      if (id === node || port.book.isRecorded(this.#idAt(id))) continue;
       this.#timeline.add(0, "link", () => {
         const route = this.#route(node, id);
         if (route.connection?.from === port) this.#disconnect(route, "it introduces itself again");
@@ -305,7 +343,7 @@ export class FrameNetwork {
       this.#connectLater(node, id);
       this.#connectLater(id, node);
       const { connection } = this.#route(id, node);
-      if (!book.knows(id)) leaving.push(id);
+      if (!book.knows(this.#idAt(id))) leaving.push(id);
       else if (connection?.to === port && book.refusal(introductionOf(connection.from))) {
         this.#timeline.add(0, "link", () => {
           const route = this.#route(id, node);
@@ -316,7 +354,7 @@ export class FrameNetwork {
     this.#timeline.add(this.#deps.deadConnectionUs, "link", () => {
       if (this.#ports.get(node) !== port) return;
       for (const id of leaving) {
-        if (book.knows(id) || !this.#part(id, node, "it is no longer a peer")) continue;
+        if (book.knows(this.#idAt(id)) || !this.#part(id, node, "it is no longer a peer")) continue;
         this.#connectLater(id, node);
       }
     });
@@ -337,46 +375,47 @@ export class FrameNetwork {
     route.connection = undefined;
     this.#deps.happened("disconnected", route);
     const { life, receiver, book } = connection.from;
-    book.lose(route.to);
-    this.#timeline.reach(life, "link", () => receiver.onDisconnected(route.to, reason));
-    this.#forgetGuest(route, connection.to, 0);
+    book.lose(connection.to.id);
+    this.#timeline.reach(life, "link", () => receiver.onDisconnected(connection.to.id, reason));
+    this.#forgetGuest(route, connection, 0);
   }
 
-  #reportGone(route: Route): void {
+  #reportGone(route: Route, peer: NodeId): void {
     const port = this.#ports.get(route.from);
     if (port === undefined) return;
     this.#deps.happened("peer-gone", route);
-    this.#timeline.reach(port.life, "link", () => port.receiver.onPeerGone?.(route.to));
+    this.#timeline.reach(port.life, "link", () => port.receiver.onPeerGone?.(peer));
   }
 
   /** The connection from a guest ended. The connection to it ends, too, once that is noticed. */
-  #forgetGuest(route: Route, to: Port, delay: Microseconds): void {
-    if (!to.book.guests.includes(route.from)) {
-      to.book.forget(route.from);
+  #forgetGuest(route: Route, { from, to }: Connection, delay: Microseconds): void {
+    if (!to.book.guests.includes(from.id)) {
+      to.book.forget(from.id);
       return;
     }
     this.#timeline.add(delay, "link", () => {
-      if (route.connection !== undefined || !to.book.forget(route.from)) return;
+      const isBack = this.#deps.ids.some(
+        (id) => this.#routes.get(keyOf(id, route.to))?.connection?.from.id === from.id,
+      );
+      if (isBack || !to.book.forget(from.id)) return;
+      if (this.#idAt(route.from) !== from.id) return;
       if (this.#ports.get(route.to) !== to) return;
       this.#disconnect(this.#route(route.to, route.from), "the peer closed its connection");
     });
   }
 
-  #isWhole({ from, to }: Link): boolean {
-    return this.#route(from, to).cuts === 0 && this.#route(to, from).cuts === 0;
+  /** The node id of the replica on a computer, or the id of the computer if it has none. */
+  #idAt(computer: NodeId): NodeId {
+    return this.#ports.get(computer)?.id ?? computer;
   }
 
   #route(from: NodeId, to: NodeId): Route {
-    const route = this.#routes.get(keyOf(from, to));
-    assert(route !== undefined, `there is a way from node ${from} to node ${to}`);
+    let route = this.#routes.get(keyOf(from, to));
+    if (route === undefined) this.#routes.set(keyOf(from, to), (route = new Route(from, to)));
     return route;
   }
 }
 
 function keyOf(from: NodeId, to: NodeId): number {
   return from * 1000 + to;
-}
-
-function introductionOf({ life, incarnation, book: { origin } }: Port): Introduction {
-  return { id: life.node, address: "", incarnation, origin };
 }

@@ -10,7 +10,7 @@ export type FrameFate =
   /** The frame arrives, and then arrives once more after another `late`. */
   | { readonly kind: "twice"; readonly late: Microseconds };
 
-/** One direction of a link. */
+/** One direction of the link between two computers. */
 export interface Link {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -18,15 +18,20 @@ export interface Link {
 
 /** What a world decides about its network, and what it is told. */
 export interface NetworkDeps {
+  /** The computers that may have a process now. A world may change this list at any time. */
   readonly ids: readonly NodeId[];
   /** How long frame `number` of a link travels. */
-  delay(link: Link, number: number): Microseconds;
+  delay(link: Link, number: number, frame: Frame): Microseconds;
   /** The fate of frame `number` of a link, or undefined if it travels normally. */
   fate(link: Link, number: number): FrameFate | undefined;
   /** How long it takes to notice a silent peer, and how long the connection to a former peer lasts. */
   readonly deadConnectionUs: Microseconds;
   /** How long it takes to connect. */
   readonly connectUs: Microseconds;
+  /** How long after the end of a cut the next attempt to connect begins. @default 0 */
+  backoffUs?(link: Link): Microseconds;
+  /** Whether the computer `link.to`, which has no replica, refuses connections. @default true */
+  refuses?(link: Link): boolean;
   /** How long it takes to look up a name: more than an attempt to connect may take, or 0. */
   readonly lookupUs: Microseconds;
   /** Whether large packets get lost on a link, for good. */

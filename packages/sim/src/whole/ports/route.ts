@@ -1,11 +1,20 @@
 import type { NodeId } from "@quorate/core";
-import type { PeerBook, Receiver } from "@quorate/runtime";
+import type { Introduction, PeerBook, Receiver } from "@quorate/runtime";
 import type { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { SlowNames } from "./slow-names.ts";
 import type { Life } from "./timeline.ts";
 
-/** The endpoint of one process. */
-export interface Port {
+/** How the peers of a replica find it. */
+export interface Identity {
+  /** The node id of the replica, which need not be the id of its computer. */
+  readonly id: NodeId;
+  /** A peer must know this address to connect. If it is empty, the id is enough. */
+  readonly address: string;
+  readonly clusterId: string;
+}
+
+/** The endpoint of one replica. */
+export interface Port extends Identity {
   readonly life: Life;
   readonly receiver: Receiver;
   readonly incarnation: Uint8Array;
@@ -13,6 +22,10 @@ export interface Port {
   readonly book: PeerBook;
   readonly names: SlowNames;
   readonly blackHoles: MtuBlackHoles;
+  /** For each peer, by its node id, the route on which this replica last connected to it. */
+  readonly routes: Map<NodeId, Route>;
+  /** Whether the process has been paused for so long that its peers have given up its connections. */
+  isStalled: boolean;
 }
 
 /** What carries frames from one process to another. */
@@ -23,7 +36,7 @@ export interface Connection {
   isStuck: boolean;
 }
 
-/** The path from one node to another. */
+/** The path from one computer to another. */
 export class Route {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -41,4 +54,15 @@ export class Route {
     this.from = from;
     this.to = to;
   }
+}
+
+/** What a replica says about itself in a handshake. */
+export function introductionOf({ id, address, incarnation, book: { origin } }: Port): Introduction {
+  return { id, address, incarnation, origin };
+}
+
+/** Whether `from` wants a connection to `to`, and knows where to find it. */
+export function dials(from: Port, to: Port): boolean {
+  if (from.clusterId !== to.clusterId || !from.book.knows(to.id)) return false;
+  return to.address === "" || from.book.addressesOf(to.id).includes(to.address);
 }

@@ -35,6 +35,20 @@ export class ScriptedWorld<Kind> {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
   }
 
+  /** Adds a line to the trace. */
+  tell(text: () => string): void {
+    this.trace.line(() => `@${this.now()}ms ${text()}`);
+  }
+
+  /** Runs a checker inside a callback of the library, which would take an exception for the user's. */
+  check(check: () => void): void {
+    try {
+      check();
+    } catch (error) {
+      this.broken(error);
+    }
+  }
+
   /** Ends the run: `pass` throws the first such error. */
   broken(error: unknown): void {
     this.#broken ??= asError(error);
