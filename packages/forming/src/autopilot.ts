@@ -20,6 +20,8 @@ export interface AutopilotDeps extends Pick<
   "replica" | "node" | "isUnfit" | "prepareSnapshot"
 > {
   readonly clock: Clock;
+  /** Ends when the member stops. It bounds the short waits that the end of a term does not cut short. */
+  readonly memberScope: Scope;
   /** Returns the origin of another group that is in sight, if there is one. */
   otherOrigin(): string | undefined;
 }
@@ -103,7 +105,7 @@ export class Autopilot {
       const asleepAt = clock.now();
       await this.#scope.idle(pauseMs);
       if (clock.now() - asleepAt > pauseMs + 1000) this.#health.restart(clock.now());
-      if (this.#held.size > 0) await new Scope(clock).sleep(gatherMs);
+      if (this.#held.size > 0) await this.#deps.memberScope.sleep(gatherMs);
     }
   }
 
@@ -123,9 +125,7 @@ export class Autopilot {
     this.#scope.wake();
     const admitted = this.#admissions.enter(address);
     // The snapshot must exist before the answer: the instance then connects, and is sent whatever there is.
-    await new Scope(this.#deps.clock)
-      .within(snapshotMs, this.#deps.prepareSnapshot())
-      .catch(expected);
+    await this.#deps.memberScope.within(snapshotMs, this.#deps.prepareSnapshot()).catch(expected);
     return admitted;
   }
 
@@ -142,7 +142,7 @@ export class Autopilot {
       this.#scope.wake();
       await turn;
       // If the leader itself is leaving, the other members must receive their receipts before it ends.
-      if (id === node.id) await new Scope(clock).sleep(gatherMs);
+      if (id === node.id) await this.#deps.memberScope.sleep(gatherMs);
     }
     const { commitIndex } = node;
     if (commitIndex < this.#startIndex) throw notLeading();

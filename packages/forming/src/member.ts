@@ -1,5 +1,5 @@
 import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
-import { type Clock, type InnerHost, isOneOfMany, type Replica } from "@quorate/runtime";
+import { type Clock, type InnerHost, isOneOfMany, type Replica, Scope } from "@quorate/runtime";
 import { Autopilot, notLeading } from "./autopilot.ts";
 import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
 import type { InstanceNetwork } from "./network.ts";
@@ -33,11 +33,11 @@ export class Member<Query, Answer> {
   readonly reporter: HealthReporter;
   readonly #link: InnerHost<Query, Answer>;
   readonly #deps: MemberDeps;
+  readonly #scope: Scope;
   #autopilot: Autopilot | undefined;
   #leaderlessMs = 0;
   #countedAt: number;
   #admittedAt = Number.NEGATIVE_INFINITY;
-  #isStopped = false;
 
   constructor(link: InnerHost<Query, Answer>, network: InstanceNetwork, deps: MemberDeps) {
     const { replica, node } = link;
@@ -45,6 +45,7 @@ export class Member<Query, Answer> {
     this.network = network;
     this.#link = link;
     this.#deps = deps;
+    this.#scope = new Scope(deps.clock);
     this.#countedAt = deps.clock.now();
     this.reporter = new HealthReporter({
       ...deps,
@@ -90,20 +91,20 @@ export class Member<Query, Answer> {
   /** Whether a leader has answered this member lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
-    return !this.#isStopped && this.#deps.clock.now() - answeredAt < times.leaderless;
+    return this.#scope.isRunning && this.#deps.clock.now() - answeredAt < times.leaderless;
   }
 
   /** Whether a leader has just admitted this member and has yet to answer it, so that probing is needless. */
   get awaitsLeader(): boolean {
     const isNew = this.#deps.clock.now() - this.#admittedAt < times.leaderless;
-    return isNew && !this.#isStopped && this.reporter.answeredAt === undefined;
+    return isNew && this.#scope.isRunning && this.reporter.answeredAt === undefined;
   }
 
   /**
    * Whether this member has run without a leader for some seconds. One pause of its process is not enough.
    */
   get isLeaderless(): boolean {
-    return this.#isStopped || this.#leaderlessMs > times.step;
+    return !this.#scope.isRunning || this.#leaderlessMs > times.step;
   }
 
   /** Whether this member is a voter, according to its own configuration. */
@@ -170,20 +171,20 @@ export class Member<Query, Answer> {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#scope.stop();
     this.reporter.stop();
     this.#pilot();
   }
 
   #pilot(): void {
     const { replica, node, isUnfit, prepareSnapshot } = this.#link;
-    const leads = node.role === "leader" && !this.#isStopped;
+    const leads = node.role === "leader" && this.#scope.isRunning;
     if (leads && this.#autopilot?.term === node.term) return;
     this.#autopilot?.stop();
     this.#autopilot = undefined;
     if (!leads) return;
     const autopilot = (this.#autopilot = new Autopilot(
-      { ...this.#deps, replica, node, isUnfit, prepareSnapshot },
+      { ...this.#deps, replica, node, isUnfit, prepareSnapshot, memberScope: this.#scope },
       this.reporter.roster,
     ));
     // The autopilot calls the replica, so it must not start while the replica is emitting an event.
