@@ -46,7 +46,11 @@ export const coinedWords: readonly Synonym[] = [
   coined("reel|footage|camera", "recording, recorder"),
   coined("agenda", "event queue"),
   coined("chronicle", "ghost state"),
-  coined("seat|seated|seating", "voter, member or host", /^examples\/|box-office|^packages\/sim\//),
+  coined(
+    "seat|seated|seating",
+    "voter, member or host",
+    /^examples\/|box-office|^packages\/sim\/(src\/(world|explore)|test)\//,
+  ),
   coined("standby", "learner"),
   // The released status of an instance has the phase `stranded`.
   coined("stranded", "leaderless", /(instance\.ts|forming-cards\.tsx):stranded$/),

@@ -9,7 +9,7 @@ export { minimize, type MinimizeOptions } from "./engine/minimize.ts";
 /** @deprecated Use `shrink` or `shrinkWhole`. */
 export { nameFailure } from "./scenarios/shrink.ts";
 /** @deprecated Use `shrink` or `shrinkWhole`. */
-export { nameWholeFailure } from "./whole/failure.ts";
+export { nameWholeFailure } from "./whole/checks/failure.ts";
 /** @deprecated Use `explore`. */
 export { modelOptions } from "./explore/explore.ts";
 /** @deprecated Use `explore`. */

@@ -1,32 +1,36 @@
 import { at, type ConfState } from "@quorate/core";
 import { explain } from "@quorate/runtime";
-import type { PlatformPlan } from "../src/whole/forming/plan.ts";
-import { Platform } from "../src/whole/forming/platform.ts";
-import type { InstanceProcess } from "../src/whole/forming/process.ts";
+import {
+  calmPlatformPlan,
+  type JobPlan,
+  type PlatformPlan,
+} from "../src/whole/plan/platform-plan.ts";
+import { Platform } from "../src/whole/platform/platform.ts";
+import type { AppProcess } from "../src/whole/platform/process.ts";
+import type { Writer } from "../src/whole/scripted/world.ts";
 
-/** A platform that does nothing wrong by itself, for a service that only writes. */
-const orderly: PlatformPlan = {
-  seed: 1,
-  dns: { lagMs: 0, answerCountMax: 100, failurePerMille: 0 },
-  recyclesAddresses: false,
-  hasSilentAddresses: false,
-  zoneCount: 1,
-  delayUs: 500,
-  diskUs: 2000,
-  questionMs: 0,
-  snapshotEveryCount: 100_000,
-  drains: false,
-  coordinates: false,
-  options: {},
+/** With `TRACE=1`, this prints what happens in a scenario. */
+export const traceWriter: Writer = process.env["TRACE"] === "1" ? console.log : undefined;
+
+/** A short job that is due every second. */
+export const poll: JobPlan = {
+  name: "poll",
+  periodMs: 1000,
+  runMs: 1,
+  failurePerMille: 0,
+  retries: 0,
+  lateMsMax: 60_000,
+  ttlMs: 10_000,
+  hasOnError: false,
 };
 
-/** Such a platform, without instances. With `TRACE=1`, it prints what happens. */
+/** A calm platform without instances, for a service that only writes and has no handler for signals. */
 export function newPlatform(plan: Partial<PlatformPlan> = {}): Platform {
-  const writer = process.env["TRACE"] === "1" ? console.log : undefined;
-  return new Platform({ ...orderly, ...plan }, writer);
+  const usual = { writesKeys: true, drains: false, skewMs: 100, tickMs: 200 } as const;
+  return new Platform({ ...calmPlatformPlan("forming"), ...usual, ...plan }, traceWriter);
 }
 
-/** One on which `count` instances have formed a group, and written to it. */
+/** A platform on which `count` instances have formed a group, and written to it. */
 export async function formed(count: number, plan: Partial<PlatformPlan> = {}): Promise<Platform> {
   const platform = newPlatform(plan);
   platform.start(count);
@@ -35,24 +39,24 @@ export async function formed(count: number, plan: Partial<PlatformPlan> = {}): P
 }
 
 /** The voters that do not lead. */
-export function followersOf({ voters, leader }: Platform): InstanceProcess[] {
+export function followersOf({ voters, leader }: Platform): AppProcess[] {
   return voters.filter((voter) => voter !== leader);
 }
 
 /** The configurations that `process` applies from now on. */
-export function changesAt({ replica }: InstanceProcess): readonly ConfState[] {
+export function changesAt({ replica }: AppProcess): readonly ConfState[] {
   const changes: ConfState[] = [];
   replica?.subscribe((event) => event.kind === "members-changed" && changes.push(event.confState));
   return changes;
 }
 
 /** All that `processes` have warned of, as one text. */
-export function warningsOf(...processes: readonly InstanceProcess[]): string {
+export function warningsOf(...processes: readonly AppProcess[]): string {
   return processes.flatMap(({ warnings }) => warnings.map(({ reason }) => reason)).join("\n");
 }
 
 /** The codes of what a status of `process` shows. */
-export function findingsOf({ status }: InstanceProcess): string[] {
+export function findingsOf({ status }: AppProcess): string[] {
   return status === undefined ? [] : explain(status).map(({ code }) => code);
 }
 

@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 import { patch, scenarios } from "./parts.ts";
 
-const catchers = scenarios("seats");
+const catchers = scenarios("voters");
 
 /** Bugs in who votes, and who stays a member. */
 export const voterMutants: readonly Mutant[] = [

@@ -3,7 +3,7 @@ import type { Mutant, Patch, TestedMutant } from "../mutant.ts";
 /** For a bug that the simulator must find in the situations of a service that is deployed. */
 const deployed: Pick<TestedMutant, "level" | "tests"> = {
   level: "unit",
-  tests: ["packages/sim/src/whole/platform/simulate.test.ts"],
+  tests: ["packages/sim/test/platform/progress.test.ts"],
 };
 
 const checkpoints = "packages/store/src/leases/checkpoints.ts";

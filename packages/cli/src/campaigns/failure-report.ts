@@ -40,7 +40,11 @@ export class FailureReport {
   /** Saves the smallest scenario of a seed that failed, and reports where. */
   keep(seed: number, scenario: string): void {
     const { level, service } = subjectOf(this.#subject, seed);
-    const path = this.#list.keepScenario(service === "store" ? service : level, seed, scenario);
+    const path = this.#list.keepScenario(
+      service === undefined || service === "registers" ? level : service,
+      seed,
+      scenario,
+    );
     this.#print(`seed ${seed}, smallest scenario: ${path}`);
   }
 }

@@ -1,8 +1,5 @@
 import {
   coverageKinds,
-  deployCoverageKinds,
-  formingCoverageKinds,
-  hostsCoverageKinds,
   isWholeScenario,
   nameFailure,
   type Observer,
@@ -10,13 +7,12 @@ import {
   type Plan,
   play,
   playWhole,
+  serviceOfScenario,
   shrink,
   shrinkWhole,
   simulate,
-  simulateDeploys,
-  simulateForming,
-  simulateHosts,
   simulateWhole,
+  simulationOf,
   storeCoverageKinds,
   wholeCoverageKinds,
   wholeServiceOf,
@@ -69,9 +65,7 @@ export async function runSeed(
 ): Promise<RunReport> {
   const { writer, files } = viewer;
   const { level, service } = subjectOf(subject, seed);
-  if (service === "deploys") return simulateDeploys(seed, { writer });
-  if (service === "forming") return simulateForming(seed, { writer });
-  if (service === "hosts") return simulateHosts(seed, { writer });
+  if (hasEpisodes(service)) return simulationOf(service).simulate(seed, writer);
   if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
@@ -85,7 +79,7 @@ export async function runSeed(
 /** The smallest scenario in which a failed seed still fails, as text; undefined if none was found. */
 export async function shrinkSeed(subject: Subject, seed: number): Promise<string | undefined> {
   const { level, service } = subjectOf(subject, seed);
-  if (hasEpisodes(service)) return undefined;
+  if (hasEpisodes(service)) return simulationOf(service).shrink(seed);
   return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
 }
 
@@ -100,7 +94,10 @@ export function levelOf(text: string): Level {
  */
 export async function playText(text: string, viewer: Viewer = {}): Promise<ScenarioEnd> {
   if (levelOf(text) === "whole") {
-    const { outcome, expect, failure } = await playWhole(text, { writer: viewer.writer });
+    const service = serviceOfScenario(text);
+    const { outcome, expect, failure } = await (hasEpisodes(service)
+      ? simulationOf(service).play(text, viewer.writer)
+      : playWhole(text, { writer: viewer.writer }));
     return { outcome, expect, message: failure?.message };
   }
   const scenario = parseScenario(text);
@@ -117,8 +114,6 @@ export async function playText(text: string, viewer: Viewer = {}): Promise<Scena
 export function kindsOf({ level, service }: Subject): readonly string[] {
   if (level === "core") return coverageKinds;
   if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
-  if (service === "deploys") return deployCoverageKinds;
-  if (service === "forming") return formingCoverageKinds;
-  if (service === "hosts") return hostsCoverageKinds;
+  if (hasEpisodes(service)) return simulationOf(service).coverageKinds;
   return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
 }

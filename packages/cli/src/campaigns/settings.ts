@@ -12,9 +12,9 @@ export type Level = (typeof levels)[number];
  */
 export const services = ["registers", "store", "deploys", "forming", "hosts"] as const;
 
-/** Whether the runs of `service` are a few episodes, which are neither shrunk nor shown in the dashboard. */
+/** Whether the runs of `service` are a few episodes, which the dashboard does not show. */
 export function hasEpisodes(
-  service: Subject["service"],
+  service: string | undefined,
 ): service is "deploys" | "forming" | "hosts" {
   return service === "deploys" || service === "forming" || service === "hosts";
 }

@@ -3,7 +3,7 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { decodeText } from "@quorate/client/internal";
 import { messageOf } from "@quorate/core";
-import { ScenarioError } from "@quorate/sim";
+import { ScenarioError, serviceOfScenario } from "@quorate/sim";
 import { runCampaign, type Tally } from "../campaigns/campaign.ts";
 import { FailureList, isSameRun } from "../campaigns/failure-list.ts";
 import { FailureReport, firstLine } from "../campaigns/failure-report.ts";
@@ -54,8 +54,9 @@ export async function simCommand(settings: SimSettings): Promise<number> {
 /** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */
 async function show(settings: SimSettings, scenario: string | undefined): Promise<number> {
   const { seed, level, service, replay: path = "" } = settings;
-  if (hasEpisodes(service)) {
-    throw new CommandError(`the dashboard does not show ${service}: use --print`, exitStatus.usage);
+  const named = serviceOfScenario(scenario ?? "") ?? service;
+  if (hasEpisodes(named)) {
+    throw new CommandError(`the dashboard does not show ${named}: use --print`, exitStatus.usage);
   }
   if (scenario === undefined) return showPage({ open: true, view: { seed, level, service } });
   await replayScenario(path, scenario, {});

@@ -3,7 +3,7 @@ import { minimize } from "../engine/minimize.ts";
 import type { Decision } from "./decisions/decision.ts";
 import type { Link } from "./ports/network-deps.ts";
 import { type Microseconds, usPerMs } from "./ports/timeline.ts";
-import { nameWholeFailure } from "./failure.ts";
+import { nameWholeFailure } from "./checks/failure.ts";
 import { calmWholePlan, isSpare, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun, type WholeRunOptions } from "./run.ts";
 import type { WholeScenario } from "./decisions/scenario.ts";

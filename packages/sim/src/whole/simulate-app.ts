@@ -3,7 +3,7 @@ import type { App } from "./apps/app.ts";
 import type { CallRecord } from "./apps/call.ts";
 import type { Committed } from "./checkers/one-log.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
-import { nameWholeFailure } from "./failure.ts";
+import { nameWholeFailure } from "./checks/failure.ts";
 import { drawFaultRates, drawWholePlan } from "./plan/plan.ts";
 import { runWhole } from "./run.ts";
 import {

@@ -1,10 +1,10 @@
-import { SimFailure } from "../world/simulate.ts";
 import { kvApp, checkKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
-import { nameWholeFailure } from "./failure.ts";
+import { nameWholeFailure } from "./checks/failure.ts";
 import { drawFaultRates, drawWholePlan, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
+import { explainFailure } from "./scripted/simulation.ts";
 import { replay, shrinkDecisions, type Setup } from "./shrink.ts";
 import { Draw } from "../engine/draw.ts";
 import { storeApp } from "./store/app.ts";
@@ -75,7 +75,14 @@ export async function simulateWhole(
 ): Promise<WholeReport> {
   const plan = planOf(seed, service);
   const run = await runWholeSeed(seed, { service, writer, observer });
-  if (run.failure !== undefined) throw await failureOf(plan, run.failure);
+  if (run.failure !== undefined) {
+    throw await explainFailure(
+      service ?? "registers",
+      seed,
+      run.failure,
+      async (own) => (await record(plan, { writer: own })).failure,
+    );
+  }
   const { hash, eventCount, simulatedMs, coverage } = run;
   return { seed, hash, eventCount, tickCount: Math.floor(simulatedMs / plan.tickMs), coverage };
 }
@@ -134,27 +141,4 @@ function record(plan: WholePlan, viewers: Viewers = {}): Promise<WholeRun> {
   return withSetup(plan, (setup) =>
     runWhole({ ...setup, ...viewers, plan, trouble: { kind: "draw", faultRates } }),
   );
-}
-
-/** How many lines of its trace a failure includes. */
-const tailLineCount = 40;
-
-/** Runs a failed seed again to record what happened. */
-async function failureOf(plan: WholePlan, failure: Error): Promise<SimFailure> {
-  const { seed } = plan;
-  const service: WholeService = plan.store === 0 ? "registers" : "store";
-  const lines: string[] = [];
-  const writer = (line: string): void => {
-    lines.push(line);
-    if (lines.length > 2 * tailLineCount) lines.splice(0, tailLineCount);
-  };
-  const again = await record(plan, { writer });
-  const isSame = again.failure?.message === failure.message;
-  const message = [
-    `seed ${seed}: ${failure.name}: ${failure.message}`,
-    ...(isSame ? [] : ["and not again when repeated: the simulation is not deterministic"]),
-    ...lines.slice(-tailLineCount),
-    `repeat it with: npm run sim -- --level whole --service ${service} --seed ${seed} --print`,
-  ].join("\n");
-  return new SimFailure(seed, message, failure);
 }

@@ -51,7 +51,7 @@ export type WholeStall =
   | "not-stopped"
   /** An instance does not become a member of any group. */
   | "not-joined"
-  /** The instances do not end as one group with the wanted seats. */
+  /** The instances do not end as one group with the wanted voters. */
   | "not-healed"
   /** A copy of a group is not where it should be, or copies or leaders are not spread evenly. */
   | "not-placed"

@@ -10,7 +10,10 @@ import type { Program } from "./process.ts";
 
 /** What a computer needs from its world. */
 export interface ComputerWorld {
-  readonly plan: Pick<WholePlan, "seed" | "deferUs" | "diskUsMax" | "leaseReads" | "clockDriftPerMille">;
+  readonly plan: Pick<
+    WholePlan,
+    "seed" | "deferUs" | "diskUsMax" | "leaseReads" | "clockDriftPerMille"
+  >;
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
   diskCalled(node: NodeId, call: DiskCall, name: string): void;

@@ -9,13 +9,11 @@ import {
 import type { Frame } from "@quorate/wire";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
-import type { Writer } from "../platform/explained.ts";
-import { WholeCoverage } from "../plan/coverage.ts";
 import { electionMsOf, spareIdBase, type WholePlan } from "../plan/plan.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
 import type { FrameFate, Link } from "../ports/network-deps.ts";
 import { scatter } from "../ports/scatter.ts";
-import { ScriptedWorld } from "../ports/scripted-world.ts";
+import { ScriptedWorld, type Writer } from "../scripted/world.ts";
 import { type DiskCall, diskCalls } from "../ports/timed-disk.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import type { FaultWorld } from "../world/perform-fault.ts";
@@ -38,7 +36,6 @@ export class Cluster
   /** The founders, and then those that may join. */
   readonly computers: readonly HostComputer[];
   readonly network: FrameNetwork;
-  readonly coverage: WholeCoverage = new WholeCoverage();
   readonly wishes: Map<string, Wish>;
   /** All groups that there have been. */
   readonly groups: Map<GroupId, Group> = new Map();

@@ -1,11 +1,26 @@
 import type { NodeId } from "@quorate/core";
+import {
+  flag,
+  figure,
+  listOf,
+  objectOf,
+  objectWith,
+  oneOf,
+  optional,
+  type Shape,
+  text,
+  whole as count,
+  word,
+} from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
 import {
   calmWholePlan,
   drawFaultRates,
   drawWholePlan,
   electionMsOf,
+  faultNames,
   type FaultRates,
+  operationNames,
   type WholePlan,
 } from "../plan/plan.ts";
 
@@ -93,6 +108,46 @@ export interface HostsPlan extends ClusterPlan {
 export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePlan>): ClusterPlan {
   const whole = { ...calmWholePlan, ...given };
   return { whole, rates: drawFaultRates(whole), wishes, knowsAllNames: false };
+}
+
+/** Checks the plan of a scenario. */
+export function hostsPlanShape(): Shape<HostsPlan> {
+  return objectOf<HostsPlan>({
+    whole: objectWith<WholePlan>(
+      Object.fromEntries(Object.keys(calmWholePlan).map((name) => [name, figure])),
+    ),
+    rates: objectOf<FaultRates>({
+      profile: word,
+      faults: listOf(oneOf(...faultNames)),
+      faultGapMs: figure,
+      faultMs: figure,
+      lossPerMille: figure,
+      duplicatePerMille: figure,
+      latePerMille: figure,
+      lateMs: figure,
+      clients: count,
+      callGapMs: figure,
+      retryPerMille: figure,
+      operations: listOf(oneOf(...operationNames)),
+      operationGapMs: figure,
+    }),
+    wishes: listOf(
+      objectOf<Wish>({ name: text, count, copies: count, hosts: optional(listOf(count)) }),
+    ),
+    knowsAllNames: flag,
+    beginsCalm: flag,
+    episodes: listOf(
+      objectOf<Episode>({
+        idleTimeouts: count,
+        timeouts: count,
+        hasFaults: flag,
+        calledCount: count,
+        trouble: optional(oneOf(...troubleNames)),
+        operations: listOf(oneOf(...hostOperationNames)),
+        overlap: optional(oneOf(...overlapNames)),
+      }),
+    ),
+  });
 }
 
 /** The plan of a seed. */

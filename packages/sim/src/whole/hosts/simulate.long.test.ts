@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
-import { simulateHosts } from "./simulate.ts";
+import { hostsSimulation } from "./simulate.ts";
 
 test("a seed gives the same run each time", async () => {
-  expect((await simulateHosts(36)).hash).toBe((await simulateHosts(36)).hash);
+  expect((await hostsSimulation().simulate(36)).hash).toBe(
+    (await hostsSimulation().simulate(36)).hash,
+  );
 });
 
 test("a leadership that was won without a pre-vote is returned", async () => {
-  await expect(simulateHosts(33)).resolves.toBeDefined();
+  await expect(hostsSimulation().simulate(33)).resolves.toBeDefined();
 });

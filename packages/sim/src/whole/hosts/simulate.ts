@@ -1,20 +1,19 @@
 import { Draw } from "../../engine/draw.ts";
-import { type EpisodeRun, runExplained, type Writer } from "../platform/explained.ts";
+import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
+import type { ScriptedRun, Writer } from "../scripted/world.ts";
 import { Cluster } from "./cluster.ts";
-import type { HostsCoverageKind } from "./context.ts";
+import { hostsCoverageKinds } from "./context.ts";
 import { checkFindings, checkLogs, demand, demandRecovery, demandService } from "./demands.ts";
 import { HostsNemesis } from "./nemesis.ts";
 import { HostOperator } from "./operator.ts";
-import { drawHostsPlan, type HostsPlan } from "./plan.ts";
-
-type HostsRun = EpisodeRun<HostsCoverageKind>;
+import { calmClusterPlan, drawHostsPlan, type HostsPlan, hostsPlanShape } from "./plan.ts";
 
 /** Runs a cluster of hosts through the episodes of `plan`. Throws what the checkers find. */
-export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<HostsRun> {
+export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<ScriptedRun> {
   const draw = new Draw(plan.whole.seed, 65);
   writer?.(JSON.stringify(plan));
   const cluster = new Cluster(plan, writer);
-  const { troubles, trace, timeline } = cluster;
+  const { troubles } = cluster;
   const operator = new HostOperator(cluster);
   const nemesis = new HostsNemesis(cluster, operator);
   let groups = plan.beginsCalm ? await demandRecovery(cluster) : [];
@@ -45,9 +44,7 @@ export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<HostsR
   await checkLogs(cluster);
   await closeAll(cluster);
   for (const group of cluster.groups.values()) await group.checkHistory();
-  const coverage = new Map([...cluster.coverage.counts, ...cluster.counts]);
-  const tickCount = Math.floor(cluster.now() / 100);
-  return { hash: trace.hash, eventCount: timeline.eventCount, tickCount, coverage };
+  return cluster.result;
 }
 
 async function closeAll(cluster: Cluster): Promise<void> {
@@ -58,11 +55,15 @@ async function closeAll(cluster: Cluster): Promise<void> {
   });
 }
 
-/** Runs the hosts that `seed` draws, with their groups, clients and operator. Throws `SimFailure`. */
-export function simulateHosts(
-  seed: number,
-  { writer }: { readonly writer?: Writer } = {},
-): Promise<HostsRun> {
-  const plan = drawHostsPlan(seed);
-  return runExplained({ service: "hosts", seed, writer }, (own) => runHosts(plan, own));
+/** The simulation of hosts, with their groups, clients and operator. */
+export function hostsSimulation(): ScriptedSimulation {
+  const calm = calmClusterPlan([{ name: "a", count: 0, copies: 3 }], { spares: 2 });
+  return scriptedSimulation<HostsPlan>({
+    service: "hosts",
+    coverageKinds: hostsCoverageKinds,
+    calmPlan: { ...calm, beginsCalm: true, episodes: [] },
+    planShape: hostsPlanShape(),
+    drawPlan: drawHostsPlan,
+    run: runHosts,
+  });
 }

@@ -1,28 +1,32 @@
 import type { Job, JobRun, JobTrouble, PlatformSignal, Store, Tenure } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
+import type { Draw } from "../../engine/draw.ts";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
-import { type JobPlan, periodOf } from "../plan/deploy-plan.ts";
+import { type JobPlan, periodOf } from "../plan/platform-plan.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import { recoveryMs } from "./checkers/conditions.ts";
+import type { Group } from "./checkers/origins.ts";
 import { quietMs } from "./checkers/reports.ts";
 import type { SlotChecker } from "./checkers/slots.ts";
 import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
-import type { DeployContext } from "./context.ts";
-import { wallStartMs } from "./machine.ts";
+import type { PlatformContext, Setup } from "./context.ts";
+import { wallStartMs } from "./ports/machine.ts";
 
 /** What an application knows of its process. */
-interface Host {
+interface ApplicationDeps {
   readonly name: string;
   readonly life: Life;
-  readonly version: number;
+  readonly setup: Setup;
+  readonly draw: Draw;
+  readonly group: Group;
   /** When the library last reported a `WorkFailure`. */
   readonly failureToldMs: number;
   /** Blocks the event loop. */
   block(ms: number): void;
   /** The `onError` of a job is called. */
-  heard(error: unknown, job: string, slot: number | undefined): void;
+  onWarning(error: unknown, job: string, slot: number | undefined): void;
 }
 
 /** A run of a job that is under way. */
@@ -33,6 +37,8 @@ export interface RunUnderWay {
   isProtected: boolean;
 }
 
+const keyPrefix = "keys/";
+
 /** What the work of a job throws. */
 export class WorkFailure extends Error {}
 
@@ -41,18 +47,19 @@ export class Application {
   readonly runs: Set<RunUnderWay> = new Set();
   readonly store: Store;
   isLeading = false;
-  readonly #world: DeployContext;
-  readonly #host: Host;
+  readonly #world: PlatformContext;
+  readonly #process: ApplicationDeps;
   readonly #jobs: Job[] = [];
   #isClosing = false;
 
-  constructor(world: DeployContext, host: Host, store: Store) {
+  constructor(world: PlatformContext, process: ApplicationDeps, store: Store) {
     this.#world = world;
-    this.#host = host;
+    this.#process = process;
     this.store = store;
-    const { taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
+    const { writesKeys, taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
     if (taskBlockMs !== undefined) this.#spawn(this.#lead());
+    if (writesKeys) this.#spawn(this.#writeKeys());
     if (takesLocks) this.#spawn(this.#takeLocks());
     for (const ttlMs of leaseTtlsMs) this.#spawn(this.#holdLeases(ttlMs));
     if (keyTtlMs !== undefined) this.#spawn(this.#putKey(keyTtlMs));
@@ -65,15 +72,36 @@ export class Application {
     await this.store.close();
   }
 
+  /** The keys that all processes have written, by a linearizable read. */
+  async keys(): Promise<ReadonlySet<string>> {
+    const keys = new Set<string>();
+    for await (const { key } of this.store.list(keyPrefix)) keys.add(key);
+    return keys;
+  }
+
+  async #writeKeys(): Promise<void> {
+    const [world, process] = [this.#world, this.#process];
+    for (let count = 1; !this.#isClosing; count++) {
+      const [key, askedMs] = [`${keyPrefix}${process.name}/${count}`, world.conditions.now()];
+      const written = await outcomeOf(this.store.put(key, count));
+      if (!(written instanceof RaftError)) {
+        world.count("key-written");
+        process.group.keys.push(key);
+        world.checkers.revisions.given(process.group, written.revision, askedMs);
+      }
+      await this.#sleep(process.draw.between(1, 6000));
+    }
+  }
+
   #schedule(job: JobPlan, checker: SlotChecker): void {
     const { name, retries, lateMsMax, ttlMs } = job;
     const hear = (error: unknown, { slot }: JobTrouble): void =>
-      this.#host.heard(error, name, slot);
+      this.#process.onWarning(error, name, slot);
     const onError = job.hasOnError ? hear : undefined;
     const options = { retries, retryDelayMs: 1000, lateMsMax, ttlMs, onError };
     const work = (run: JobRun): Promise<void> => this.#work(job, checker, run);
     this.#jobs.push(
-      this.store.schedule(String(periodOf(job, this.#host.version)), name, work, options),
+      this.store.schedule(String(periodOf(job, this.#process.setup.version)), name, work, options),
     );
   }
 
@@ -84,19 +112,19 @@ export class Application {
   ): Promise<void> {
     const world = this.#world;
     const { conditions } = world;
-    if (!this.#host.life.isAlive) return;
+    if (!this.#process.life.isAlive) return;
     const slot = given.slot - wallStartMs;
     const run = { job, startMs: conditions.now(), isProtected: false };
-    const fails = world.draw.chance(job.failurePerMille);
+    const fails = this.#process.draw.chance(job.failurePerMille);
     const isDisturbed = (): boolean =>
       !run.isProtected && conditions.hadOutage(run.startMs - job.ttlMs);
     const mayBeRepeated = (): boolean =>
       fails ||
       isDisturbed() ||
-      conditions.deaths.some(({ process }) => process === this.#host.name && !run.isProtected);
+      conditions.deaths.some(({ process }) => process === this.#process.name && !run.isProtected);
     this.#tell(`starts attempt ${attempt} at slot ${slot} of ${job.name}`);
     world.count(attempt === 1 ? "job-started" : "job-retried");
-    this.#check(() => checker.started({ slot, attempt, mayBeRepeated }));
+    this.#world.check(() => checker.started(this.#process.group, { slot, attempt, mayBeRepeated }));
     this.runs.add(run);
     await this.#sleep(job.runMs);
     this.runs.delete(run);
@@ -108,20 +136,20 @@ export class Application {
 
   #demandFailureReport({ name, hasOnError }: JobPlan, startMs: number): void {
     // An `onError` hears of each failure.
-    if (this.#host.failureToldMs >= startMs - (hasOnError ? 0 : quietMs)) return;
+    if (this.#process.failureToldMs >= startMs - (hasOnError ? 0 : quietMs)) return;
     throw new WholeLivenessFailure(
       "not-reported",
-      `${this.#host.name} is not told that ${name} fails`,
+      `${this.#process.name} is not told that ${name} fails`,
     );
   }
 
   async #lead(): Promise<void> {
     const { checkers } = this.#world;
-    const leave = checkers.lead.waits(this.#host.life);
+    const leave = checkers.lead.waits(this.#process.life);
     const task = async (tenure: Tenure): Promise<void> => {
       this.#world.count("lock-led");
       this.isLeading = true;
-      if (this.#world.taskBlockMs > 0) this.#host.block(this.#world.taskBlockMs);
+      if (this.#world.taskBlockMs > 0) this.#process.block(this.#world.taskBlockMs);
       await this.#hold("the lead", checkers.lead, tenure, abortOf(tenure.signal));
       this.isLeading = false;
     };
@@ -129,9 +157,10 @@ export class Application {
   }
 
   async #takeLocks(): Promise<void> {
-    const { checkers, draw } = this.#world;
+    const { checkers } = this.#world;
+    const { draw } = this.#process;
     while (!this.#isClosing) {
-      const leave = checkers.lock.waits(this.#host.life);
+      const leave = checkers.lock.waits(this.#process.life);
       const work = (tenure: Tenure): Promise<void> => {
         this.#world.count("lock-held");
         return this.#hold("the lock", checkers.lock, tenure, this.#sleep(draw.between(1, 1000)));
@@ -149,10 +178,12 @@ export class Application {
     end: Promise<void>,
   ): Promise<void> {
     const { conditions } = this.#world;
-    const { life } = this.#host;
+    const { life } = this.#process;
     const believes = (): boolean => life.isAlive && !signal.aborted;
     this.#tell(`has ${what}, with fence ${fence}`);
-    this.#check(() => checker.admitted({ fence, believes, isExcused: () => false }));
+    this.#world.check(() =>
+      checker.admitted(this.#process.group, { fence, believes, isExcused: () => false }),
+    );
     await end;
     if (!signal.aborted || this.#isClosing) return;
     this.#world.count("lock-lost");
@@ -161,12 +192,12 @@ export class Application {
   }
 
   async #holdLeases(ttlMs: number): Promise<void> {
-    const { conditions, expiry } = this.#world;
+    const { conditions } = this.#world;
     for (; !this.#isClosing; await this.#sleep(1000)) {
       const calledMs = conditions.now();
       const lease = await outcomeOf(this.store.lease({ ttlMs }));
       if (lease instanceof RaftError) continue;
-      expiry.promised(lease.id, calledMs + ttlMs);
+      this.#process.group.expiry.promised(lease.id, calledMs + ttlMs);
       await abortOf(lease.signal);
       if (this.#isClosing) return;
       this.#world.count("lease-lost");
@@ -179,12 +210,12 @@ export class Application {
   }
 
   async #putKey(ttlMs: number): Promise<void> {
-    const { conditions, expiry } = this.#world;
+    const { conditions } = this.#world;
     for (let count = 1; !this.#isClosing; count++) {
-      const key = `sessions/${this.#host.name}/${count}`;
+      const key = `sessions/${this.#process.name}/${count}`;
       const calledMs = conditions.now();
       if (!((await outcomeOf(this.store.put(key, count, { ttlMs }))) instanceof RaftError)) {
-        expiry.put(key, calledMs, ttlMs);
+        this.#process.group.expiry.put(key, calledMs, ttlMs);
         return;
       }
       await this.#sleep(1000);
@@ -192,21 +223,12 @@ export class Application {
   }
 
   #lost(what: string, { reason }: PlatformSignal): void {
-    const message = `${this.#host.name} loses ${what} without need: ${String(reason)}`;
+    const message = `${this.#process.name} loses ${what} without need: ${String(reason)}`;
     this.#world.broken(new WholeLivenessFailure("lease-lost", message));
   }
 
   #tell(text: string): void {
-    this.#world.tell(() => `${this.#host.name} ${text}`);
-  }
-
-  /** The library would take a violation for an error of the user's. */
-  #check(check: () => void): void {
-    try {
-      check();
-    } catch (error) {
-      this.#world.broken(error);
-    }
+    this.#world.tell(() => `${this.#process.name} ${text}`);
   }
 
   #spawn(work: Promise<void>): void {
@@ -215,7 +237,9 @@ export class Application {
 
   #sleep(ms: number): Promise<void> {
     const { timeline } = this.#world;
-    return new Promise((resolve) => timeline.add(ms * usPerMs, "timer", resolve, this.#host.life));
+    return new Promise((resolve) =>
+      timeline.add(ms * usPerMs, "timer", resolve, this.#process.life),
+    );
   }
 }
 

@@ -1,8 +1,16 @@
 import type { Processes } from "@quorate/coordinate";
-import type { Draw } from "../../engine/draw.ts";
-import type { FrameNetwork } from "../ports/frame-network.ts";
-import type { DeployCheckers } from "./checkers/all.ts";
-import { type DeployPlan, episodeNames } from "../plan/deploy-plan.ts";
+import type { FormingOptions } from "@quorate/runtime";
+import type { MemoryDisk } from "@quorate/wal/testing";
+import {
+  episodeNamesOf,
+  type EpisodeName,
+  type Membership,
+  type PlatformPlan,
+} from "../plan/platform-plan.ts";
+import type { PlatformCheckers } from "./checkers/all.ts";
+import type { Group } from "./checkers/origins.ts";
+import type { EndpointWorld } from "./ports/endpoint.ts";
+import type { Machine } from "./ports/machine.ts";
 import type { RelayWorld } from "./relay.ts";
 
 const eventKinds = [
@@ -11,6 +19,7 @@ const eventKinds = [
   "process-proven-gone",
   "machine-rebooted",
   "stopped-during-run",
+  "key-written",
   "job-started",
   "job-retried",
   "job-reported",
@@ -24,27 +33,63 @@ const eventKinds = [
   "warned",
 ] as const;
 
-/** Everything that must have occurred in a range of runs of a service, or the range proves little. */
-export const deployCoverageKinds: readonly DeployCoverageKind[] = [...episodeNames, ...eventKinds];
+const formingKinds = [
+  "founded",
+  "joined",
+  "removed",
+  "met",
+  "yielded",
+  "continued",
+  "left",
+] as const;
 
-/** One of those. */
-export type DeployCoverageKind = (typeof episodeNames)[number] | (typeof eventKinds)[number];
+/** An episode or an event that a run of the platform counts. */
+export type PlatformCoverageKind = EpisodeName | (typeof eventKinds | typeof formingKinds)[number];
 
-/** What the processes of a service need of their world. */
-export interface DeployContext extends RelayWorld {
-  readonly plan: DeployPlan;
-  readonly draw: Draw;
-  readonly network: FrameNetwork;
-  readonly checkers: DeployCheckers;
-  /** The longest that a disk takes to write or to sync, in milliseconds. */
-  readonly diskMs: number;
+/** Everything that must have occurred in a range of runs, or the range proves little. */
+export function platformCoverageKinds(membership: Membership): readonly PlatformCoverageKind[] {
+  return [
+    ...episodeNamesOf(membership),
+    ...eventKinds,
+    ...(membership === "forming" ? formingKinds : []),
+  ];
+}
+
+/** A data directory, which may outlast its process and move to another computer. */
+export interface Folder {
+  memory: MemoryDisk;
+  /** The group of the log that was last opened in this directory. */
+  group?: Group;
+}
+
+/** What the platform gives a process. */
+export interface Setup extends FormingOptions {
+  readonly address: string;
+  readonly machine: Machine;
+  /** A process without a directory is a client of the group, not a member. */
+  readonly folder: Folder | undefined;
+  /** The version of the application, which decides the schedules of its jobs. */
+  readonly version: number;
+  readonly clusterId: string;
+  /** The newest format of the store that the process claims to read, as an older release would. */
+  readonly newestFormat?: number;
+  /** How much longer each piece of a snapshot takes to reach the process, in milliseconds. */
+  readonly snapshotMs?: number;
+}
+
+/** What the processes on a platform need of it. */
+export interface PlatformContext extends RelayWorld, EndpointWorld {
+  readonly plan: PlatformPlan;
+  readonly checkers: PlatformCheckers;
   /** For how long the task of the leader blocks the event loop when it begins. */
   readonly taskBlockMs: number;
   /** What the process of this name can know of the others. */
-  processesOf(name: string): Processes;
-  count(kind: DeployCoverageKind): void;
+  processesOf(name: string, isMember: boolean): Processes;
+  /** A process reports a change that may begin or end an outage. */
+  changed(): void;
+  count(kind: PlatformCoverageKind): void;
   /** Adds a line to the trace. */
   tell(text: () => string): void;
-  /** Something happened that must never happen: the run ends with the first of these. */
-  broken(error: unknown): void;
+  /** Runs a checker inside a callback of the library. */
+  check(check: () => void): void;
 }

@@ -1,19 +1,19 @@
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
-import type { JobPlan } from "../plan/deploy-plan.ts";
+import type { JobPlan } from "../plan/platform-plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import type { SlotChecker } from "./checkers/slots.ts";
-import { wallStartMs } from "./machine.ts";
-import type { DeployWorld } from "./world.ts";
+import { wallStartMs } from "./ports/machine.ts";
+import type { Platform } from "./platform.ts";
 
 /** A longer run that was asked for would make slots late, as `overlap` says it should. */
 const runMsMax = 1000;
 
 /** Runs, pauses and resumes one job during all episodes, each time through any process. */
 export class JobOperator {
-  readonly #world: DeployWorld;
+  readonly #world: Platform;
   readonly #job: JobPlan;
   readonly #checker: SlotChecker;
   readonly #draw: Draw;
@@ -21,7 +21,7 @@ export class JobOperator {
   /** Whether it has stopped, and left the job running. */
   isRetired = false;
 
-  constructor(world: DeployWorld, job: JobPlan, checker: SlotChecker) {
+  constructor(world: Platform, job: JobPlan, checker: SlotChecker) {
     this.#world = world;
     this.#job = job;
     this.#checker = checker;

@@ -1,241 +1,311 @@
-import { storeOn, type StorePlatform } from "@quorate/coordinate";
-import { type NodeId, SeededRandom } from "@quorate/core";
-import { openReplica, type Replica, type StateMachine } from "@quorate/runtime";
-import { Activities, type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
-import type { MemoryDisk } from "@quorate/wal/testing";
+import { type NodeId, RaftError, type SeededRandom } from "@quorate/core";
+import type {
+  FormingEvent,
+  FormingStatus,
+  Replica,
+  ReplicaEvent,
+  ReplicaStatus,
+} from "@quorate/runtime";
+import type { KvAnswer, KvQuery } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
-import { digestOf } from "../checkers/one-log.ts";
-import { isSlowCall, TimedDisk } from "../ports/timed-disk.ts";
-import { type Life, usPerMs } from "../ports/timeline.ts";
-import { textOf } from "../store/checkers/call.ts";
-import { newAbortController, platformOf } from "../store/clients/platform.ts";
+import { Draw } from "../../engine/draw.ts";
+import { WholeLivenessFailure } from "../checks/liveness.ts";
+import type { Computer } from "../computers/computer.ts";
+import type { Running } from "../computers/process.ts";
+import type { CrashKind } from "../decisions/decision.ts";
+import type { SkewedClock } from "../ports/skewed-clock.ts";
+import { TimedDisk } from "../ports/timed-disk.ts";
+import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { Application, WorkFailure } from "./application.ts";
-import { ProcessClock } from "./clock.ts";
-import type { DeployContext } from "./context.ts";
-import type { Machine } from "./machine.ts";
-import { Relay, type Server } from "./relay.ts";
+import type { Group } from "./checkers/origins.ts";
+import type { PlatformContext, Setup } from "./context.ts";
+import { type OpenStore, ProcessStore } from "./process-store.ts";
+import type { Server } from "./relay.ts";
 
-/** Tells the reports of a job that account for slots from those of other trouble. */
+/** How long a connection outlasts the silence of its other end. */
+export const deadConnectionUs: Microseconds = 5000 * usPerMs;
+
+/** Matches the warnings of a job that account for slots which did not run. */
 const slotsLeftOut = /were missed|was lost/;
 
-/** The place of a process, which outlasts it. */
-export interface Instance {
-  readonly id: NodeId;
-  readonly machine: Machine;
-  /** Only a member has one. */
-  disk: MemoryDisk | undefined;
-}
-
-/** One process of a service: a member or a client of the store, and the application that uses it. */
-export class AppProcess {
+/**
+ * One process of a service: a member or a client of the store, and the application that uses it.
+ *
+ * - *Starting*: the process opens its store, and becomes ready when that has resolved.
+ * - *Ready*: the application runs.
+ * - *Stopping*: `stop` was called, in either of these states. The process ends by itself.
+ * - *Ended*: the process has stopped, or `end` was called in any state. None of its events happen.
+ */
+export class AppProcess implements Running {
+  readonly number: number;
   readonly name: string;
+  readonly setup: Setup;
+  readonly computer: Computer;
   readonly life: Life;
-  readonly version: number;
-  readonly instance: Instance;
-  /** That of its machine when it started. */
+  readonly clock: SkewedClock;
+  readonly random: SeededRandom;
+  readonly draw: Draw;
+  readonly disk: TimedDisk | undefined;
+  /** The boot of the machine in which the process started. */
   readonly boot: number;
-  readonly startMs: number;
-  /** Each is called when it ends. */
+  readonly events: FormingEvent[] = [];
+  readonly warnings: RaftError[] = [];
+  /** Each of these functions is called when the process ends. */
   readonly endings: Set<() => void> = new Set();
-  // These are undefined until it has started, and all but the last in a client.
+  /** The node id of the latest replica. */
+  id: NodeId;
+  /** The origin of the latest replica of an instance. It is empty before that, and with fixed members. */
+  origin = "";
+  /** When the process became ready, or `Infinity` while it is starting. */
+  readyMs: number = Infinity;
+  /** Undefined until the process is ready, and in a client. */
   replica: Replica<KvQuery, KvAnswer> | undefined;
-  server: Server | undefined;
+  /** Undefined until the process is ready. */
   application: Application | undefined;
   isStopping = false;
+  /** Whether the process is in a pause that counts as an outage. */
+  isFrozen = false;
+  diskFailed = false;
+  snapshotMs: number;
   failureToldMs: number = -Infinity;
-  readonly #world: DeployContext;
-  readonly #clock: ProcessClock;
-  readonly #stopping = newAbortController();
-  #disk: TimedDisk | undefined;
-  readonly #activities: Activities;
-  /** The activities that have not ended. */
-  readonly #held = new Set<object>();
+  readonly #world: PlatformContext;
+  readonly #store: ProcessStore;
+  #blockedUntil: Microseconds = 0;
 
-  constructor(world: DeployContext, instance: Instance, number: number, version: number) {
-    const { id, machine } = instance;
-    this.name = `p${id}.${number}`;
-    this.life = { node: id, isAlive: true, isPaused: false };
-    this.version = version;
-    this.instance = instance;
+  constructor(world: PlatformContext, computer: Computer, number: number, setup: Setup) {
+    const { life, clock, random, diskDeps } = computer.boot();
+    const { folder, machine } = setup;
+    const startMs = world.conditions.now();
+    this.number = number;
+    this.name = `p${number}`;
+    this.setup = setup;
+    this.computer = computer;
+    this.life = life;
+    this.clock = clock;
+    this.random = random;
+    this.draw = new Draw(world.plan.seed, 1_000_000 + number);
+    this.disk = folder && new TimedDisk(folder.memory, world.timeline, life, diskDeps);
     this.boot = machine.uptime.boot;
-    this.startMs = world.conditions.now();
+    this.id = computer.id;
+    this.snapshotMs = setup.snapshotMs ?? 0;
     this.#world = world;
-    this.#clock = new ProcessClock(world.timeline, this.life, machine);
-    this.#activities = new Activities(this.#clock);
-    this.#open(number).catch((error: unknown) => this.life.isAlive && world.broken(error));
+    this.endings.add(machine.keepTimeOf(clock));
+    this.#store = new ProcessStore(world, this);
+    this.#store.opened
+      .then((opened) => life.isAlive && this.#onReady(opened, startMs))
+      .catch((error: unknown) => life.isAlive && world.broken(error));
   }
 
-  /** Whether it can tell when `other` has ended: on its own machine, or as the same member. */
-  canSee(other: AppProcess): boolean {
-    return other.boot === this.boot || (other.instance === this.instance && this.isMember);
+  get address(): string {
+    return this.setup.address;
   }
 
   get isMember(): boolean {
-    return this.instance.disk !== undefined;
+    return this.disk !== undefined;
   }
 
+  get isReady(): boolean {
+    return this.application !== undefined;
+  }
+
+  get group(): Group {
+    return this.#world.checkers.origins.of(this.origin);
+  }
+
+  get server(): Server | undefined {
+    return this.#store.server;
+  }
+
+  get status(): ReplicaStatus | undefined {
+    return this.replica?.status();
+  }
+
+  /** Undefined unless the group forms itself. */
+  get forming(): FormingStatus | undefined {
+    return this.#store.instance?.status();
+  }
+
+  /** Whether the process is a voter, as far as it knows. */
+  get isVoter(): boolean {
+    return this.status?.voters.includes(this.id) === true;
+  }
+
+  has(kind: FormingEvent["kind"]): boolean {
+    return this.events.some((event) => event.kind === kind);
+  }
+
+  /** Blocks the event loop for `ms` more. Applications do that, so it excuses nothing. */
   block(ms: number): void {
-    const { timeline } = this.#world;
+    const { timeline, network } = this.#world;
+    const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);
     this.#world.tell(() => `${this.name} blocks for ${ms} ms`);
     this.life.isPaused = true;
-    timeline.add(ms * usPerMs, "world", () => timeline.resume(this.life));
-  }
-
-  /** SIGTERM, once it has started. It calls no `exit`, so nothing may be left that keeps it alive. */
-  stop(): void {
-    const world = this.#world;
-    this.isStopping = true;
-    world.tell(() => `${this.name} is told to stop`);
-    const exit = (): void => {
-      const { timerCount } = this.#clock;
-      if (timerCount + this.#held.size > 0) {
-        const left = `${timerCount} timers and ${this.#held.size} activities`;
-        world.broken(
-          new Violation("contract", `${this.name} has closed its store, and left ${left}`),
-        );
-      }
-      this.end("kill");
-    };
-    const closed = (): void => {
-      // Each event gives the promises that closing has rejected more rounds to settle.
-      for (let count = 0; count < 4; count++) world.timeline.add(1, "call", () => {}, this.life);
-      world.timeline.add(usPerMs, "call", exit, this.life);
-    };
-    world.timeline.reach(this.life, "call", () => {
-      this.application?.stop().then(closed, (error: unknown) => world.broken(error));
+    if (until - timeline.now > deadConnectionUs) {
+      timeline.add(
+        deadConnectionUs,
+        "world",
+        () => this.life.isAlive && network.stall(this.life.node),
+      );
+    }
+    timeline.add(until - timeline.now, "world", () => {
+      if (this.#blockedUntil !== until) return;
+      this.isFrozen = false;
+      timeline.resume(this.life);
     });
   }
 
-  /** Ends it at once. Its peers hear of a kill, but have to notice a loss of power. */
-  end(how: "kill" | "power"): void {
-    const { instance } = this;
-    const { network, draw } = this.#world;
-    this.#world.tell(() => `${this.name} ends`);
-    this.life.isAlive = false;
-    this.#disk?.finish(() => draw.chance(500));
-    if (this.isMember) network.end(instance.id, (how === "kill" ? 1 : 5000) * usPerMs);
-    instance.disk =
-      how === "kill"
-        ? instance.disk?.afterKill()
-        : instance.disk?.afterPowerLoss(() => draw.chance(500));
+  /** Lets nothing happen in the process for `ms` more, while its clock goes on. This is an outage. */
+  pause(ms: number): void {
+    this.block(ms);
+    this.isFrozen = true;
+    this.#world.changed();
+  }
+
+  /** Sends SIGTERM, and SIGKILL when the grace period is over. */
+  stop(): void {
+    const world = this.#world;
+    const { plan, conditions, timeline } = world;
+    if (this.isStopping || !this.life.isAlive) return;
+    this.isStopping = true;
+    world.tell(() => `${this.name} is told to stop`);
+    world.changed();
+    const runMs = Math.max(0, ...plan.jobs.map((job) => job.runMs));
+    // An instance waits for up to 25 s for another to take over its vote.
+    const graceMs =
+      (plan.membership === "forming" ? 30_000 : 15_000) + runMs + 20 * conditions.callMs;
+    const sentAt = timeline.now;
+    timeline.add(graceMs * usPerMs, "world", () => {
+      if (!this.life.isAlive) return;
+      if (this.#blockedUntil > sentAt + deadConnectionUs) this.end("kill");
+      else {
+        world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
+      }
+    });
+    timeline.reach(this.life, "call", () => {
+      this.#shutDown().catch((error: unknown) => world.broken(error));
+    });
+  }
+
+  /** Ends the process at once. Its peers learn of a kill, but have to notice a loss of power. */
+  end(how: CrashKind, survivePerMille = 500): void {
+    const { network, addresses, plan } = this.#world;
+    const { life, setup } = this;
+    if (!life.isAlive) return;
+    this.#world.tell(() => `${this.name} ends${how === "power" ? ", without power" : ""}`);
+    life.isAlive = false;
+    network.end(life.node, how === "kill" ? 3 * plan.delayUs : deadConnectionUs);
+    addresses.unlisten(
+      life.node,
+      how === "power" || plan.hasSilentAddresses ? "silent" : "refused",
+    );
+    const crash = this.computer.crashed(how, survivePerMille);
+    this.disk?.finish(crash.takesEffect);
+    if (setup.folder !== undefined) setup.folder.memory = crash.leftOf(setup.folder.memory);
     for (const ending of this.endings) ending();
   }
 
-  heard(error: unknown, job?: string, slot?: number): void {
+  // The store and the application call the following methods.
+
+  onQuestion(): void {
+    const { questionMs } = this.#world.plan;
+    if (questionMs > 0) this.pause(questionMs);
+  }
+
+  onOpened(origin: string, id: NodeId, incarnation: Uint8Array): void {
+    const { folder } = this.setup;
+    this.origin = origin;
+    this.id = id;
+    this.#world.check(() => this.group.opened(id, incarnation, folder?.group));
+    if (folder !== undefined) folder.group = this.group;
+    this.#world.changed();
+  }
+
+  onForming(event: FormingEvent): void {
+    const world = this.#world;
+    const { kind, origin, id } = event;
+    if (!this.life.isAlive) return;
+    this.events.push(event);
+    world.count(kind);
+    world.tell(() => `${this.name} has ${kind}, as node ${id} of ${origin.slice(0, 8)}`);
+    if (kind === "founded") world.checkers.origins.of(origin).founded();
+    if (kind === "joined") world.check(() => world.checkers.origins.joined(origin));
+  }
+
+  onWarning(error: unknown, job?: string, slot?: number): void {
     const world = this.#world;
     if (error instanceof WorkFailure) this.failureToldMs = world.conditions.now();
     if (!this.life.isAlive || error instanceof WorkFailure) return;
+    if (error instanceof RaftError) this.warnings.push(error);
     world.tell(() => `${this.name} is told: ${String(error)}`);
     world.count(job === undefined ? "warned" : "job-reported");
     for (const [{ name }, checker] of world.checkers.jobs) {
       if (name === job && slotsLeftOut.test(String(error))) checker.reported();
     }
-    try {
-      world.checkers.reports.heard(this.name, error, slot);
-    } catch (failure) {
-      world.broken(failure);
+    world.check(() => world.checkers.reports.heard(this, error, slot));
+  }
+
+  #onReady({ store, member, replica }: OpenStore, startMs: number): void {
+    const world = this.#world;
+    // A fixed member is ready as soon as its log is open, but an instance must have caught up.
+    const owed =
+      this.forming === undefined ? 0 : world.checkers.revisions.highest(this.group, startMs);
+    if (member !== undefined && member.revision < owed) {
+      throw new Violation(
+        "I27",
+        `${this.name} is ready at revision ${member.revision}, and not ${owed}`,
+      );
     }
+    this.replica = replica;
+    replica?.subscribe((event) => this.life.isAlive && this.#onEvent(event));
+    if (this.isStopping) return;
+    this.readyMs = world.conditions.now();
+    this.application = new Application(world, this, store);
+    this.#noteMembers();
   }
 
-  async #open(number: number): Promise<void> {
-    const { name, life, instance } = this;
-    const own = await (instance.disk && this.#openMember(instance.disk, number));
-    if (!life.isAlive) return;
-    this.server = own;
-    const relay = new Relay(this.#world, { name, life, clock: this.#clock, own });
-    this.application = new Application(this.#world, this, storeOn(this.#platform(), relay));
-  }
-
-  async #openMember(memory: MemoryDisk, number: number): Promise<Server> {
+  #onEvent(event: ReplicaEvent): void {
     const world = this.#world;
-    const { plan, draw } = world;
-    const { life, endings } = this;
-    const clock = this.#clock;
-    const uptime = plan.hasUptime ? this.instance.machine.uptime : undefined;
-    const warn = (error: unknown): void => this.heard(error);
-    const application = { id: number, activities: this.#activities };
-    const member = new StoreMember({ clock, uptime, application, warn });
-    const stop = (): void => {
-      member.companion.stop();
-      this.#stopping.abort(undefined);
-    };
-    this.#disk = new TimedDisk(memory, world.timeline, life, {
-      latency: (call) =>
-        isSlowCall(call) ? draw.between(world.diskMs * 800, world.diskMs * 1000) : 20,
-      before: () => undefined,
-      after() {},
-    });
-    this.replica = await openReplica({
-      id: life.node,
-      voters: Array.from({ length: plan.memberCount }, (_, offset) => offset + 1),
-      clusterId: "simulated",
-      leadsAlone: true,
-      stateMachine: this.#machineOf(member),
-      companion: { ...member.companion, stop },
-      disk: this.#disk,
-      network: world.network.network(life),
-      clock,
-      random: new SeededRandom(plan.seed, 1000 * life.node + number),
-      snapshotEveryCount: plan.snapshotEveryCount,
-      snapshotTailCount: 10,
-      segmentBytes: 65_536,
-      reserveBytes: 0,
-      flightRecorderBytes: 0,
-    });
-    this.replica.subscribe((event) => {
-      if (event.kind === "failed" && life.isAlive) world.broken(event.error);
-      if (event.kind !== "role-changed") return;
-      world.tell(() => `${this.name} is ${event.role} in term ${event.term}`);
-      if (event.role === "pre-candidate") world.conditions.electionMs = world.conditions.now();
-    });
-    return { life, raw: member, endings };
+    if (event.kind === "failed") world.broken(event.error);
+    if (event.kind === "members-changed") this.#noteMembers();
+    if (event.kind !== "role-changed") return;
+    world.tell(() => `${this.name} is ${event.role} in term ${event.term}`);
+    if (event.role === "pre-candidate") world.conditions.electionMs = world.conditions.now();
+    if (event.role === "leader") this.#noteMembers();
   }
 
-  /** The machine of `member`, which shows each entry to the checkers first. */
-  #machineOf({ stateMachine }: StoreMember): StateMachine<KvQuery, KvAnswer> {
-    const world = this.#world;
-    return {
-      ...digestOf(stateMachine),
-      snapshots: stateMachine.snapshots,
-      query: (query) => stateMachine.query(query),
-      apply(entries) {
-        try {
-          for (const { command } of entries.flatMap((entry) => world.checkers.take(entry))) {
-            world.tell(() => `applied: ${textOf(command)}`);
-            if (command.kind === "expire") world.count("store-expire");
-          }
-        } catch (error) {
-          world.broken(error);
-        }
-        return stateMachine.apply(entries);
-      },
-    };
+  #noteMembers(): void {
+    const { status, group } = this;
+    if (status !== undefined && (status.role === "leader" || group.confState === undefined)) {
+      group.confState = status.confState;
+      this.#world.tell(() => `${this.name} has the members ${JSON.stringify(status.confState)}`);
+    }
+    this.#world.changed();
   }
 
-  #platform(): StorePlatform {
-    const world = this.#world;
-    const { name } = this;
-    return {
-      ...platformOf(this.#clock, world.draw),
-      ...(world.plan.hasProcesses && { processes: world.processesOf(name) }),
-      jobs: {
-        process: name,
-        slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
-        print: (error, job) => this.heard(error, job.name),
-      },
-      stopped: this.#stopping.signal,
-      warn: (error) => this.heard(error),
-      hold: (activity) => this.#hold(activity),
+  /** Does what a process does at SIGTERM, with or without a handler of the application's. */
+  async #shutDown(): Promise<void> {
+    const { plan, timeline } = this.#world;
+    const { instance } = this.#store;
+    const draining = plan.drains ? this.application : undefined;
+    if (draining === undefined) await instance?.finish();
+    else await Promise.all([instance?.leave(), draining.stop()]);
+    const exit = (): void => {
+      if (draining !== undefined) this.#checkLeftovers();
+      this.end("kill");
     };
+    // Each event gives the promises that closing has rejected more rounds to settle.
+    for (let count = 0; count < 4; count++) timeline.add(1, "call", () => {}, this.life);
+    timeline.add(usPerMs, "call", exit, this.life);
   }
 
-  #hold(activity: Parameters<Activities["hold"]>[0]): () => void {
-    const end = this.#activities.hold(activity);
-    const held = {};
-    this.#held.add(held);
-    return () => {
-      this.#held.delete(held);
-      end();
-    };
+  /** An application that has closed its store calls no `exit`, so nothing may keep its process alive. */
+  #checkLeftovers(): void {
+    const { timerCount } = this.clock;
+    const { size } = this.#store.activities;
+    if (timerCount + size === 0) return;
+    const left = `${timerCount} timers and ${size} activities`;
+    this.#world.broken(
+      new Violation("contract", `${this.name} has closed its store, and left ${left}`),
+    );
   }
 }

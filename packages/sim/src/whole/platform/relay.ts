@@ -10,10 +10,11 @@ import type {
   WatchBatch,
   WatchRequest,
 } from "@quorate/store";
+import type { Draw } from "../../engine/draw.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
 import { newAbortController } from "../store/clients/platform.ts";
 import type { Conditions } from "./checkers/conditions.ts";
-import type { ExpiryChecker } from "./checkers/expiry.ts";
+import type { Group } from "./checkers/origins.ts";
 
 /** A member that takes calls. */
 export interface Server {
@@ -27,11 +28,10 @@ export interface Server {
 export interface RelayWorld {
   readonly timeline: Timeline;
   readonly conditions: Conditions;
-  readonly expiry: ExpiryChecker;
   /** How long each call is under way, there and back together. */
   readonly answerMs: number;
   /** A member for a client; undefined if none runs. */
-  anyServer(): Server | undefined;
+  anyServer(draw: Draw): Server | undefined;
 }
 
 /** The process that a relay serves. */
@@ -39,8 +39,8 @@ interface Caller {
   readonly name: string;
   readonly life: Life;
   readonly clock: Clock;
-  /** Its own member, unless it is a client. */
-  readonly own: Server | undefined;
+  readonly draw: Draw;
+  readonly group: Group;
 }
 
 type Method<Name extends keyof RawStore> = RawStore[Name];
@@ -56,12 +56,15 @@ const gone = Symbol("the member is gone");
 export class Relay implements RawStore {
   readonly #world: RelayWorld;
   readonly #caller: Caller;
+  /** The caller's own member, unless it is a client. */
+  readonly #own: Server | undefined;
   readonly #watches = new Set<RawWatch>();
   #server: Server | undefined;
   #writeCount = 0;
   readonly #closing = newAbortController();
 
-  constructor(world: RelayWorld, caller: Caller) {
+  constructor(world: RelayWorld, caller: Caller, own: Server | undefined) {
+    this.#own = own;
     this.#world = world;
     this.#caller = caller;
   }
@@ -87,10 +90,10 @@ export class Relay implements RawStore {
 
   readonly renew: Method<"renew"> = (id, options) =>
     this.#call(options, async (raw, left) => {
-      const { conditions, expiry } = this.#world;
+      const { conditions } = this.#world;
       const calledMs = conditions.now();
-      const ttlMs = await raw.renew(id, left).finally(() => expiry.heard(id));
-      if (ttlMs > 0) expiry.promised(id, calledMs + ttlMs);
+      const ttlMs = await raw.renew(id, left).finally(() => this.#caller.group.expiry.heard(id));
+      if (ttlMs > 0) this.#caller.group.expiry.promised(id, calledMs + ttlMs);
       return ttlMs;
     });
 
@@ -140,14 +143,14 @@ export class Relay implements RawStore {
   }
 
   async close(): Promise<void> {
-    await this.#caller.own?.raw.close();
+    await this.#own?.raw.close();
     this.#closing.abort(undefined);
     for (const watch of this.#watches) watch.close();
   }
 
   #once(options: RawWriteOptions | undefined): RawWriteOptions | undefined {
-    const { own, name } = this.#caller;
-    if (own !== undefined || options?.idempotency !== undefined) return options;
+    const { name } = this.#caller;
+    if (this.#own !== undefined || options?.idempotency !== undefined) return options;
     return { ...options, idempotency: { kind: "once", key: `${name}/${++this.#writeCount}` } };
   }
 
@@ -155,7 +158,8 @@ export class Relay implements RawStore {
     options: Options | undefined,
     make: (raw: RawStore, left: Options | undefined, server: Server) => Promise<T>,
   ): Promise<T> {
-    const { own, clock } = this.#caller;
+    const own = this.#own;
+    const { clock, draw } = this.#caller;
     if (own !== undefined && this.#world.answerMs === 0) return make(own.raw, options, own);
     const deadline = Scope.ofCall(clock, options ?? {});
     let outcome: "not-applied" | "unknown" = "not-applied";
@@ -167,7 +171,7 @@ export class Relay implements RawStore {
         throw new RaftError(isLate ? "deadline_exceeded" : code, reason, { outcome });
       });
     for (await wait(this.#travel()); ; await wait(this.#sleep(retryMs))) {
-      if (this.#server === undefined) this.#server = own ?? this.#world.anyServer();
+      if (this.#server === undefined) this.#server = own ?? this.#world.anyServer(draw);
       const server = this.#server;
       if (server === undefined) continue;
       outcome = "unknown";
@@ -191,7 +195,7 @@ export class Relay implements RawStore {
   /** Calls `make` in the process of `server`, and settles in that of the caller. */
   #ask<T>(server: Server, make: () => Promise<T>): Promise<T | typeof gone> {
     const { timeline } = this.#world;
-    if (server === this.#caller.own) return make();
+    if (server === this.#own) return make();
     return new Promise((resolve, reject) => {
       const answer = (tell: () => void): void => {
         if (server.endings.delete(lose)) timeline.add(100, "call", tell, this.#caller.life);

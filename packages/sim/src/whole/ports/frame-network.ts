@@ -3,7 +3,14 @@ import { type Network, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkDeps } from "./network-deps.ts";
-import { type Connection, dials, type Identity, introductionOf, type Port, Route } from "./route.ts";
+import {
+  type Connection,
+  dials,
+  type Identity,
+  introductionOf,
+  type Port,
+  Route,
+} from "./route.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
 
@@ -50,9 +57,19 @@ export class FrameNetwork {
         const names = new SlowNames(this.#timeline, life, lookupUs);
         const blackHoles = new MtuBlackHoles(this.#timeline, life, deadConnectionUs / usPerMs);
         const routes = new Map<NodeId, Route>();
-port = { life, receiver, incarnation, book, names, blackHoles, routes, isStalled: false, ...identity };
+        port = {
+          life,
+          receiver,
+          incarnation,
+          book,
+          names,
+          blackHoles,
+          routes,
+          isStalled: false,
+          ...identity,
+        };
         this.#ports.set(life.node, port);
-this.#connectAll(life.node);
+        this.#connectAll(life.node);
       },
       send: (to, chunks) => isOpen() && life.isAlive && this.#send(routeTo(to), chunks),
       answers: (to, timeoutMs) => this.#answers(life, port?.routes.get(to)?.to ?? to, timeoutMs),
@@ -91,7 +108,7 @@ this.#connectAll(life.node);
         if (route.connection !== connection) return;
         this.#disconnect(route, "the peer is gone");
         if (this.#ports.has(node) || this.#deps.refuses?.(route) === false) return;
-this.#reportGone(route, port.id);
+        this.#reportGone(route, port.id);
       });
     }
   }
@@ -231,7 +248,7 @@ this.#reportGone(route, port.id);
   }
 
   #arrive(route: Route, connection: Connection, frame: Frame, number: number): void {
-const { to: port } = connection;
+    const { to: port } = connection;
     if (route.cuts > 0) {
       this.#deps.happened("frame-cut-off", route);
       return;
@@ -294,7 +311,7 @@ const { to: port } = connection;
     const { isNews, evicted } = to.book.admit(introduction);
     const connection: Connection = { from, to, isStuck: false };
     route.connection = connection;
-from.routes.set(to.id, route);
+    from.routes.set(to.id, route);
     this.#deps.happened("connected", route);
     if (this.#deps.isNarrow(route)) {
       const isOpen = (): boolean => route.connection === connection;
@@ -308,7 +325,9 @@ from.routes.set(to.id, route);
     this.#timeline.reach(from.life, "link", () => from.receiver.onConnected(to.id, incarnation));
     if (isNews) this.#timeline.reach(to.life, "link", () => to.receiver.onPeerSeen(introduction));
     // The handshake may have told the peer for the first time whom to connect to, or where.
-    if (from.address !== "" || to.book.guests.includes(from.id)) this.#connectLater(route.to, route.from);
+    if (from.address !== "" || to.book.guests.includes(from.id)) {
+      this.#connectLater(route.to, route.from);
+    }
     const evictedAt = evicted === undefined ? undefined : to.routes.get(evicted)?.to;
     if (evictedAt !== undefined) this.#part(evictedAt, route.to, "another node took its place");
   }

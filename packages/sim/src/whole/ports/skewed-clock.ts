@@ -173,7 +173,11 @@ export class SkewedClock implements Clock {
 
 /** The normal clock rate of a node without faults. If leases rely on clocks, it is slightly wrong. */
 export function usualRateOf(
-  { leaseReads, clockDriftPerMille, seed }: Pick<WholePlan, "leaseReads" | "clockDriftPerMille" | "seed">,
+  {
+    leaseReads,
+    clockDriftPerMille,
+    seed,
+  }: Pick<WholePlan, "leaseReads" | "clockDriftPerMille" | "seed">,
   id: NodeId,
 ): number {
   if (leaseReads === 0) return trueRatePerMille;

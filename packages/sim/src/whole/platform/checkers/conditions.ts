@@ -28,13 +28,22 @@ export class Conditions {
   callMs = 0;
   /** When a member last called for an election. */
   electionMs: number = -Infinity;
+  /** By how much the time of day of a machine may be wrong without anybody having set it. */
+  skewMs: number;
+  /** Whether the time of day of any machine has been set wrong. */
+  wasTimeSet = false;
+  /** Whether discovery has ever named a process of another cluster. */
+  hadStrangers = false;
+  /** The outages in which a group began, or there were several. */
+  readonly #regroupings = new Set<Span>();
   readonly #outages: Span[] = [];
   readonly #slowSpans: Span[] = [];
   readonly #wrongTimes: Span[] = [];
   /** When the last outage ended that a process lived through, and in which it may have lost leases. */
   #survivedMs = -Infinity;
 
-  constructor(now: () => number) {
+  constructor(now: () => number, skewMs: number) {
+    this.skewMs = skewMs;
     this.now = now;
   }
 
@@ -45,6 +54,11 @@ export class Conditions {
       end();
       if (hasSurvivors) this.#survivedMs = this.now();
     };
+  }
+
+  /** Notes that a group has begun in the current outage, or that there are several. */
+  regrouped(): void {
+    for (const span of this.#outages) if (span.untilMs === Infinity) this.#regroupings.add(span);
   }
 
   /** Until the returned function is called, writes take about `callMs`. */
@@ -69,6 +83,15 @@ export class Conditions {
 
   hadOutage(fromMs: number, untilMs: number = this.now()): boolean {
     return overlaps(this.#outages, fromMs, untilMs);
+  }
+
+  /** When the service first had a majority, or `Infinity` until then. */
+  get startedMs(): number {
+    return this.#outages[0]?.untilMs ?? 0;
+  }
+
+  hadRegrouping(fromMs: number, untilMs: number = this.now()): boolean {
+    return overlaps([...this.#regroupings], fromMs, untilMs);
   }
 
   wasSlow(fromMs: number, untilMs: number = this.now()): boolean {

@@ -1,6 +1,6 @@
 import { Violation } from "../../../checking/checker.ts";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
-import type { JobPlan } from "../../plan/deploy-plan.ts";
+import type { JobPlan } from "../../plan/platform-plan.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
 
 /** How long a run that was asked for may have to wait for its claim. */
@@ -60,8 +60,12 @@ export class ControlChecker {
       return this.#count();
     }
     const conditions = this.#conditions;
-    const pause = this.#pauses.find(({ fromMs, untilMs }) => fromMs < slot && slot < untilMs);
-    if (pause === undefined) return;
+    const { skewMs } = conditions;
+    const pause = this.#pauses.find(
+      ({ fromMs, untilMs }) => fromMs + skewMs < slot && slot < untilMs - skewMs,
+    );
+    // Another group need not know of the pause.
+    if (pause === undefined || conditions.hadRegrouping(pause.fromMs)) return;
     // By clocks that are behind, it may have been in the future when the pause ended.
     const endMs = pause.untilMs;
     if (conditions.hadWrongTime(Math.min(endMs, conditions.now()) - recoveryMs)) return;

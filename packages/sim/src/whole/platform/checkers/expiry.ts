@@ -58,7 +58,10 @@ export class ExpiryChecker {
       const timed = lease === command.id ? this.#keys.get(key) : undefined;
       if (timed === undefined || this.#conditions.hadWrongTime(timed.calledMs)) continue;
       const earlyMs = timed.calledMs + timed.ttlMs - nowMs;
-      if (earlyMs > roundingMs) throw new Violation("I20", `${key} expires ${earlyMs} ms early`);
+      // The age of a key may be measured between the times of day of two machines.
+      if (earlyMs > roundingMs + 2 * this.#conditions.skewMs) {
+        throw new Violation("I20", `${key} expires ${earlyMs} ms early`);
+      }
     }
   }
 

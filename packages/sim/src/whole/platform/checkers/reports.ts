@@ -28,7 +28,11 @@ export class ReportChecker {
   }
 
   /** The library has told a process of trouble. The `onError` of a job may hear of each `slot`. */
-  heard(process: string, error: unknown, slot?: number): void {
+  heard(
+    { name: process, isReady }: { readonly name: string; readonly isReady: boolean },
+    error: unknown,
+    slot?: number,
+  ): void {
     if (!(error instanceof RaftError)) {
       throw new Violation("contract", `${process} is told of ${String(error)}`);
     }
@@ -42,7 +46,10 @@ export class ReportChecker {
     if (same.length > repeatCountMax) {
       throw new Violation("contract", `${process} is told ${same.length} times: ${error.message}`);
     }
-    const fromMs = Math.max(recoveryMs, atMs - aftermathMs);
+    // An instance that starts may say what it waits for, or that it has founded a group.
+    if (!isReady || atMs <= conditions.startedMs) return;
+    if (conditions.hadStrangers && error.code === "wrong_identity") return;
+    const fromMs = Math.max(conditions.startedMs + 1, atMs - aftermathMs);
     const hasCause =
       conditions.hadDeath(fromMs) || conditions.hadOutage(fromMs) || conditions.wasSlow(fromMs);
     if (hasCause) return;

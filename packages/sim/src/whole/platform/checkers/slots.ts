@@ -2,9 +2,11 @@ import { byteStringOf } from "@quorate/store";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import { JobChecker, type Start } from "../../store/checkers/jobs.ts";
 import type { State } from "../../store/model/state.ts";
-import { type JobPlan, periodOf } from "../../plan/deploy-plan.ts";
+import { type JobPlan, periodOf } from "../../plan/platform-plan.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
 import { ControlChecker, isManual } from "./controls.ts";
+import { Growth } from "./growth.ts";
+import type { Group } from "./origins.ts";
 import { quietMs } from "./reports.ts";
 
 /** How many calls may come between two starts, one after the other. */
@@ -19,13 +21,14 @@ interface StoredState {
 
 /**
  * L7: slots start while nothing is in their way; one that never does is reported, and had a reason. Also
- * checks I23. Slots are given in the world's time.
+ * checks I23 and I28. Slots are given in the world's time.
  */
 export class SlotChecker {
   readonly controls: ControlChecker;
+  readonly slots: Growth;
   readonly #conditions: Conditions;
   readonly #job: JobPlan;
-  readonly #once: JobChecker;
+  readonly #once = new Map<Group, JobChecker>();
   /** The slots that every version in force had, and that have not started. */
   readonly #owed = new Set<number>();
   readonly #started = new Set<number>();
@@ -44,11 +47,15 @@ export class SlotChecker {
     this.#conditions = conditions;
     this.#job = job;
     this.controls = new ControlChecker(conditions, job);
-    this.#once = new JobChecker(job.retries);
+    this.slots = new Growth("slot", conditions);
   }
 
-  started(start: Start): void {
-    this.#once.started(start, 0);
+  started(group: Group, start: Start): void {
+    const once = this.#once.get(group) ?? new JobChecker(this.#job.retries);
+    this.#once.set(group, once);
+    once.started(start, 0);
+    // A process may stall between claiming a slot and starting it, so slots have no order within a group.
+    if (start.attempt === 1 && !isManual(start.slot)) this.slots.given(group, start.slot, 0);
     this.controls.started(start.slot);
     if (!isManual(start.slot)) this.#started.add(start.slot);
     this.#owed.delete(start.slot);
@@ -98,6 +105,8 @@ export class SlotChecker {
       if (slot > last) continue;
       const [fromMs, untilMs] = [slot - ttlMs - runMs - 2 * recoveryMs, slot + lateMsMax];
       if (conditions.hadWrongTime(fromMs, untilMs)) continue;
+      // A new group leaves out the slots that were due before it, and warns of its loss as a whole.
+      if (conditions.hadRegrouping(fromMs, untilMs)) continue;
       const hasReason =
         conditions.hadOutage(fromMs, untilMs) ||
         conditions.hadDeath(fromMs, untilMs) ||

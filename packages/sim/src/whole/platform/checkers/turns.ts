@@ -1,6 +1,8 @@
 import { WholeLivenessFailure, type WholeStall } from "../../checks/liveness.ts";
 import { type Holder, LockChecker } from "../../store/checkers/locks.ts";
 import type { Conditions } from "./conditions.ts";
+import { Growth } from "./growth.ts";
+import type { Group } from "./origins.ts";
 
 /** The default time to live of locks and leaders is no longer than this, in milliseconds. */
 export const defaultTtlMs = 10_000;
@@ -15,13 +17,15 @@ interface Waiter {
   readonly isAlive: boolean;
 }
 
-/** L6: a lock or the lead does not stay free while a process waits for it. Also checks I22. */
+/** L6: a lock or the lead does not stay free while a process waits for it. Also checks I22 and I28. */
 export class TurnChecker {
+  readonly fences: Growth;
   readonly #conditions: Conditions;
   readonly #stall: WholeStall;
-  readonly #exclusion = new LockChecker(1);
+  readonly #exclusions = new Map<Group, LockChecker>();
   readonly #waiters = new Set<Waiter>();
-  #holder: Holder | undefined;
+  /** The latest holder in each group. */
+  readonly #holders = new Map<Group, Holder>();
   /** When it was last seen held, or not wanted. */
   #servedMs = 0;
   /** The longest that a call has taken since. */
@@ -30,6 +34,7 @@ export class TurnChecker {
   constructor(conditions: Conditions, stall: WholeStall) {
     this.#conditions = conditions;
     this.#stall = stall;
+    this.fences = new Growth("fence", conditions);
   }
 
   /** A process waits, until it dies or the returned function is called. */
@@ -38,16 +43,21 @@ export class TurnChecker {
     return () => void this.#waiters.delete(waiter);
   }
 
-  admitted(holder: Holder): void {
-    this.#exclusion.admitted(holder);
-    this.#holder = holder;
+  admitted(group: Group, holder: Holder): void {
+    if (!holder.believes()) return;
+    const exclusion = this.#exclusions.get(group) ?? new LockChecker(1);
+    this.#exclusions.set(group, exclusion);
+    exclusion.admitted(holder);
+    this.fences.given(group, holder.fence, this.#conditions.now());
+    this.#holders.set(group, holder);
     this.check();
   }
 
   check(): void {
     const conditions = this.#conditions;
     const nowMs = conditions.now();
-    if (this.#holder?.believes() === true || ![...this.#waiters].some(({ isAlive }) => isAlive)) {
+    const isHeld = [...this.#holders.values()].some((holder) => holder.believes());
+    if (isHeld || ![...this.#waiters].some(({ isAlive }) => isAlive)) {
       this.#servedMs = nowMs;
       this.#callMs = 0;
     }

@@ -108,7 +108,9 @@ function stateAfter(
       if (command.revision > state.revision) throw new Refusal("future_revision");
       return { ...state, compactedRevision: command.revision };
     case "bump":
-      throw new TypeError("no simulated group is restored");
+      return command.index > state.bumpedIndex
+        ? afterBump(state, command.index, command.wallMs)
+        : state;
     case "administer":
       return { ...state, rules: rulesAfter(state.rules, command.change) };
     case "limit-history":
@@ -132,6 +134,18 @@ function stateAfter(
     case "unheld":
       return state;
   }
+}
+
+/** The revision leaps to the time of day in microseconds, or far ahead if it is already beyond that. */
+function afterBump(state: State, bumpedIndex: LogIndex, wallMs: number): State {
+  const revision =
+    1000 * wallMs > state.revision
+      ? 1000 * wallMs
+      : state.revision + 2 ** 40 + 1000 * (wallMs % 2 ** 30);
+  const isFounding = bumpedIndex === 1 && state.revision === 1 && state.grantCount === 0;
+  const compactedRevision = isFounding ? state.compactedRevision : revision;
+  const moments = [...state.moments, { revision, keys: state.keys, changes: [] }];
+  return { ...state, revision, compactedRevision, moments, bumpedIndex };
 }
 
 function afterPlain(state: State, command: PlainCommand, index: LogIndex): State {

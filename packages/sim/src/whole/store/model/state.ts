@@ -62,6 +62,8 @@ export interface State {
   readonly moments: readonly Moment[];
   readonly leases: readonly Lease[];
   readonly grantCount: number;
+  /** The index that the latest bump has named, or 0. */
+  readonly bumpedIndex: number;
   readonly limits: HistoryLimits;
   readonly rules: Rules;
 }
@@ -75,6 +77,7 @@ export const firstState: State = {
   moments: [],
   leases: [],
   grantCount: 0,
+  bumpedIndex: 0,
   limits: { countMax: 100_000, bytesMax: 16 * 1024 * 1024 },
   rules: { isEnabled: false, revision: 1, secret: "", users: [], roles: [] },
 };

@@ -1,0 +1,102 @@
+import type { EpisodeName } from "../../plan/platform-plan.ts";
+import type { Platform } from "../platform.ts";
+import {
+  crash,
+  crashLoop,
+  crashNewcomer,
+  killAll,
+  killMajority,
+  killMinority,
+  loseMajority,
+  restartBeforeSlot,
+  takeDown,
+} from "./crashes.ts";
+import {
+  deploy,
+  deployNewVersion,
+  recreate,
+  restartOften,
+  roll,
+  scale,
+  stopTogether,
+  surge,
+} from "./deploys.ts";
+import {
+  breakComputers,
+  cutOff,
+  pause,
+  setTimeOfDay,
+  split,
+  startSecondSet,
+  turmoil,
+} from "./faults.ts";
+import { blockEachLeader, blockLoops, slowDownAnswers, slowDownDisks } from "./slowness.ts";
+import { leadersOf, victimOf } from "./steps.ts";
+
+const hourMs = 3_600_000;
+
+/** What happens in each episode. An episode begins on a healed platform, and leaves one that can heal. */
+export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Promise<void>>> = {
+  "rolling-deploy": deploy,
+  "new-version": deployNewVersion,
+  roll,
+  surge,
+  recreate,
+  scale,
+  "joint-stop": stopTogether,
+  "frequent-restarts": restartOften,
+
+  crash: (platform) =>
+    crash(platform, [victimOf(platform)], platform.draw.pick([100, 2000, 20_000])),
+  "leader-killed": (platform) => crash(platform, leadersOf(platform), 20_000),
+  "crash-loop": (platform) => crashLoop(platform, platform.version),
+  // The other version starts only where the healthy processes outnumber it.
+  "crash-loop-of-new-version": (platform) =>
+    crashLoop(platform, platform.running.length < 3 ? platform.version : 3 - platform.version),
+  "crash-loop-of-newcomer": crashNewcomer,
+  "restarts-before-slot": restartBeforeSlot,
+  "kill-minority": killMinority,
+  "kill-majority": killMajority,
+  "no-majority": loseMajority,
+  "restart-all": killAll,
+  "all-restarted": (platform) => crash(platform, platform.members, platform.draw.pick([100, 5000])),
+  "all-down": (platform) => takeDown(platform, platform.members, 70_000),
+
+  "blocked-loops": blockLoops,
+  "hopeless-task": blockEachLeader,
+  "slow-answers": (platform) => slowDownAnswers(platform, 300),
+  "slower-answers": (platform) => slowDownAnswers(platform, 1100),
+  "slow-disks": slowDownDisks,
+
+  "cut-off": cutOff,
+  pause,
+  split,
+  "second-set": startSecondSet,
+  turmoil,
+  "faulty-computers": breakComputers,
+  "wrong-time-of-day": (platform) => {
+    const { draw, members } = platform;
+    const chosen = draw.chance(500) ? members : [draw.pick(members)];
+    const restart = () =>
+      draw.chance(400) ? takeDown(platform, platform.members, 100) : deploy(platform);
+    return setTimeOfDay(platform, chosen, draw.pick([-5, 3, 30]) * hourMs, restart);
+  },
+  "all-restarted-ahead": (platform) =>
+    setTimeOfDay(platform, platform.members, 3 * hourMs, () =>
+      takeDown(platform, platform.members, 100),
+    ),
+};
+
+/**
+ * The episodes that can leave instances without a leader for so long that they may continue as a
+ * new group.
+ */
+export const longOutages: ReadonlySet<EpisodeName> = new Set([
+  "recreate",
+  "kill-majority",
+  "no-majority",
+  "restart-all",
+  "pause",
+  "split",
+  "faulty-computers",
+]);

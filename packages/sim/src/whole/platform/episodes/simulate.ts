@@ -1,0 +1,65 @@
+import { Draw } from "../../../engine/draw.ts";
+import {
+  calmPlatformPlan,
+  drawPlatformPlan,
+  episodeNamesOf,
+  type Membership,
+  type PlatformPlan,
+  platformPlanShape,
+} from "../../plan/platform-plan.ts";
+import { type ScriptedSimulation, scriptedSimulation } from "../../scripted/simulation.ts";
+import type { ScriptedRun, Writer } from "../../scripted/world.ts";
+import { platformCoverageKinds } from "../context.ts";
+import { JobOperator } from "../operator.ts";
+import { Platform } from "../platform.ts";
+import { episodes, longOutages } from "./all.ts";
+import { startRoughly } from "./crashes.ts";
+
+/** How long a service is left alone after an episode: enough for all checkers to expect progress again. */
+const restMs = 30_000;
+
+/** Runs a service through the episodes of `plan`. Throws what the checkers find. */
+export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<ScriptedRun> {
+  writer?.(JSON.stringify(plan));
+  const platform = new Platform(plan, writer);
+  if (plan.startsRoughly) await startRoughly(platform);
+  else platform.start(plan.instanceCount);
+  for (let count = 0; count < plan.clientCount; count++) platform.startClient();
+  await platform.heal();
+  await platform.pass(platform.draw.between(8000, 25_000));
+  const operated = plan.hasOperator ? [...platform.checkers.jobs] : [];
+  const operators = operated.map(([job, checker]) => new JobOperator(platform, job, checker));
+  for (const name of plan.episodes) {
+    await platform.heal();
+    platform.tell(() => `episode ${name}`);
+    platform.count(name);
+    // An episode makes the same choices when shrinking has removed those before it.
+    const stream = 100 * (platform.counts.get(name) ?? 0) + episodeNamesOf("forming").indexOf(name);
+    platform.draw = new Draw(plan.seed, stream);
+    platform.origins.mayBeNew = plan.options.onLoss === "continue" && longOutages.has(name);
+    await episodes[name](platform);
+    await platform.heal();
+    await platform.pass(plan.rests ? restMs : platform.draw.between(0, 5000));
+  }
+  for (const operator of operators) operator.retire();
+  await platform.demand("call-not-settled", 2 * restMs, () =>
+    operators.every((one) => one.isRetired),
+  );
+  if (operators.length > 0 || !plan.rests) await platform.pass(restMs);
+  await platform.heal();
+  platform.checkers.finish();
+  await platform.stop(platform.running);
+  return platform.result;
+}
+
+/** The simulation of a service whose group has fixed members, or forms itself. */
+export function platformSimulation(service: string, membership: Membership): ScriptedSimulation {
+  return scriptedSimulation<PlatformPlan>({
+    service,
+    coverageKinds: platformCoverageKinds(membership),
+    calmPlan: calmPlatformPlan(membership),
+    planShape: platformPlanShape(membership),
+    drawPlan: (seed) => drawPlatformPlan(seed, membership),
+    run: runPlatform,
+  });
+}

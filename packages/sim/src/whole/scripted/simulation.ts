@@ -1,0 +1,118 @@
+import { asError } from "@quorate/core";
+import { minimize } from "../../engine/minimize.ts";
+import { SimFailure } from "../../world/simulate.ts";
+import { nameWholeFailure } from "../checks/failure.ts";
+import {
+  parseScriptedScenario,
+  type PlanFormat,
+  printScriptedScenario,
+  type ScriptedPlan,
+  unusualFieldsOf,
+} from "./scenario.ts";
+import type { ScriptedRun, Writer } from "./world.ts";
+
+/** What a world that runs through episodes provides. */
+export interface Script<Plan extends ScriptedPlan> extends PlanFormat<Plan> {
+  /** Everything that must have occurred in a range of runs, or the range proves little. */
+  readonly coverageKinds: readonly string[];
+  drawPlan(seed: number): Plan;
+  /** Runs `plan`, in the same way each time. Throws what the checkers find. */
+  run(plan: Plan, writer?: Writer): Promise<ScriptedRun>;
+}
+
+/** What can be done with a world that runs through episodes. */
+export interface ScriptedSimulation {
+  readonly coverageKinds: readonly string[];
+  /** Runs the plan that `seed` draws. Throws `SimFailure`, with the end of the trace. */
+  simulate(seed: number, writer?: Writer): Promise<ScriptedRun>;
+  /** The smallest scenario in which `seed` still fails in the same way, or undefined if it does not fail. */
+  shrink(seed: number): Promise<string | undefined>;
+  /** Plays a scenario. Its `outcome` is the name of a failure, or "holds". Throws `ScenarioError`. */
+  play(
+    text: string,
+    writer?: Writer,
+  ): Promise<{ readonly outcome: string; readonly expect: string; readonly failure?: Error }>;
+}
+
+/** How many lines of its trace a failure includes. */
+const tailLineCount = 40;
+
+/** Adds seeds, shrinking and scenarios to `script`. */
+export function scriptedSimulation<Plan extends ScriptedPlan>(
+  script: Script<Plan>,
+): ScriptedSimulation {
+  const failureOf = (plan: Plan, writer?: Writer): Promise<Error | undefined> =>
+    script.run(plan, writer).then(() => undefined, asError);
+  return {
+    coverageKinds: script.coverageKinds,
+    async simulate(seed, writer) {
+      const plan = script.drawPlan(seed);
+      try {
+        return await script.run(plan, writer);
+      } catch (error) {
+        throw await explainFailure(script.service, seed, asError(error), (own) =>
+          failureOf(plan, own),
+        );
+      }
+    },
+    async shrink(seed) {
+      const drawn = script.drawPlan(seed);
+      const first = await failureOf(drawn);
+      if (first === undefined) return undefined;
+      const expect = nameWholeFailure(first);
+      let { message } = first;
+      const plan = await shrinkPlan(drawn, script.calmPlan, async (candidate) => {
+        const failure = await failureOf(candidate);
+        if (failure === undefined || nameWholeFailure(failure) !== expect) return false;
+        ({ message } = failure);
+        return true;
+      });
+      const comments = [message.split("\n")[0] ?? "", `Found with seed ${seed}.`];
+      return printScriptedScenario(script, { plan, expect }, comments);
+    },
+    async play(text, writer) {
+      const { plan, expect } = parseScriptedScenario(script, text);
+      const failure = await failureOf(plan, writer);
+      if (failure === undefined) return { outcome: "holds", expect };
+      return { outcome: nameWholeFailure(failure), expect, failure };
+    },
+  };
+}
+
+/** Describes the `failure` of a seed. `repeat` runs the seed again, for the end of its trace. */
+export async function explainFailure(
+  service: string,
+  seed: number,
+  failure: Error,
+  repeat: (writer: Writer) => Promise<Error | undefined>,
+): Promise<SimFailure> {
+  const lines: string[] = [];
+  const again = await repeat((line) => {
+    lines.push(line);
+    if (lines.length > 2 * tailLineCount) lines.splice(0, tailLineCount);
+  });
+  const isSame = again?.message === failure.message;
+  const message = [
+    `seed ${seed}: ${failure.name}: ${failure.message}`,
+    ...(isSame ? [] : ["and not again when repeated: the simulation is not deterministic"]),
+    ...lines.slice(-tailLineCount),
+    `repeat it with: npm run sim -- --level whole --service ${service} --seed ${seed} --print`,
+  ].join("\n");
+  return new SimFailure(seed, message, failure);
+}
+
+/** Removes episodes from `plan`, and replaces its values by those of `calm`, as long as it still `fails`. */
+async function shrinkPlan<Plan extends ScriptedPlan>(
+  plan: Plan,
+  calm: Plan,
+  fails: (candidate: Plan) => Promise<boolean>,
+): Promise<Plan> {
+  // Episodes go first, since each one that is removed makes all later trials shorter.
+  const episodes = await minimize(plan.episodes, (some) => fails({ ...plan, episodes: some }));
+  const planWith = (fields: readonly (readonly [string, unknown])[]): Plan => ({
+    ...calm,
+    ...Object.fromEntries(fields),
+    episodes,
+  });
+  return planWith(await minimize(unusualFieldsOf(plan, calm), (some) => fails(planWith(some))));
+}
