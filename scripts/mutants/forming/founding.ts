@@ -102,6 +102,15 @@ export const foundingMutants: readonly Mutant[] = [
     why: "Founders wait for a dead proposer.",
   },
   {
+    id: "F6-busy-founder-refuses",
+    rows: ["F6"],
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/forming/test/order.test.ts"],
+    patches: [patch("reconciler", "if (!this.#isAttempting) await this.idle();", "")],
+    why: "Founders that are withdrawing refuse each new proposal, so that no group is founded.",
+  },
+  {
     id: "F23-founds-beside-stranger",
     rows: ["F23"],
     property: "ES",
