@@ -1,5 +1,6 @@
 import { onTestFinished, vi } from "vitest";
 import { GuestClock } from "../src/system/clock.ts";
+import { UnfakedClock } from "../src/system/unfaked-clock.ts";
 
 /** How long a member waits between two looks at the jobs, in milliseconds. */
 const lookMs = 30_000;
@@ -12,10 +13,13 @@ export const unscheduledJob = {
 
 /** Until the test is over, members that start in this process look at the jobs every 10 ms. */
 export function hastenLooksAtJobs(): void {
-  const { setTimer } = GuestClock.prototype;
-  const spy = vi.spyOn(GuestClock.prototype, "setTimer");
-  spy.mockImplementation(function (this: GuestClock, delayMs, callback) {
-    return setTimer.call(this, delayMs === lookMs ? 10 : delayMs, callback);
-  });
-  onTestFinished(() => spy.mockRestore());
+  // A store in memory has the second kind of clock.
+  for (const { prototype } of [GuestClock, UnfakedClock]) {
+    const { setTimer } = prototype;
+    const spy = vi.spyOn(prototype, "setTimer");
+    spy.mockImplementation(function (this: unknown, delayMs, callback) {
+      return setTimer.call(this, delayMs === lookMs ? 10 : delayMs, callback);
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
 }
