@@ -38,7 +38,7 @@ test("open input can be written to, and old output is dropped on request", async
   expect(child.output).toBe("b2");
 });
 
-test("a wait for a message passes over others, and fails when the time is up or the process ends", async () => {
+test("a wait for a message skips others, and fails when the time is up or the process ends", async () => {
   const child = evaluate('process.on("message", (message) => process.send(message))', {
     ipc: true,
   });

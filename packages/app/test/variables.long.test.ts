@@ -129,9 +129,12 @@ function httpsFlags(id: number): string[] {
 }
 
 describe.concurrent("members", () => {
-  test("with certificates and tokens run a job, and replace one that has lost its folder", async (context) => {
-    const { expect } = context;
-    const processes = testProcesses(context);
+  test("with certificates and tokens run a job, and replace one that has lost its folder", async ({
+    expect,
+    onTestFailed,
+    onTestFinished,
+  }) => {
+    const processes = testProcesses({ onTestFailed, onTestFinished });
     const [one, two, three, http = ""] = await addresses(4);
     const shared = { ...peerTls, QUORATE_DATA_DIR: newDataDir(), QUORATE_TOKEN_FILE: "tokens" };
     const before = { ...shared, QUORATE_CLUSTER: `${one},${two},${three}` };
