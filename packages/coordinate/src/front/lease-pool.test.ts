@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { scripted, written } from "../../test/scripted-store.ts";
 import { Connection } from "./connection.ts";
 import { LeasePool, SharedLease } from "./lease-pool.ts";
@@ -24,6 +24,20 @@ test("callers with the same key share a lease, until it is lost", async () => {
   expect(await pool.get(1000, signal, "apart")).not.toBe(first);
   await pass(1000);
   expect((await pool.get(1000, signal)).lease.signal.aborted).toBe(false);
+});
+
+test("a lease leaves the pool at whichever moment of its arrival the process is suspended", async () => {
+  for (let suspendedAt = 1, isReached = true; isReached; suspendedAt++) {
+    const { pool, raw, clock } = pooled(0);
+    raw.renew.mockResolvedValue(1000);
+    let readCount = 0;
+    vi.spyOn(clock, "wall").mockImplementation(() => (readCount++ < suspendedAt ? 0 : 1000));
+    const first = await pool.get(1000, signal);
+    isReached = readCount > suspendedAt;
+    const isLost = first.lease.signal.aborted;
+    const isReplaced = (await pool.get(1000, signal)) !== first;
+    expect(isReplaced, `suspended after ${suspendedAt} readings of the clock`).toBe(isLost);
+  }
 });
 
 test("a lease is revoked when it has had no user for its idle time", async () => {

@@ -77,8 +77,10 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
     if (known !== undefined) return known;
     const forget = (): void => void this.#byKey.delete(key);
     const shared = holdLease(this.#connection, { ttlMs, signal }).then((lease) => {
-      if (lease.signal.aborted) forget();
-      else whenAborted(lease.signal, forget);
+      // Each read of `lease.signal` may abort it, so none may come between the check and the listener.
+      const lost = lease.signal;
+      if (lost.aborted) forget();
+      else whenAborted(lost, forget);
       return this.#share(lease);
     });
     shared.catch(forget);
