@@ -1,5 +1,5 @@
 import { onTestFinished, vi } from "vitest";
-import { GuestClock } from "../src/system/clock.ts";
+import { GuestClock, NodeClock } from "../src/system/clock.ts";
 import { UnfakedClock } from "../src/system/unfaked-clock.ts";
 
 /** How long a member waits between two looks at the jobs, in milliseconds. */
@@ -13,8 +13,8 @@ export const unscheduledJob = {
 
 /** Until the test is over, members that start in this process look at the jobs every 10 ms. */
 export function hastenLooksAtJobs(): void {
-  // A store in memory has the second kind of clock.
-  for (const { prototype } of [GuestClock, UnfakedClock]) {
+  // These are the clocks of a server, of a store on disk, and of a store in memory.
+  for (const { prototype } of [NodeClock, GuestClock, UnfakedClock]) {
     const { setTimer } = prototype;
     const spy = vi.spyOn(prototype, "setTimer");
     spy.mockImplementation(function (this: unknown, delayMs, callback) {
