@@ -264,7 +264,8 @@ export const writeMutants: readonly Mutant[] = [
     id: "L14-other-entry-acknowledged",
     rows: ["L14", "R14"],
     property: "DUR",
-    ...whole,
+    level: "unit",
+    tests: ["packages/runtime/test/failover.test.ts"],
     patches: [
       {
         file: proposals,

@@ -19,7 +19,8 @@ export const transactionMutants: readonly Mutant[] = [
     id: "K1-nested-operations-not-counted",
     rows: ["K1"],
     property: "LIN",
-    ...simulated,
+    level: "unit",
+    tests: ["packages/store/src/machine/machine.test.ts"],
     patches: [
       { file: rules, find: "totalOf(inner, room - longest)", replace: "totalOf(inner, room)" },
     ],
