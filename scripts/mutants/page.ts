@@ -50,7 +50,7 @@ also fails if a mutant is *broken*: it does not run, or the unmodified code fail
 |---|---|
 | \`--jobs N\` | runs N mutants at a time; the default is 2 |
 | \`--seeds N\` | gives up a search after N seeds |
-| \`--after-test\` | trusts that the unmodified code passes the recorded tests, as after \`npm run test:all\` |
+| \`--after-test\` | trusts that the recorded tests pass without a mutant, as after \`npm run test:all\` |
 | \`--statistics\` | demands a catch from each of the starts ${starts.join(", ")}, which takes hours |
 | \`--json\` | prints the outcomes as JSON |
 
