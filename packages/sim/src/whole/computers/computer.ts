@@ -37,6 +37,8 @@ export abstract class Computer {
   #pending: Trap | undefined;
   // Temporary conditions. Whatever set one also undoes it, unless it has been set again meanwhile.
   diskFactor = 1;
+  /** The least that a write or a sync takes, as a share of the most. */
+  diskShareMin = 0;
   diskStuckUntil: Microseconds = 0;
   diskFullUntil: Microseconds = 0;
   wasFull = false;
@@ -171,7 +173,8 @@ export abstract class Computer {
   #latency(call: DiskCall, run: number, number: number): Microseconds {
     const { plan, timeline } = this.#world;
     const most = isSlowCall(call) ? plan.diskUsMax : Math.ceil(plan.diskUsMax / 20);
-    const usual = 1 + scatter(most, plan.seed, 77, this.id, run, number);
+    const least = isSlowCall(call) ? Math.floor(most * this.diskShareMin) : 0;
+    const usual = 1 + least + scatter(most - least, plan.seed, 77, this.id, run, number);
     return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
   }
 

@@ -206,8 +206,8 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
   return objectOf<PlatformPlan>({
     seed: whole,
     membership: oneOf(membership),
-    instanceCount: isFixed ? oneOf(1, 2, 3, 5) : positive,
-    clientCount: isFixed ? whole : oneOf(0),
+    instanceCount: isFixed ? oneOf(1, 2, 3, 5) : oneOf(1, 2, 3, 4, 5, 6, 7, 8),
+    clientCount: isFixed ? oneOf(0, 1, 2) : oneOf(0),
     sharesMachine: flag,
     hasProcesses: flag,
     hasUptime: flag,
@@ -221,8 +221,12 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
     questionMs: whole,
     tickMs: oneOf(100, 200),
     snapshotEveryCount: positive,
-    // An instance checks its options itself.
-    options: objectWith<FormingOptions>({}),
+    options: objectWith<FormingOptions>({
+      expect: optional(positive),
+      dataDirLasts: optional(flag),
+      onLoss: optional(oneOf("stop", "continue")),
+      lossWaitMs: optional(whole),
+    }),
     drains: flag,
     writesKeys: flag,
     jobs: listOf(

@@ -318,6 +318,7 @@ export class Platform
     };
     const computer = new AppComputer(id, world, (ended) => this.restart(ended, { address }));
     computer.diskFactor = this.#diskFactor;
+    computer.diskShareMin = 0.5;
     this.#computers.set(id, computer);
     this.#cutOff([id]);
     return computer;

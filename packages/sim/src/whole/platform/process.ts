@@ -71,6 +71,8 @@ export class AppProcess implements Running {
   readonly #world: PlatformContext;
   readonly #store: ProcessStore;
   #blockedUntil: Microseconds = 0;
+  /** When the latest pause of more than a second ends. Only such a pause excuses a late exit. */
+  #longPauseEnd: Microseconds = 0;
 
   constructor(world: PlatformContext, computer: Computer, number: number, setup: Setup) {
     const { life, clock, random, diskDeps } = computer.boot();
@@ -140,6 +142,7 @@ export class AppProcess implements Running {
     const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);
     this.#world.tell(() => `${this.name} blocks for ${ms} ms`);
     this.life.isPaused = true;
+    if (ms > 1000) this.#longPauseEnd = until;
     if (until - timeline.now > deadConnectionUs) {
       timeline.add(
         deadConnectionUs,
@@ -176,7 +179,7 @@ export class AppProcess implements Running {
     const sentAt = timeline.now;
     timeline.add(graceMs * usPerMs, "world", () => {
       if (!this.life.isAlive) return;
-      if (this.#blockedUntil > sentAt + deadConnectionUs) this.end("kill");
+      if (this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
       else {
         world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
       }
@@ -241,7 +244,8 @@ export class AppProcess implements Running {
     for (const [{ name }, checker] of world.checkers.jobs) {
       if (name === job && slotsLeftOut.test(String(error))) checker.reported();
     }
-    world.check(() => world.checkers.reports.heard(this, error, slot));
+    const isJoining = world.plan.membership === "forming" && !this.isReady;
+    world.check(() => world.checkers.reports.heard({ name: this.name, isJoining }, error, slot));
   }
 
   #onReady({ store, member, replica }: OpenStore, startMs: number): void {

@@ -26,6 +26,7 @@ export class FrameNetwork {
   readonly #timeline: Timeline;
   readonly #deps: NetworkDeps;
   readonly #ports = new Map<NodeId, Port>();
+  readonly #latestIds = new Map<NodeId, NodeId>();
   readonly #routes = new Map<number, Route>();
 
   constructor(timeline: Timeline, deps: NetworkDeps) {
@@ -69,10 +70,17 @@ export class FrameNetwork {
           ...identity,
         };
         this.#ports.set(life.node, port);
+        this.#latestIds.set(life.node, identity.id);
         this.#connectAll(life.node);
       },
       send: (to, chunks) => isOpen() && life.isAlive && this.#send(routeTo(to), chunks),
-      answers: (to, timeoutMs) => this.#answers(life, port?.routes.get(to)?.to ?? to, timeoutMs),
+      answers: (to, timeoutMs) => {
+        // Without a connection, a replica knows no address at which to ask.
+        const computer = identity.address === "" ? to : routeTo(to)?.to;
+        return computer === undefined
+          ? Promise.resolve(true)
+          : this.#answers(life, computer, timeoutMs);
+      },
       isNarrow: (peer) => port?.blackHoles.isNarrow(peer) ?? false,
       setPeers: (peers) => {
         book.setPeers(peers);
@@ -292,7 +300,11 @@ export class FrameNetwork {
     this.#disconnect(route, "the peer has started again");
     if (!dials(from, to)) return;
     const former = from.routes.get(to.id);
-    if (former?.connection?.to.id === to.id) this.#disconnect(former, "the peer has moved");
+    if (former?.connection?.to.id === to.id) {
+      // Only the best guess of the peer's address replaces a connection.
+      if (from.book.addressesOf(to.id)[0] !== to.address) return;
+      this.#disconnect(former, "the peer has moved");
+    }
     const introduction = introductionOf(from);
     const refusal = to.book.refusal(introduction);
     if (refusal?.code === "removed") {
@@ -328,7 +340,7 @@ export class FrameNetwork {
     if (from.address !== "" || to.book.guests.includes(from.id)) {
       this.#connectLater(route.to, route.from);
     }
-    const evictedAt = evicted === undefined ? undefined : to.routes.get(evicted)?.to;
+    const evictedAt = evicted === undefined ? undefined : this.#callerOf(route.to, evicted);
     if (evictedAt !== undefined) this.#part(evictedAt, route.to, "another node took its place");
   }
 
@@ -413,9 +425,7 @@ export class FrameNetwork {
       return;
     }
     this.#timeline.add(delay, "link", () => {
-      const isBack = this.#deps.ids.some(
-        (id) => this.#routes.get(keyOf(id, route.to))?.connection?.from.id === from.id,
-      );
+      const isBack = this.#callerOf(route.to, from.id) !== undefined;
       if (isBack || !to.book.forget(from.id)) return;
       if (this.#idAt(route.from) !== from.id) return;
       if (this.#ports.get(route.to) !== to) return;
@@ -423,9 +433,16 @@ export class FrameNetwork {
     });
   }
 
-  /** The node id of the replica on a computer, or the id of the computer if it has none. */
+  /** The computer from which the replica `peer` is connected to `computer`, if it is. */
+  #callerOf(computer: NodeId, peer: NodeId): NodeId | undefined {
+    return this.#deps.ids.find(
+      (id) => this.#routes.get(keyOf(id, computer))?.connection?.from.id === peer,
+    );
+  }
+
+  /** The node id of the latest replica on a computer, or the id of the computer if it has had none. */
   #idAt(computer: NodeId): NodeId {
-    return this.#ports.get(computer)?.id ?? computer;
+    return this.#latestIds.get(computer) ?? computer;
   }
 
   #route(from: NodeId, to: NodeId): Route {

@@ -67,7 +67,7 @@ export function parseScriptedScenario<Plan extends ScriptedPlan>(
   let plan = calmPlan;
   let expect: string | undefined;
   for (const [offset, raw] of lines.entries()) {
-    const line = raw.replace(/(^|\s)#.*/s, "").trim();
+    const line = raw.replace(/^\s*#.*|\s#[^"]*$/s, "").trim();
     const refuse = (problem: string): never => {
       throw new ScenarioError(offset + 1, problem);
     };

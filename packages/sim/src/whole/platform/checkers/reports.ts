@@ -29,7 +29,7 @@ export class ReportChecker {
 
   /** The library has told a process of trouble. The `onError` of a job may hear of each `slot`. */
   heard(
-    { name: process, isReady }: { readonly name: string; readonly isReady: boolean },
+    { name: process, isJoining }: { readonly name: string; readonly isJoining: boolean },
     error: unknown,
     slot?: number,
   ): void {
@@ -47,7 +47,7 @@ export class ReportChecker {
       throw new Violation("contract", `${process} is told ${same.length} times: ${error.message}`);
     }
     // An instance that starts may say what it waits for, or that it has founded a group.
-    if (!isReady || atMs <= conditions.startedMs) return;
+    if (isJoining || (atMs > recoveryMs && atMs <= conditions.startedMs)) return;
     if (conditions.hadStrangers && error.code === "wrong_identity") return;
     const fromMs = Math.max(conditions.startedMs + 1, atMs - aftermathMs);
     const hasCause =

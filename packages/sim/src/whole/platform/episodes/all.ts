@@ -87,6 +87,14 @@ export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Prom
     ),
 };
 
+/** The episodes that must never cost a group of three or more its majority. */
+export const ordinaryDeploys: ReadonlySet<EpisodeName> = new Set([
+  "rolling-deploy",
+  "new-version",
+  "roll",
+  "surge",
+]);
+
 /**
  * The episodes that can leave instances without a leader for so long that they may continue as a
  * new group.

@@ -1,7 +1,9 @@
 import { Draw } from "../../../engine/draw.ts";
+import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import {
   calmPlatformPlan,
   drawPlatformPlan,
+  type EpisodeName,
   episodeNamesOf,
   type Membership,
   type PlatformPlan,
@@ -12,7 +14,7 @@ import type { ScriptedRun, Writer } from "../../scripted/world.ts";
 import { platformCoverageKinds } from "../context.ts";
 import { JobOperator } from "../operator.ts";
 import { Platform } from "../platform.ts";
-import { episodes, longOutages } from "./all.ts";
+import { episodes, longOutages, ordinaryDeploys } from "./all.ts";
 import { startRoughly } from "./crashes.ts";
 
 /** How long a service is left alone after an episode: enough for all checkers to expect progress again. */
@@ -30,15 +32,7 @@ export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<
   const operated = plan.hasOperator ? [...platform.checkers.jobs] : [];
   const operators = operated.map(([job, checker]) => new JobOperator(platform, job, checker));
   for (const name of plan.episodes) {
-    await platform.heal();
-    platform.tell(() => `episode ${name}`);
-    platform.count(name);
-    // An episode makes the same choices when shrinking has removed those before it.
-    const stream = 100 * (platform.counts.get(name) ?? 0) + episodeNamesOf("forming").indexOf(name);
-    platform.draw = new Draw(plan.seed, stream);
-    platform.origins.mayBeNew = plan.options.onLoss === "continue" && longOutages.has(name);
-    await episodes[name](platform);
-    await platform.heal();
+    await runEpisode(platform, name);
     await platform.pass(plan.rests ? restMs : platform.draw.between(0, 5000));
   }
   for (const operator of operators) operator.retire();
@@ -50,6 +44,34 @@ export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<
   platform.checkers.finish();
   await platform.stop(platform.running);
   return platform.result;
+}
+
+async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> {
+  const { plan, conditions, origins } = platform;
+  await platform.heal();
+  platform.tell(() => `episode ${name}`);
+  platform.count(name);
+  // An episode makes the same choices when shrinking has removed those before it.
+  const stream = 100 * (platform.counts.get(name) ?? 0) + episodeNamesOf("forming").indexOf(name);
+  platform.draw = new Draw(plan.seed, stream);
+  origins.mayBeNew = plan.options.onLoss === "continue" && longOutages.has(name);
+  // Voters whose directories last may all stop in a surge without handing over their votes.
+  const mayLoseMajority =
+    !ordinaryDeploys.has(name) ||
+    platform.members.length < 3 ||
+    (name === "surge" && plan.options.dataDirLasts === true);
+  const beganMs = platform.now();
+  await episodes[name](platform);
+  await platform.heal();
+  origins.mayBeNew = false;
+  // An outage excuses the service, so the library must neither cause one nor prolong it.
+  await platform.demand("not-healed", restMs, () => conditions.outageEndMs < Infinity);
+  if (!mayLoseMajority && plan.questionMs === 0 && conditions.hadOutage(beganMs + 1)) {
+    throw new WholeLivenessFailure(
+      "no-leader",
+      `the episode ${name} has cost the group its majority`,
+    );
+  }
 }
 
 /** The simulation of a service whose group has fixed members, or forms itself. */

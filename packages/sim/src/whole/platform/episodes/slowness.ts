@@ -35,7 +35,7 @@ export async function slowDownAnswers(platform: Platform, answerMs: number): Pro
   platform.answerMs = 0;
 }
 
-/** Makes a write and a sync take up to 400 ms together. */
+/** Makes a write and a sync take about 300 ms together. */
 export async function slowDownDisks(platform: Platform): Promise<void> {
   platform.slowDownDisks(Math.ceil(200_000 / platform.plan.diskUsMax));
   await endureSlowness(platform, 300);
