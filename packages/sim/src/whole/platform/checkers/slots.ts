@@ -77,7 +77,7 @@ export class SlotChecker {
     for (let slot = after(this.#seenMs); slot <= nowMs; slot += periodMs) {
       if (this.#started.size > 0 && !this.#started.has(slot)) this.#owed.add(slot);
     }
-    this.#seenMs = nowMs;
+    this.#seenMs = Math.max(this.#seenMs, nowMs);
     const wasPaused = this.#isPaused;
     this.#read(state);
     if (wasPaused || this.#isPaused) this.#forgive();
@@ -129,6 +129,8 @@ export class SlotChecker {
     const nowMs = this.#conditions.now();
     const last = Math.max(...[...this.#started].filter((slot) => slot <= nowMs));
     for (const slot of this.#owed) if (slot > last) this.#owed.delete(slot);
+    // By a clock that is ahead, the pause may also cover a slot just after its end.
+    this.#seenMs = nowMs + this.#conditions.skewMs;
     this.#busyMs = Math.max(this.#busyMs, nowMs);
   }
 
