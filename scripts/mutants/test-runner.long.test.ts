@@ -1,5 +1,4 @@
-import { afterAll, expect } from "vitest";
-import { longTest } from "../suite/effort.ts";
+import { afterAll, expect, test } from "vitest";
 import { TestRunner } from "./test-runner.ts";
 
 const runner = new TestRunner();
@@ -13,17 +12,17 @@ const patch = {
   replace: "true",
 };
 
-longTest("a patch holds for one run, and for none before or after it", async () => {
+test("a patch holds for one run, and for none before or after it", async () => {
   expect(await runner.run([], files)).toEqual({ failed: undefined, passedCount: 2 });
   expect(await runner.run([patch], files)).toEqual({ failed: name, passedCount: 1 });
   expect(await runner.run([], files, name)).toEqual({ failed: undefined, passedCount: 1 });
 });
 
-longTest("the name of a test is no pattern", async () => {
+test("the name of a test is no pattern", async () => {
   expect(await runner.run([patch], files, ".*")).toEqual({ failed: undefined, passedCount: 0 });
 });
 
-longTest("code that cannot be loaded, or that kills its process, fails no test", async () => {
+test("code that cannot be loaded, or that kills its process, fails no test", async () => {
   for (const replace of ["(", 'true; } process.kill(process["pid"], "SIGKILL"); {']) {
     expect((await runner.run([patch], files)).failed).toBe(name);
     await expect(runner.run([{ ...patch, replace }], files)).rejects.toThrow("outside of any test");
