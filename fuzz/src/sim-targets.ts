@@ -1,6 +1,20 @@
 import { RaftError } from "@quorate/core";
-import { checkHistoryText, parseScenario, parseWholeScenario, ScenarioError } from "@quorate/sim";
+import {
+  checkHistoryText,
+  parseScenario,
+  parseWholeScenario,
+  ScenarioError,
+  simulationOf,
+} from "@quorate/sim";
 import { type Target, textTarget } from "./target.ts";
+
+const scriptedScenario = `level whole
+service forming
+plan leaseTtlsMs=[4000]
+plan options={"onLoss":"continue"}
+expect holds
+episode "roll" # a comment
+`;
 
 const histories = [
   `{"history": 1, "model": "kv"}
@@ -90,4 +104,9 @@ export const simTargets: readonly Target[] = [
     name: "parseWholeScenario",
     share: 0.02,
   }),
+  textTarget(
+    orMalformed((text) => simulationOf("forming").parse(text)),
+    [scriptedScenario],
+    { name: "parseScriptedScenario", share: 0.02 },
+  ),
 ];

@@ -27,6 +27,8 @@ export interface ScriptedSimulation {
   simulate(seed: number, writer?: Writer): Promise<ScriptedRun>;
   /** The smallest scenario in which `seed` still fails in the same way, or undefined if it does not fail. */
   shrink(seed: number): Promise<string | undefined>;
+  /** Reads a scenario without playing it. Throws `ScenarioError`. */
+  parse(text: string): unknown;
   /** Plays a scenario. Its `outcome` is the name of a failure, or "holds". Throws `ScenarioError`. */
   play(
     text: string,
@@ -70,6 +72,7 @@ export function scriptedSimulation<Plan extends ScriptedPlan>(
       const comments = [message.split("\n")[0] ?? "", `Found with seed ${seed}.`];
       return printScriptedScenario(script, { plan, expect }, comments);
     },
+    parse: (text) => parseScriptedScenario(script, text),
     async play(text, writer) {
       const { plan, expect } = parseScriptedScenario(script, text);
       const failure = await failureOf(plan, writer);
