@@ -105,6 +105,22 @@ describe("a lease that nobody holds", () => {
     expectOnTime(await leased.lifeMs(), 4000);
   });
 
+  test("ends on time although it was granted just after a short suspension", async () => {
+    const aheadMs = [0, 0, 0];
+    const leased = await Leased.for(8000, false, { aheadMs });
+    const { group } = leased;
+    const { store } = group.leader;
+    await group.run(100);
+    await group.done(store.revoke(lease));
+    // While a machine is suspended, only its time of day goes on.
+    aheadMs.fill(800);
+    leased.grantedAt = group.clock.now();
+    await group.done(store.grant(lease, 8000, { isHeld: false }));
+    await group.done(store.write({ kind: "put", key: "a", value: "", lease }));
+    expect(await leased.outage(3000, { aheadMs })).toBe(true);
+    expectOnTime(await leased.lifeMs(), 8000);
+  });
+
   test("ends amid restarts although it was granted when all times of day were ahead", async () => {
     const leased = await Leased.for(10_000, false, { aheadMs: [hourMs, hourMs, hourMs] });
     let count = 0;

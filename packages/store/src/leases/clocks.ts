@@ -74,6 +74,7 @@ export class Clocks {
     const { voters, votersOutgoing } = node.confState;
     const ids = [...voters, ...votersOutgoing];
     const askedAt = clock.now();
+    const ownWallMs = clock.wall() - askedAt;
     const answers: Answers = group.isSoleVoter
       ? new Map([[node.id, this.own()]])
       : await group.poll({ kind: "clocks", ids: [] }, (some) => ids.every((id) => some.has(id)));
@@ -83,14 +84,18 @@ export class Clocks {
       at,
       earlyWallMs: group.agreed((id) => wallOf(id) ?? 0) - at,
       lateWallMs: -group.agreed((id) => -(wallOf(id) ?? Number.MAX_SAFE_INTEGER)) - askedAt,
-      ownWallMs: clock.wall() - at,
+      ownWallMs,
       uptimesMs: new Map([...answers.values()].map(([, boot = 0, ms = 0]) => [boot, ms - at])),
     };
   }
 
   /** Returns the fields of a checkpoint that say when it was made, for the current moment. */
   stamp(): Omit<Checkpoint, "ageMs"> {
-    const wallMs = this.#group.clock.now() + (this.#reading?.lateWallMs ?? Infinity);
+    const { clock } = this.#group;
+    const { ownWallMs = 0, lateWallMs = Infinity } = this.#reading ?? {};
+    // The monotonic clock stands still while the machine is suspended. A stamp that is too early
+    // would shorten the lease, so the clock that has advanced more since the reading counts.
+    const wallMs = Math.max(clock.now(), clock.wall() - ownWallMs) + lateWallMs;
     const uptimeMs = this.#uptime?.ms() ?? 0;
     // These times are rounded up, because the voters' answers are rounded down.
     return { wallMs: whole(wallMs + 1), boot: this.#boot, uptimeMs: whole(Math.ceil(uptimeMs)) };
