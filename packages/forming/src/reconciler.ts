@@ -149,6 +149,8 @@ export class Reconciler<Query, Reply> {
     const { membership } = member;
     const { origin, id } = membership;
     for (const { address, member: fellow } of membersIn(view)) {
+      // An answer may be older than the connection, and from an address that the peer has left.
+      if (member.connected.includes(fellow.id)) continue;
       if (fellow.origin === origin) member.network.seenAt(fellow.id, address);
     }
     const other = (this.otherOrigin = otherIn(view, origin)?.member.origin);

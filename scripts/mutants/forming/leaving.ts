@@ -78,6 +78,14 @@ export const leavingMutants: readonly Mutant[] = [
     why: "Members that have all moved seek one another where they were.",
   },
   {
+    id: "F14-old-answer-overrides-connection",
+    rows: ["F14"],
+    property: "LIVE",
+    ...catchers,
+    patches: [patch("reconciler", "if (member.connected.includes(fellow.id)) continue;", "")],
+    why: "A member keeps a former address of a peer, and sends joiners there once that peer leads.",
+  },
+  {
     id: "F14-move-not-recorded",
     rows: ["F14"],
     property: "LIVE",

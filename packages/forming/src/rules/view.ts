@@ -105,9 +105,15 @@ export function membersIn(view: View): MemberAnnouncement[] {
   );
 }
 
-/** Returns a `Join` for each member in sight that has a leader, with the oldest group first. */
+/**
+ * Returns a `Join` for each member in sight that has a leader, with the oldest group first. Within a group,
+ * the leader's own word comes first, since other members may know a former address of it.
+ */
 export function joinsIn(view: View): Join[] {
+  const leads = ({ address, member }: MemberAnnouncement): number =>
+    Number(member.leader === address);
   return membersIn(view)
+    .toSorted((a, b) => leads(b) - leads(a))
     .flatMap(({ member: { leader: address, origin } }) =>
       address === undefined ? [] : [{ kind: "join", address, origin } as const],
     )

@@ -121,3 +121,26 @@ for (const how of ["new", "swapped"]) {
     },
   );
 }
+
+longTest(
+  "14: a joiner forgets the address from which a member has moved since it answered",
+  async () => {
+    const platform = await formed(3);
+    const mover = at(followersOf(platform), 0);
+    const changes = changesAt(platform.leader);
+    const addresses = platform.running.map(({ address }) => address);
+    const witness = platform.startOne();
+    // Discovery tells the witness and the mover nothing new of each other.
+    platform.dns.override = (asker) => (asker === witness.address ? addresses : []);
+    await platform.pass(1000, () => changes.length > 0);
+    witness.pause(2000);
+    platform.kill([mover], "power");
+    const moved = platform.restart(mover);
+    await platform.heal();
+    await platform.done(Promise.resolve(platform.leader.replica?.transferLeadership(moved.id)));
+    await platform.pass(3000);
+    platform.dns.override = () => [witness.address];
+    const fresh = platform.startOne();
+    expect(await platform.pass(2000, () => fresh.isReady)).toBe(true);
+  },
+);
