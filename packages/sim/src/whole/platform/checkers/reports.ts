@@ -16,6 +16,8 @@ interface Report {
   /** Without numbers and ids, so that it is the same for the same trouble. */
   readonly text: string;
   readonly atMs: number;
+  /** Whether the process was an instance that had yet to join, and so had no application. */
+  readonly isJoining: boolean;
 }
 
 /** L8: a process that is stuck says so, but not again and again, and not while all is well. */
@@ -39,7 +41,7 @@ export class ReportChecker {
     const conditions = this.#conditions;
     const atMs = conditions.now();
     const text = `${slot ?? ""} ${error.message.replaceAll(/\w*\d\w*/g, "")}`;
-    this.#reports.push({ process, text, atMs });
+    this.#reports.push({ process, text, atMs, isJoining });
     const same = this.#reports.filter(
       (other) => other.process === process && other.text === text && other.atMs > atMs - windowMs,
     );
@@ -59,7 +61,10 @@ export class ReportChecker {
   /** A process, or else any, has been stuck since `fromMs`, for long enough to know. */
   demand(process: string | undefined, fromMs: number, what: string): void {
     const isTold = this.#reports.some(
-      (report) => report.process === (process ?? report.process) && report.atMs >= fromMs - quietMs,
+      (report) =>
+        !report.isJoining &&
+        report.process === (process ?? report.process) &&
+        report.atMs >= fromMs - quietMs,
     );
     if (isTold) return;
     throw new WholeLivenessFailure("not-reported", `${process ?? "a process"} is not told ${what}`);
