@@ -1,4 +1,12 @@
-import { expected, isJoint, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import {
+  expected,
+  isJoint,
+  isMember,
+  type LogIndex,
+  type NodeId,
+  RaftError,
+  type Term,
+} from "@quorate/core";
 import {
   type Clock,
   type InnerHost,
@@ -70,6 +78,8 @@ export class Autopilot {
   readonly #released = new Map<NodeId, { isNotified: boolean }>();
   /** For each leaving member whose report waits for the end of a turn, the function that ends the wait. */
   readonly #held = new Map<NodeId, () => void>();
+  /** The members that the change in progress removes from the group. */
+  #removing: readonly NodeId[] = [];
   #roster: Roster;
   #checksum: number;
   #isCalm = false;
@@ -99,6 +109,7 @@ export class Autopilot {
     const { clock, node } = this.#deps;
     while (this.#scope.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
+      this.#removing = [];
       this.#answerHeld();
       const idleMs = isLarge(node.confState) ? largeMs : calmMs;
       const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : turnMs;
@@ -146,6 +157,10 @@ export class Autopilot {
     }
     const { commitIndex } = node;
     if (commitIndex < this.#startIndex) throw notLeading();
+    // A receipt would make a restarted instance ready under an id that it is about to lose.
+    if (!isLeaving && (this.#removing.includes(id) || !isMember(node.confState, id))) {
+      throw new RaftError("unavailable", `node ${id} is being removed from the group`);
+    }
     const roster = report.checksum === this.#checksum ? undefined : this.#roster;
     const release = this.#released.get(id);
     if (release !== undefined) release.isNotified = true;
@@ -177,6 +192,8 @@ export class Autopilot {
     const { voters, learners } = status.confState;
     const isSame = plan.voters.join() === voters.join() && plan.learners.join() === learners.join();
     if (isSame && leavers.length === 0) return false;
+    const staying = new Set([...plan.voters, ...plan.learners]);
+    this.#removing = [...voters, ...learners].filter((id) => !staying.has(id));
     // Even if the plan changes nothing, the call's success proves that a majority knows who the voters are.
     await replica.members.set(plan, { ifIndex: status.appliedIndex, timeoutMs });
     for (const { id } of leavers) this.#released.set(id, { isNotified: false });

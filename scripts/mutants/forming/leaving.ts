@@ -70,6 +70,14 @@ export const leavingMutants: readonly Mutant[] = [
     why: "When all stop in turn, only the last one can start the group again.",
   },
   {
+    id: "F12-ready-while-being-removed",
+    rows: ["F12"],
+    property: "AVAIL",
+    ...catchers,
+    patches: [patch("autopilot", "this.#removing.includes(id) || ", "")],
+    why: "An instance that restarts at once becomes ready, loses its id, and cannot serve for seconds.",
+  },
+  {
     id: "F14-addresses-only-from-log",
     rows: ["F14"],
     property: "LIVE",

@@ -87,6 +87,27 @@ longTest(
   },
 );
 
+longTest(
+  "12: an instance that restarts while it is being removed is ready only under its new id",
+  async () => {
+    const platform = await formed(4);
+    const { leader, running, voters, timeline } = platform;
+    const learner = at(
+      running.filter(({ isVoter }) => !isVoter),
+      0,
+    );
+    await platform.stop([learner]);
+    // The leader proposes the removal, which cannot be committed for a while.
+    for (const { computer } of voters) computer.diskStuckUntil = timeline.now + 800_000;
+    await platform.pass(400);
+    const back = platform.restart(learner);
+    await platform.ready([back]);
+    const { id } = back;
+    await platform.pass(1000);
+    expect([id, leader.status.confState.learners]).toEqual([5, [5]]);
+  },
+);
+
 longTest("13: where folders last, all stop in turn, and the last need not return", async () => {
   const platform = await formed(3, { options: { dataDirLasts: true } });
   const all = platform.running;
