@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
 import type { FrameFate, Link, NetworkDeps } from "./network-deps.ts";
+import type { Identity } from "./route.ts";
 import { type Life, Timeline } from "./timeline.ts";
 
 /** Three nodes, with everything that they were told, and the fates of the frames that they send. */
@@ -36,9 +37,14 @@ class Bench {
   }
 
   /** Starts a node; without `peers`, it knows all nodes. */
-  async start(id: NodeId, incarnation = id, peers?: readonly Peer[]): Promise<void> {
+  async start(
+    id: NodeId,
+    incarnation = id,
+    peers?: readonly Peer[],
+    identity?: Identity,
+  ): Promise<void> {
     const life: Life = { node: id, isAlive: true, isPaused: false };
-    const network = this.network.network(life);
+    const network = this.network.network(life, identity);
     if (peers !== undefined) network.setPeers(peers);
     this.lives.set(id, life);
     this.networks.set(id, network);
@@ -270,4 +276,32 @@ test("a name that takes longer than an attempt to connect is found by the next",
   expect(await bench.pass(900)).toEqual([]);
   expect(bench.seen).toContain("lookup-given-up 1>2");
   expect((await bench.pass(200)).toSorted()).toEqual(["1: connected 2", "2: connected 1"]);
+});
+
+/** Starts the replica 7 on computer 1, which looks for the replica 8 at `address`, and that one on computer 2. */
+async function withAddresses(address: string): Promise<Bench> {
+  const bench = new Bench();
+  await bench.start(1, 1, [{ id: 8, address, incarnation: undefined }], {
+    id: 7,
+    address: "a",
+    clusterId: "",
+  });
+  await bench.start(2, 2, [], { id: 8, address: "b", clusterId: "" });
+  return bench;
+}
+
+test("replicas with addresses meet only where one looks for the other, and go by their node ids", async () => {
+  expect(await (await withAddresses("c")).pass(500)).toEqual([]);
+  const bench = await withAddresses("b");
+  expect(await bench.pass(500)).toEqual(["1: connected 8", "2: connected 7"]);
+  expect([bench.send(1, 2, 5), bench.send(1, 8, 6)]).toEqual([false, true]);
+  expect(await bench.pass(500)).toEqual(["2: 6 from 7"]);
+});
+
+test("a stranger at the former address of a peer does not end the connection to that peer", async () => {
+  const bench = await withAddresses("c");
+  bench.networks.get(2)?.setPeers([{ id: 7, address: "a", incarnation: undefined }]);
+  expect(await bench.pass(500)).toContain("1: connected 8");
+  await bench.start(3, 3, [], { id: 8, address: "c", clusterId: "" });
+  expect(await bench.pass(500)).toEqual([]);
 });
