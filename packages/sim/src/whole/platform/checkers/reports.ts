@@ -50,6 +50,8 @@ export class ReportChecker {
     }
     // An instance that starts may say what it waits for, or that it has founded a group.
     if (isJoining || (atMs > recoveryMs && atMs <= conditions.startedMs)) return;
+    // A process of a new version says so if a slow deploy leaves it outvoted.
+    if (conditions.versions.length > 1 && error.reason.includes("finish the deploy")) return;
     if (conditions.hadStrangers && error.code === "wrong_identity") return;
     const fromMs = Math.max(conditions.startedMs + 1, atMs - aftermathMs);
     const hasCause =

@@ -107,4 +107,5 @@ export const longOutages: ReadonlySet<EpisodeName> = new Set([
   "pause",
   "split",
   "faulty-computers",
+  "hopeless-task",
 ]);

@@ -1,7 +1,7 @@
 // Episodes in which processes, calls or disks are slow.
 import type { Platform } from "../platform.ts";
 import { deploy } from "./deploys.ts";
-import { leadersOf, revive, victimOf } from "./steps.ts";
+import { leadersOf, victimOf } from "./steps.ts";
 
 /** Blocks the event loop of one process after another for a second. */
 export async function blockLoops(platform: Platform): Promise<void> {
@@ -20,7 +20,8 @@ export async function blockEachLeader(platform: Platform): Promise<void> {
   const leaders = leadersOf(platform);
   platform.taskBlockMs = 6000;
   await platform.stop(leaders);
-  await revive(platform, leaders);
+  // An instance may be unable to join until the task ends, since that can block the leader of the group.
+  for (const process of leaders) platform.restart(process);
   await platform.pass(20_000 * (running.length + 1));
   platform.checkers.reports.demand(undefined, fromMs, "that its task loses the lead each time");
   platform.taskBlockMs = plan.taskBlockMs;
