@@ -230,8 +230,8 @@ export class Reconciler<Query, Reply> {
     if (question.kind === "look") return undefined;
     if (question.kind === "join") return admit(parts, question);
     // Local work, such as withdrawing from the last proposal, ends soon. An attempt of this instance is not
-    // awaited, since it may itself be waiting for the asker.
-    if (!this.#isAttempting) await this.idle();
+    // awaited, since it may itself be waiting for the asker. More work may begin during any wait.
+    while (this.#work !== undefined && !this.#isAttempting) await this.idle();
     if (this.#work !== undefined || !parts.isRunning()) {
       return new RaftError("unavailable", "it is busy");
     }

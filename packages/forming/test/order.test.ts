@@ -33,27 +33,32 @@ test("a founder stays bound if an older announcement of its proposer arrives lat
 });
 
 // Otherwise two founders can take turns in withdrawing just as the next proposal comes, for ever.
-test("a founder that is writing its state does not refuse a proposal for that", async () => {
-  const world = new World();
-  const { address, disk } = at(world.add(1), 0);
-  await world.run(100);
-  const put = (question: Question) =>
-    world.put(address, encodeMessage(question)).then(decodeAnswer);
-  const { card: own } = await world.done(put({ kind: "look", card: proposer }));
-  world.split([proposer.address]);
-  await world.run(1000);
-  const propose = (origin: string) =>
-    put({
-      kind: "found",
-      card: { ...proposer, accepted: origin },
-      founding: { origin, founders: [proposer, own] },
+test.each(["is writing", "is about to write"])(
+  "a founder that %s its state does not refuse a proposal for that",
+  async (when) => {
+    const world = new World();
+    const { address, disk } = at(world.add(1), 0);
+    await world.run(100);
+    const put = (question: Question) =>
+      world.put(address, encodeMessage(question)).then(decodeAnswer);
+    const { card: own } = await world.done(put({ kind: "look", card: proposer }));
+    world.split([proposer.address]);
+    await world.run(1000);
+    const propose = (origin: string) =>
+      put({
+        kind: "found",
+        card: { ...proposer, accepted: origin },
+        founding: { origin, founders: [proposer, own] },
+      });
+    const writing = new Promise<void>((resolve) => {
+      disk.intercept = (): undefined => {
+        resolve();
+      };
     });
-  const writing = new Promise<void>((resolve) => {
-    disk.intercept = (): undefined => {
-      resolve();
-    };
-  });
-  const answers = [propose("a".repeat(32)), writing.then(() => propose("b".repeat(32)))] as const;
-  const [, next] = await world.done(Promise.all(answers));
-  expect([next.refusal, next.card.accepted]).toEqual([undefined, "b".repeat(32)]);
-});
+    const first = propose("a".repeat(32));
+    const second = () => propose("b".repeat(32));
+    const answers = [first, when === "is writing" ? writing.then(second) : second()] as const;
+    const [, next] = await world.done(Promise.all(answers));
+    expect([next.refusal, next.card.accepted]).toEqual([undefined, "b".repeat(32)]);
+  },
+);

@@ -107,7 +107,13 @@ export const foundingMutants: readonly Mutant[] = [
     property: "LIVE",
     level: "unit",
     tests: ["packages/forming/test/order.test.ts"],
-    patches: [patch("reconciler", "if (!this.#isAttempting) await this.idle();", "")],
+    patches: [
+      patch(
+        "reconciler",
+        "while (this.#work !== undefined && !this.#isAttempting) await this.idle();",
+        "",
+      ),
+    ],
     why: "Founders that are withdrawing refuse each new proposal, so that no group is founded.",
   },
   {
