@@ -227,6 +227,18 @@ test.each([
   expect(finish(node)).toMatchObject([{ kind: "timeout-now", to: 2, term: 1 }]);
 });
 
+test("a leader that is removed prefers a successor that has confirmed the change", () => {
+  const node = leader(confStateOf([1, 2, 3, 4]));
+  node.proposeChange(removeSelf);
+  finish(node);
+  for (const from of [2, 3, 4]) acknowledge(node, from, 2);
+  finish(node);
+  for (const from of [3, 4]) {
+    node.step({ kind: "heartbeat-response", from, to: 1, term: 1, readRound: 1 });
+  }
+  expect(finish(node)).toMatchObject([{ kind: "timeout-now", to: 3 }]);
+});
+
 test("a leader removed from a group of two steps down once the other knows", () => {
   const two = confStateOf([1, 2]);
   const node = leader(two);

@@ -120,9 +120,13 @@ export function retireIfTold(state: RaftState, leader: Leader): void {
       : undefined;
   });
   if (told !== "won") return;
-  const successor = [...peers].find(([id, { progress }]) => {
+  const upToDate = [...peers].filter(([id, { progress }]) => {
     return isVoter(state.voters, id) && progress.matchIndex === state.log.lastIndex;
   });
+  // A voter whose disk is still busy with the change has not applied it, and would refuse to campaign.
+  const successor =
+    upToDate.find(([id, peer]) => knowsOfRetirement(retirement.toldRounds.get(id), peer)) ??
+    upToDate[0];
   const { id: from, term } = state;
   becomeFollower(state, term, none, "removed");
   // A voter that has the whole log need not wait for its election timer (thesis §3.10).
