@@ -121,6 +121,18 @@ describe("a lease that nobody holds", () => {
     expectOnTime(await leased.lifeMs(), 8000);
   });
 
+  test("ends on time although the leader died right after the grant", async () => {
+    const leased = await Leased.for(hourMs, false);
+    const { group } = leased;
+    const [{ store }] = group.followers;
+    const { id } = group.leader;
+    const other = "00000000000000bb";
+    await group.done(store.grant(other, hourMs, { isHeld: false }).then(() => group.kill(id)));
+    await group.run(8000);
+    await group.done(store.write({ kind: "put", key: "a", value: "", lease: other }));
+    expect(await leased.outage(2 * hourMs)).toBe(false);
+  });
+
   test("ends amid restarts although it was granted when all times of day were ahead", async () => {
     const leased = await Leased.for(10_000, false, { aheadMs: [hourMs, hourMs, hourMs] });
     let count = 0;

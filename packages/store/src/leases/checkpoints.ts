@@ -1,4 +1,4 @@
-import { expected, none, type Term } from "@quorate/core";
+import { expected, isTransient, none, type Term } from "@quorate/core";
 import { routinely, type Scope, type Timer } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import type { Group } from "../group/group.ts";
@@ -20,6 +20,8 @@ const unrenewedMs = 60_000;
  * leases.
  */
 const sweepMs = 1000;
+/** How often the mark of an unheld lease is proposed before it is given up. */
+const markAttemptCount = 3;
 /** How many checkpoints share an entry. */
 const batchCount = 256;
 /** How many new leases may wait for a checkpoint. Further leases wait for the next sweep. */
@@ -127,8 +129,8 @@ export class Checkpoints {
 
   /**
    * Records in the log that nobody holds the lease `id`. The grant itself cannot say so, because a
-   * repeated grant must have the same bytes in every format. If the mark is lost, the lease is
-   * treated as held.
+   * repeated grant must have the same bytes in every format. If all attempts to record the mark
+   * fail, the lease is treated as held.
    *
    * Resolves once the mark is proposed, so the mark precedes the caller's next write in the log.
    */
@@ -333,8 +335,30 @@ export class Checkpoints {
         .flatMap((id) => times.get(id) ?? [])
         .filter((one) => one.proof === undefined && one.proposedCount === 0);
       for (const timing of timings) this.#new.delete(timing);
-      const marks = ids.map((id): Step => ({ kind: "unheld", id }));
-      this.#propose([...this.#stepsFor(timings, term), ...marks]).catch(expected);
+      this.#proposeMarks(ids, this.#stepsFor(timings, term), markAttemptCount).catch(expected);
+    }
+  }
+
+  /**
+   * Proposes `checkpoints` and the marks of `ids`, and repeats the marks if a change of leader
+   * loses them.
+   */
+  async #proposeMarks(
+    ids: readonly LeaseId[],
+    checkpoints: readonly Step[],
+    attemptCount: number,
+  ): Promise<void> {
+    const { group, times } = this.#parts;
+    const serials = ids.map((id) => times.get(id)?.serial);
+    try {
+      await this.#propose([...checkpoints, ...ids.map((id): Step => ({ kind: "unheld", id }))]);
+    } catch (error) {
+      if (attemptCount === 1 || !isTransient(error) || group.end !== undefined) throw error;
+      // The id of a lease that has ended meanwhile may have been granted again, to a holder.
+      const left = ids.filter(
+        (id, place) => serials[place] === undefined || serials[place] === times.get(id)?.serial,
+      );
+      if (left.length > 0) await this.#proposeMarks(left, [], attemptCount - 1);
     }
   }
 
