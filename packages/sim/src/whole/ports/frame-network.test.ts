@@ -278,7 +278,10 @@ test("a name that takes longer than an attempt to connect is found by the next",
   expect((await bench.pass(200)).toSorted()).toEqual(["1: connected 2", "2: connected 1"]);
 });
 
-/** Starts the replica 7 on computer 1, which looks for the replica 8 at `address`, and that one on computer 2. */
+/**
+ * Starts the replica 7 on computer 1, which looks for the replica 8 at `address`, and that one on
+ * computer 2.
+ */
 async function withAddresses(address: string): Promise<Bench> {
   const bench = new Bench();
   await bench.start(1, 1, [{ id: 8, address, incarnation: undefined }], {

@@ -61,7 +61,8 @@ export async function turmoil(platform: Platform): Promise<void> {
   const replaceEnded = (): void => {
     for (const process of new Set(touched.splice(0))) {
       if (process.life.isAlive) touched.push(process);
-      else if (process.has("left") && process.isReady && !process.isVoter) replace(platform, process);
+      else if (process.has("left") && process.isReady && !process.isVoter)
+        replace(platform, process);
       else platform.restart(process);
     }
   };

@@ -5,11 +5,14 @@ import { drawPlatformPlan } from "../../plan/platform-plan.ts";
 import { platformSimulation, runPlatform } from "./simulate.ts";
 
 describe.each([
-  ["deploys", "fixed", [3, 10, 23, 31, 33, 37, 40, 42, 49, 52, 55, 60, 97, 99, 103, 104, 105]],
+  ["deploys", "fixed", [23, 31, 48, 49, 60, 97, 99, 103, 104, 110, 112, 205, 209, 222, 247, 253]],
   [
     "forming",
     "forming",
-    [116, 118, 121, 130, 132, 135, 137, 141, 146, 147, 149, 153, 156, 160, 162, 163, 164],
+    [
+      12, 51, 57, 58, 64, 84, 118, 130, 135, 146, 147, 175, 219, 220, 225, 229, 276, 284, 292, 297,
+      309, 323,
+    ],
   ],
 ] as const)("the service %s", (service, membership, varied) => {
   test("runs a plan in the same way each time", async () => {
