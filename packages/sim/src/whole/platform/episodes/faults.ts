@@ -61,9 +61,9 @@ export async function turmoil(platform: Platform): Promise<void> {
   const replaceEnded = (): void => {
     for (const process of new Set(touched.splice(0))) {
       if (process.life.isAlive) touched.push(process);
-      else if (process.has("left") && process.isReady && !process.isVoter)
+      else if (process.has("left") && process.isReady && !process.isVoter) {
         replace(platform, process);
-      else platform.restart(process);
+      } else platform.restart(process);
     }
   };
   // Empty instances that reach no member may found a group of their own.
