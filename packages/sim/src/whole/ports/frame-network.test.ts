@@ -293,7 +293,7 @@ async function withAddresses(address: string): Promise<Bench> {
   return bench;
 }
 
-test("replicas with addresses meet only where one looks for the other, and go by their node ids", async () => {
+test("replicas meet only at an address that one of them knows, and go by their node ids", async () => {
   expect(await (await withAddresses("c")).pass(500)).toEqual([]);
   const bench = await withAddresses("b");
   expect(await bench.pass(500)).toEqual(["1: connected 8", "2: connected 7"]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { longTest } from "../../../../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../../../../scripts/suite/effort.ts";
 import { seedsFor } from "../../../../test/seeds.ts";
-import { drawPlatformPlan } from "../../plan/platform-plan.ts";
+import { calmPlatformPlan, drawPlatformPlan } from "../../plan/platform-plan.ts";
 import { platformSimulation, runPlatform } from "./simulate.ts";
 
 describe.each([
@@ -16,7 +16,8 @@ describe.each([
   ],
 ] as const)("the service %s", (service, membership, varied) => {
   test("runs a plan in the same way each time", async () => {
-    const plan = { ...drawPlatformPlan(5, membership), episodes: ["roll"] } as const;
+    const small = { ...calmPlatformPlan(membership), writesKeys: true, tickMs: 200 } as const;
+    const plan = { ...sized(small, drawPlatformPlan(5, membership)), episodes: ["roll"] } as const;
     expect((await runPlatform(plan)).hash).toBe((await runPlatform(plan)).hash);
   });
 
