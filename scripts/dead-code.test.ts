@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { checkDeadCode } from "./dead-code.ts";
+import { checkDeadCode, checkOnlyTested } from "./dead-code.ts";
 import { root } from "./tree.ts";
 
 const alive = {
@@ -24,14 +24,15 @@ const dead = {
   "packages/core/src/only-tested.ts": "",
 };
 
-test("checkDeadCode refuses files that nothing reaches, and source that only tests reach", async () => {
+test("the checks refuse files that nothing reaches, and source that only tests reach", async () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-dead-code-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   for (const [path, text] of Object.entries({ ...alive, ...dead })) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
   }
-  const { ok, details } = await checkDeadCode(folder);
+  const verdicts = [await checkDeadCode(folder), await checkOnlyTested(folder)];
+  const details = verdicts.map((verdict) => verdict.details).join("\n");
   expect(new Set(details.match(/^packages\/\S+\.ts/gm))).toEqual(new Set(Object.keys(dead)));
-  expect(ok).toBe(false);
+  expect(verdicts.map(({ ok }) => ok)).toEqual([false, false]);
 });
