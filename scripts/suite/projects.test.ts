@@ -19,6 +19,7 @@ test.each([
   ["useCrc32c(native)", true],
   ['process.kill(process.pid, "SIGUSR2")', true],
   ["new CopyMeter()", true],
+  ["expect(vi.getTimerCount()).toBe(0)", true],
   ['import { Session } from "node:inspector/promises"', true],
   ['process.kill(child.pid, "SIGKILL")', false],
   ['vi.spyOn(dns, "lookup")', false],

@@ -75,11 +75,12 @@ export function pathNamed(word: string): string | undefined {
 }
 
 const processWide = /\bvi\.(mock|doMock)\(|\buseCrc32c\(|\bprocess\.(emit\(|kill\(process\.pid,)/;
-const measuring = /\bnew \w+Meter\(|\bcoreAllocations\(|"node:inspector/;
+const measuring = /\bnew \w+Meter\(|\bcoreAllocations\(|\bvi\.getTimerCount\(|"node:inspector/;
 
 /**
  * Whether the test file with this text must not share a process with others: it replaces a module, registers
- * something for the whole process, signals it, or measures it.
+ * something for the whole process, signals it, or measures it. Counting fake timers measures the process too,
+ * since a timer that an earlier file has left behind may fire and set another.
  */
 export function needsOwnProcess(text: string): boolean {
   return processWide.test(text) || measuring.test(text);
