@@ -68,6 +68,11 @@ export class Checkpoints {
   readonly #slicer: TimeSlicer;
   readonly #new = new Set<Timing>();
   readonly #unheld: LeaseId[] = [];
+  /**
+   * For each lease whose mark may have to be repeated, the serial of the grant that is meant. The
+   * serial is undefined until this member has applied that grant.
+   */
+  readonly #markedSerials = new Map<LeaseId, number | undefined>();
   /** The proposals of this class that have not settled yet. */
   readonly #proposals = new Set<Promise<void>>();
   /**
@@ -121,8 +126,11 @@ export class Checkpoints {
 
   /** Call this when a lease was granted or amended. */
   onLease(id: LeaseId): void {
-    const timing = this.#term === none ? undefined : this.#parts.times.get(id);
-    if (timing === undefined) return;
+    const timing = this.#parts.times.get(id);
+    if (this.#markedSerials.has(id)) {
+      this.#markedSerials.set(id, this.#markedSerials.get(id) ?? timing?.serial);
+    }
+    if (timing === undefined || this.#term === none) return;
     if (awaitsFirst(timing) && this.#new.size < newCountMax) this.#new.add(timing);
     if (this.#timer === undefined || this.#new.size > 0) this.#plan();
   }
@@ -137,6 +145,7 @@ export class Checkpoints {
   async markUnheld(id: LeaseId): Promise<void> {
     if (this.#parts.machine.format < 3) return;
     this.#unheld.push(id);
+    this.#markedSerials.set(id, this.#parts.times.get(id)?.serial);
     await (this.#marking ??= this.#mark());
   }
 
@@ -335,7 +344,7 @@ export class Checkpoints {
         .flatMap((id) => times.get(id) ?? [])
         .filter((one) => one.proof === undefined && one.proposedCount === 0);
       for (const timing of timings) this.#new.delete(timing);
-      this.#proposeMarks(ids, this.#stepsFor(timings, term), markAttemptCount).catch(expected);
+      this.#proposeMarks(ids, this.#stepsFor(timings, term)).catch(expected);
     }
   }
 
@@ -343,23 +352,37 @@ export class Checkpoints {
    * Proposes `checkpoints` and the marks of `ids`, and repeats the marks if a change of leader
    * loses them.
    */
-  async #proposeMarks(
-    ids: readonly LeaseId[],
-    checkpoints: readonly Step[],
-    attemptCount: number,
-  ): Promise<void> {
-    const { group, times } = this.#parts;
-    const serials = ids.map((id) => times.get(id)?.serial);
+  async #proposeMarks(ids: readonly LeaseId[], checkpoints: readonly Step[]): Promise<void> {
+    const { group } = this.#parts;
     try {
-      await this.#propose([...checkpoints, ...ids.map((id): Step => ({ kind: "unheld", id }))]);
-    } catch (error) {
-      if (attemptCount === 1 || !isTransient(error) || group.end !== undefined) throw error;
-      // The id of a lease that has ended meanwhile may have been granted again, to a holder.
-      const left = ids.filter(
-        (id, place) => serials[place] === undefined || serials[place] === times.get(id)?.serial,
-      );
-      if (left.length > 0) await this.#proposeMarks(left, [], attemptCount - 1);
+      for (let attempt = 1; ; attempt++) {
+        try {
+          const steps =
+            attempt === 1 ? [...checkpoints, ...ids.map(markOf)] : await this.#marksToRepeat(ids);
+          if (steps.length > 0) await this.#propose(steps);
+          return;
+        } catch (error) {
+          const mayRepeat = attempt < markAttemptCount && group.end === undefined;
+          if (!mayRepeat || !isTransient(error)) throw error;
+        }
+      }
+    } finally {
+      for (const id of ids) this.#markedSerials.delete(id);
     }
+  }
+
+  /**
+   * Returns the marks of those leases among `ids` that are still of the grant that was meant. A mark
+   * names only an id, which may have been revoked meanwhile and granted again, to a holder.
+   */
+  async #marksToRepeat(ids: readonly LeaseId[]): Promise<Step[]> {
+    const { group, times } = this.#parts;
+    await group.catchUp();
+    const isMeant = (id: LeaseId): boolean => {
+      const timing = times.get(id);
+      return timing !== undefined && timing.serial === this.#markedSerials.get(id);
+    };
+    return ids.filter(isMeant).map(markOf);
   }
 
   /** Builds checkpoint steps for the current moment. The caller must propose them at once. */
@@ -382,6 +405,10 @@ export class Checkpoints {
     this.#proposals.add(proposal);
     await proposal.finally(() => this.#proposals.delete(proposal));
   }
+}
+
+function markOf(id: LeaseId): Step {
+  return { kind: "unheld", id };
 }
 
 function isWorthIt({ isUnheld, ttlMs }: Timing): boolean {
