@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Host } from "../src/index.ts";
 import { Cluster, found, Words, words } from "./cluster.ts";
@@ -81,6 +81,20 @@ longTest("a host that returns leads again, and a transfer by the program stays",
   await cluster.done(led.transferLeadership(2));
   await cluster.run(30_000);
   expect(cluster.leaderCounts).toEqual([1, 3, 2]);
+});
+
+test("a call that has added a host does not say that it had no effect", async () => {
+  const cluster = await Cluster.start(3);
+  await cluster.run(5000);
+  await cluster.start(4);
+  const { members } = cluster.node(1).inspector.catalog as Replica<unknown, unknown>;
+  const change = members.change.bind(members);
+  vi.spyOn(members, "change").mockImplementation((wish, options) =>
+    change(wish, options).finally(() => cluster.hub.isolate(1)),
+  );
+  const added = cluster.node(1).members.add({ id: 4, address: "" }, { timeoutMs: 10_000 });
+  await expect(cluster.done(added)).rejects.toMatchObject({ outcome: "unknown" });
+  expect(cluster.node(2).status().hosts).toHaveLength(4);
 });
 
 longTest("a plain state machine gets no entry twice when its copy returns", async () => {

@@ -104,9 +104,11 @@ export class Members implements HostMembers {
       const wish = wishFor(members.list());
       try {
         await members.change(wish, call.left);
+        call.mayHaveApplied = true;
         return;
       } catch (error) {
-        const { code, reason } = expected(error);
+        const { code, reason, outcome } = expected(error);
+        if (outcome === "unknown") call.mayHaveApplied = true;
         // The planner promotes a host that is alive, which displaces an `add` that has not heard it yet.
         const mayCatchUp = code === "catch_up_failed" && call.left.timeoutMs > electionMs;
         if (!passing.has(code) && !mayCatchUp) throw error;
