@@ -19,7 +19,7 @@ import { describeCall, describeEvent } from "../world/describe.ts";
 import { countEnding, countEvent } from "../world/events.ts";
 import { probeClient, probeNumberWhere } from "../world/probe-call.ts";
 import type { ClusterContext } from "./context.ts";
-import { GroupChecker } from "./group-checker.ts";
+import { GroupChecker } from "../checkers/group-checker.ts";
 import { RemovalChecker } from "./removal-checker.ts";
 
 /** A copy of a group, as its host has it open. */

@@ -1,8 +1,8 @@
 import type { ConfState, LogIndex, NodeId, Term } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
-import { FrameChecker } from "../checkers/frame-checker.ts";
-import { GroupShadow } from "../checkers/group-shadow.ts";
+import { FrameChecker } from "./frame-checker.ts";
+import { GroupShadow } from "./group-shadow.ts";
 
 /** Checks one group by its frames, and by the statuses of its copies. */
 export class GroupChecker {
