@@ -75,8 +75,11 @@ test("Client asks once who is ready, for all calls that come together", async ()
   );
   const c = client(await Promise.all(servers));
   const count = sized(20, 300);
-  const found = await Promise.all(Array.from({ length: count }, () => c.get(key)));
-  expect(found).toHaveLength(count);
+  // A call that takes long is hedged, for which the client rightly asks the other nodes again.
+  await withStoppedClock(async () => {
+    const found = await Promise.all(Array.from({ length: count }, () => c.get(key)));
+    expect(found).toHaveLength(count);
+  });
   expect(asked.filter((url) => url === "/readyz").length).toBeLessThanOrEqual(3);
 });
 
