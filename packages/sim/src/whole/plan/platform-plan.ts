@@ -137,6 +137,8 @@ export interface PlatformPlan {
   readonly drains: boolean;
   /** Whether each process writes a new key every few seconds. */
   readonly writesKeys: boolean;
+  /** Whether all processes update one list, call one rate limit, and keep a mirror of both. */
+  readonly sharesState: boolean;
   readonly jobs: readonly JobPlan[];
   /** For how long the task of the leader blocks the event loop when it begins; undefined for no task. */
   readonly taskBlockMs: number | undefined;
@@ -187,6 +189,7 @@ export function calmPlatformPlan(membership: Membership): PlatformPlan {
     options: {},
     drains: true,
     writesKeys: false,
+    sharesState: false,
     jobs: [],
     taskBlockMs: undefined,
     takesLocks: false,
@@ -229,6 +232,7 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
     }),
     drains: flag,
     writesKeys: flag,
+    sharesState: flag,
     jobs: listOf(
       objectOf<JobPlan>({
         name: text,
@@ -287,6 +291,7 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     rests: draw.chance(isFixed ? 800 : 500),
     episodes,
     hasOperator: draw.chance(300),
+    sharesState: draw.chance(300),
   };
 }
 

@@ -13,9 +13,11 @@ import type { SlotChecker } from "./checkers/slots.ts";
 import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { wallStartMs } from "./ports/machine.ts";
+import { shareState } from "./shared-state.ts";
 
 /** What an application knows of its process. */
 interface ApplicationDeps {
+  readonly number: number;
   readonly name: string;
   readonly life: Life;
   readonly setup: Setup;
@@ -56,10 +58,11 @@ export class Application {
     this.#world = world;
     this.#process = process;
     this.store = store;
-    const { writesKeys, taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
+    const { writesKeys, sharesState, taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
     if (taskBlockMs !== undefined) this.#spawn(this.#lead());
     if (writesKeys) this.#spawn(this.#writeKeys());
+    if (sharesState) this.#spawn(this.#shareState());
     if (takesLocks) this.#spawn(this.#takeLocks());
     for (const ttlMs of leaseTtlsMs) this.#spawn(this.#holdLeases(ttlMs));
     if (keyTtlMs !== undefined) this.#spawn(this.#putKey(keyTtlMs));
@@ -91,6 +94,16 @@ export class Application {
       }
       await this.#sleep(process.draw.between(1, 6000));
     }
+  }
+
+  #shareState(): Promise<void> {
+    return shareState({
+      world: this.#world,
+      store: this.store,
+      process: this.#process,
+      isClosing: () => this.#isClosing,
+      sleep: (ms) => this.#sleep(ms),
+    });
   }
 
   #schedule(job: JobPlan, checker: SlotChecker): void {

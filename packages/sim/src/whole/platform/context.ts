@@ -30,6 +30,8 @@ const eventKinds = [
   "lock-lost",
   "lease-lost",
   "store-expire",
+  "store-rate-limited",
+  "mirror-changed",
   "warned",
 ] as const;
 

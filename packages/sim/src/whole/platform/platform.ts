@@ -12,7 +12,7 @@ import type { PlatformPlan } from "../plan/platform-plan.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
 import type { Link } from "../ports/network-deps.ts";
 import { scatter } from "../ports/scatter.ts";
-import { usPerMs } from "../ports/timeline.ts";
+import { type Life, usPerMs } from "../ports/timeline.ts";
 import { ScriptedWorld, type Writer } from "../scripted/world.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import type { FaultWorld } from "../world/perform-fault.ts";
@@ -232,6 +232,10 @@ export class Platform
 
   // Processes and faults call the following methods.
 
+  override worked(life: Life): void {
+    this.#computers.get(life.node)?.process?.checkReplica("if-changed");
+  }
+
   host(id: NodeId): AppComputer {
     const computer = this.#computers.get(id);
     assert(computer !== undefined, `there is a computer ${id}`);
@@ -276,6 +280,7 @@ export class Platform
     this.#outages.review();
     this.#deaths.review();
     this.checkers.check();
+    for (const process of this.running) process.checkReplica("always");
     this.later(checkMs, () => this.#checkProgress());
   }
 
@@ -300,7 +305,7 @@ export class Platform
       isNarrow: () => false,
       sent: ({ from }, frame) => {
         this.trace.mix(frame.payload.length);
-        this.check(() => this.host(from).process?.group.frames.sent(frame));
+        this.check(() => this.host(from).process?.group.replicas.frames.sent(frame));
       },
       happened() {},
     });

@@ -7,33 +7,22 @@ import {
 } from "@quorate/coordinate";
 import type { NodeId, RaftError } from "@quorate/core";
 import { Instance } from "@quorate/forming";
-import {
-  type Disk,
-  type FormingEvent,
-  openReplica,
-  type Replica,
-  type StateMachine,
-} from "@quorate/runtime";
+import { type Disk, type FormingEvent, openReplica, type Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import type { Draw } from "../../engine/draw.ts";
-import { digestOf } from "../checkers/one-log.ts";
 import type { Boot } from "../computers/computer.ts";
-import { textOf } from "../store/checkers/call.ts";
 import { platformOf } from "../store/clients/platform.ts";
-import type { Group } from "./checkers/origins.ts";
+import { CheckedMember, type MemberOwner } from "./checked-member.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { SimulatedEndpoint } from "./ports/endpoint.ts";
 import { Relay, type Server } from "./relay.ts";
 
 /** The process that opens a store, and receives what the library reports. */
-interface StoreOwner extends Omit<Boot, "diskDeps"> {
+interface StoreOwner extends Omit<Boot, "diskDeps">, MemberOwner {
   readonly number: number;
-  readonly name: string;
   readonly setup: Setup;
   readonly draw: Draw;
-  readonly group: Group;
   readonly disk: Disk | undefined;
-  readonly endings: Set<() => void>;
   onQuestion(): void;
   onOpened(origin: string, id: NodeId, incarnation: Uint8Array): void;
   onForming(event: FormingEvent): void;
@@ -52,6 +41,8 @@ export class ProcessStore {
   readonly opened: Promise<OpenStore>;
   /** Undefined unless the group forms itself. */
   instance: Instance<KvQuery, KvAnswer> | undefined;
+  /** The member with its checkers. Undefined in a client. */
+  checked: CheckedMember | undefined;
   /** The member as clients call it. Undefined until the store is open, and in a client. */
   server: Server | undefined;
   /** The activities that have not ended, each of which would keep a real process alive. */
@@ -78,13 +69,13 @@ export class ProcessStore {
       },
       warn: (error) => owner.onWarning(error),
     };
-    if (disk === undefined) return { store: this.#front(platform, undefined) };
+    if (disk === undefined) return { store: this.#front(platform) };
     return assembleStore(
       {
         platform,
         applicationId: owner.number,
         uptime: world.plan.hasUptime ? setup.machine.uptime : undefined,
-        front: (assembled, member) => this.#front(assembled, member),
+        front: (assembled) => this.#front(assembled),
       },
       async (program, member) => ({ replica: await this.#start(program, member, disk) }),
     );
@@ -100,10 +91,11 @@ export class ProcessStore {
     const { life, clock, random, setup } = owner;
     const { clusterId, newestFormat } = setup;
     const older = newestFormat && { format: () => ({ used: 1, newest: newestFormat }) };
+    const checked = (this.checked = new CheckedMember(world, owner, member));
     const options = {
       ...program,
-      stateMachine: this.#checked(program.stateMachine, member),
-      companion: { ...program.companion, ...older },
+      stateMachine: checked.stateMachine(program.stateMachine),
+      companion: { ...checked.companion(program.companion), ...older },
       clusterId,
       disk,
       clock,
@@ -138,8 +130,7 @@ export class ProcessStore {
   }
 
   /** Makes the `Store` of the application, whose calls may be slow and whose activities are counted. */
-  #front(platform: StorePlatform, raw: StoreMember | undefined): Store {
-    const { life, endings } = this.#owner;
+  #front(platform: StorePlatform): Store {
     const hold: StorePlatform["hold"] = (activity) => {
       const held = { end: platform.hold?.(activity) };
       this.activities.add(held);
@@ -148,42 +139,7 @@ export class ProcessStore {
         held.end?.();
       };
     };
-    this.server = raw && { life, raw, endings };
+    this.server = this.checked;
     return storeOn({ ...platform, hold }, new Relay(this.#world, this.#owner, this.server));
-  }
-
-  /**
-   * Wraps `machine`, so that the checkers see each entry first, and then compare the member with
-   * the model.
-   */
-  #checked(
-    machine: StateMachine<KvQuery, KvAnswer>,
-    member: StoreMember,
-  ): StateMachine<KvQuery, KvAnswer> {
-    const world = this.#world;
-    return {
-      ...digestOf(machine),
-      snapshots: machine.snapshots,
-      mayGoBack: () => machine.mayGoBack?.() === true,
-      query: (query) => machine.query(query),
-      apply: (entries) => {
-        const { group } = this.#owner;
-        world.check(() => {
-          for (const { command } of entries.flatMap((entry) => world.checkers.take(group, entry))) {
-            world.tell(() => `applied: ${textOf(command)}`);
-            if (command.kind === "expire") world.count("store-expire");
-          }
-        });
-        const compare = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
-          const last = entries.at(-1);
-          const { view, keyCount } = member.machine;
-          if (last === undefined || view === undefined) return results;
-          world.check(() => group.compare(last.index, view.revision, keyCount));
-          return results;
-        };
-        const results = machine.apply(entries);
-        return "then" in results ? results.then(compare) : compare(results);
-      },
-    };
   }
 }

@@ -153,6 +153,7 @@ export class AppProcess implements Running {
     timeline.add(until - timeline.now, "world", () => {
       if (this.#blockedUntil !== until) return;
       this.isFrozen = false;
+      this.clock.resume();
       timeline.resume(this.life);
     });
   }
@@ -205,6 +206,11 @@ export class AppProcess implements Running {
     this.disk?.finish(crash.takesEffect);
     if (setup.folder !== undefined) setup.folder.memory = crash.leftOf(setup.folder.memory);
     for (const ending of this.endings) ending();
+  }
+
+  /** Shows the status of the replica to the checkers of its group. */
+  checkReplica(when: "always" | "if-changed"): void {
+    this.#store.checked?.checkReplica(when);
   }
 
   // The store and the application call the following methods.

@@ -1,4 +1,4 @@
-import { asError, RaftError } from "@quorate/core";
+import { asError, hasCode, RaftError } from "@quorate/core";
 import { type CallOptions, type Clock, Scope, whenAborted } from "@quorate/runtime";
 import type {
   RawPage,
@@ -19,7 +19,10 @@ import type { Group } from "./checkers/origins.ts";
 /** A member that takes calls. */
 export interface Server {
   readonly life: Life;
+  /** The calls of the member, behind the checkers of the group that it belongs to now. */
   readonly raw: RawStore;
+  /** Closes the member. */
+  close(): Promise<void>;
   /** Each is called when its process ends. */
   readonly endings: Set<() => void>;
 }
@@ -143,7 +146,7 @@ export class Relay implements RawStore {
   }
 
   async close(): Promise<void> {
-    await this.#own?.raw.close();
+    await this.#own?.close();
     this.#closing.abort(undefined);
     for (const watch of this.#watches) watch.close();
   }
@@ -205,7 +208,7 @@ export class Relay implements RawStore {
         answer(() => resolve(gone));
       };
       const fail = (error: unknown): void => {
-        if (error instanceof RaftError && error.code === "closed") lose();
+        if (hasCode(error, "closed") || hasCode(error, "stopped")) lose();
         else answer(() => reject(asError(error)));
       };
       const ask = (): void => void make().then((told) => answer(() => resolve(told)), fail);

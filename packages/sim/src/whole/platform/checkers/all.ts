@@ -52,5 +52,6 @@ export class PlatformCheckers {
 
   finish(): void {
     for (const job of this.jobs.values()) job.finish();
+    this.origins.finish();
   }
 }

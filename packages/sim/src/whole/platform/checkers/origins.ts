@@ -1,19 +1,35 @@
 import { type ConfState, type Entry, hexOf, type LogIndex, type NodeId } from "@quorate/core";
 import { Violation } from "../../../checking/checker.ts";
 import { sameContent } from "../../../checkers/log-matching.ts";
-import { FrameChecker } from "../../checkers/frame-checker.ts";
+import { GroupChecker } from "../../checkers/group-checker.ts";
+import { type Append, checkAppends, RateLimitChecker } from "../../store/checkers/counters.ts";
+import { LeaseChecker } from "../../store/checkers/leases.ts";
+import { WriteChecker } from "../../store/checkers/writes.ts";
+import type { StoreCheckers } from "../../store/clients/context.ts";
 import { ReferenceStore, type Step } from "../../store/model/reference-store.ts";
 import type { Conditions } from "./conditions.ts";
 import { ExpiryChecker } from "./expiry.ts";
 
+/** The keys that all processes change if the plan says `sharesState`. */
+export const sharedKeys = {
+  prefix: "shared/",
+  list: "shared/list",
+  window: { key: "shared/window", limit: 4, windowMs: 10_000 },
+} as const;
+
 /** One origin, within which all that is promised of a group with fixed members holds. */
-export class Group {
+export class Group implements StoreCheckers {
   readonly origin: string;
   /** When its first log was opened. */
   readonly foundedMs: number;
-  readonly frames: FrameChecker = new FrameChecker();
+  readonly replicas: GroupChecker = new GroupChecker();
   readonly reference: ReferenceStore;
+  readonly writes: WriteChecker;
+  readonly leases: LeaseChecker;
   readonly expiry: ExpiryChecker;
+  readonly rateLimit: RateLimitChecker;
+  /** The updates of the shared list that began in this group. */
+  readonly appends: Append[] = [];
   /** The members, according to the latest leader. */
   confState: ConfState | undefined;
   /** The keys whose writes it has acknowledged. */
@@ -28,7 +44,11 @@ export class Group {
     this.origin = origin;
     this.foundedMs = now();
     this.reference = new ReferenceStore(() => ({ worldMs: now(), fastestMs: now() }));
+    this.writes = new WriteChecker(this.reference);
+    this.leases = new LeaseChecker(this.reference);
     this.expiry = new ExpiryChecker(conditions);
+    const { key, limit, windowMs } = sharedKeys.window;
+    this.rateLimit = new RateLimitChecker(key, limit, windowMs);
   }
 
   /** The group has begun with an empty log, whatever its first directory had before. */
@@ -62,17 +82,6 @@ export class Group {
     return steps;
   }
 
-  /** I18: a member that has applied the entries up to `index` has the revision and the keys of the model. */
-  compare(index: LogIndex, revision: number, keyCount: number): void {
-    const model = this.reference.stateAt(index);
-    if (revision === model.revision && keyCount === model.keys.length) return;
-    const expected = `${model.keys.length} at ${model.revision}`;
-    throw new Violation(
-      "I18",
-      `a member has ${keyCount} keys at revision ${revision}, and not ${expected}`,
-    );
-  }
-
   /** I27: a linearizable read has all that was acknowledged before it, which is the first `count` keys. */
   read(keys: ReadonlySet<string>, count: number): void {
     const lost = this.keys.slice(0, count).find((key) => !keys.has(key));
@@ -97,6 +106,15 @@ export class Origins {
     const group = this.#groups.get(origin) ?? new Group(origin, this.#conditions);
     this.#groups.set(origin, group);
     return group;
+  }
+
+  /** Checks, at the end of a run, that each write has taken effect as its caller was told. */
+  finish(): void {
+    for (const { reference, appends, writes } of this.#groups.values()) {
+      checkAppends(reference.state, sharedKeys.list, appends);
+      // A group that follows another may apply writes that were asked of its predecessor.
+      if (this.served.length <= 1) writes.finish();
+    }
   }
 
   joined(origin: string): void {

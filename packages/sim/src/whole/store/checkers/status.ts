@@ -5,8 +5,13 @@ import { historyOf } from "../model/command.ts";
 import type { State } from "../model/state.ts";
 import { textOf } from "./call.ts";
 
+/** The part of a member's status that follows from its state. */
+type Figures = Omit<StoreStatus, "format" | "watchCount"> & {
+  readonly format: Pick<StoreStatus["format"], "used">;
+};
+
 /** I18: a member that has applied the same entries as the model has the same figures. */
-export function checkStatus(node: NodeId, status: StoreStatus, state: State): void {
+export function checkStatus(node: NodeId, status: Figures, state: State): void {
   const told = textOf({ ...status, format: status.format.used, watchCount: undefined });
   const expected = textOf({
     format: state.format,

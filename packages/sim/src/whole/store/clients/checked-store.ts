@@ -35,24 +35,19 @@ import {
 import type { Written } from "../checkers/writes.ts";
 import type { State } from "../model/state.ts";
 import { checkedWatch } from "./checked-watch.ts";
-import type { Connection } from "./connection.ts";
-import type { ClientContext } from "./context.ts";
+import type { CallPath, Connection } from "./connection.ts";
+import type { StoreCheckers } from "./context.ts";
 
 /** The member in one process, with a checker behind each call. Whatever is built on it is checked, too. */
-export class CheckedStore implements RawStore {
-  readonly connection: Connection;
+export class CheckedStore<Path extends CallPath = Connection> implements RawStore {
+  readonly connection: Path;
   readonly member: StoreMember;
   /** Who makes the calls; undefined for the member's own process. */
   readonly caller: Caller | undefined;
   readonly #calls: GuardedStore;
-  readonly #context: ClientContext;
+  readonly #context: StoreCheckers;
 
-  constructor(
-    context: ClientContext,
-    member: StoreMember,
-    connection: Connection,
-    caller?: Caller,
-  ) {
+  constructor(context: StoreCheckers, member: StoreMember, connection: Path, caller?: Caller) {
     this.caller = caller;
     this.#calls = caller === undefined ? member : member.as(caller);
     this.#context = context;
@@ -61,7 +56,7 @@ export class CheckedStore implements RawStore {
   }
 
   /** The same member, for another caller. */
-  as(caller: Caller | undefined): CheckedStore {
+  as(caller: Caller | undefined): CheckedStore<Path> {
     if (caller === this.caller) return this;
     return new CheckedStore(this.#context, this.member, this.connection, caller);
   }

@@ -1,4 +1,4 @@
-import { assert, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   AccessError,
@@ -13,11 +13,11 @@ import {
 import { checkAccess, type Demand } from "../checkers/access.ts";
 import { WatchChecker } from "../checkers/watches.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
-import type { Connection } from "./connection.ts";
+import type { CallPath } from "./connection.ts";
 
 /** Where a watch is, and whose. */
 interface Watching {
-  readonly connection: Connection;
+  readonly connection: CallPath;
   readonly member: StoreMember;
   readonly caller: Caller | undefined;
 }
@@ -49,8 +49,8 @@ export async function checkedWatch(
       } else if (!(told instanceof RaftError)) checker = after(told.revision);
     },
   });
-  assert(checker !== undefined, "a watch that has begun has a checker");
-  return followed(reference, watching, request, watch, checker);
+  // An instance may have joined another group during the call, which was then not checked.
+  return checker === undefined ? watch : followed(reference, watching, request, watch, checker);
 }
 
 function followed(

@@ -18,11 +18,25 @@ export interface Call<T> {
   readonly check: (told: T | RaftError, called: Called) => void;
 }
 
+/** The way in which calls reach a member, and in which their checks are run. */
+export interface CallPath {
+  /** Makes a call, and checks it in the moment in which it ends. */
+  call<T>(call: Call<T>): Promise<T>;
+  /** Calls `check` after the checks of calls whose promises have already settled, unless those are lost. */
+  afterAnswers(check: () => void): void;
+}
+
 /** How a call to a store can fail, besides the ways of a write to a replica. */
 const codes = new Set([...verdicts, "unsupported_version", "session_expired"]);
 
+/** Returns the violation if a store is not documented to fail with what a call was `told`. */
+export function storeRefusalDefect(told: unknown): Violation | undefined {
+  if (!(told instanceof RaftError) || told instanceof AccessError) return undefined;
+  return codes.has(told.code) ? undefined : refusalDefect("write", told);
+}
+
 /** The way to one process. Calls wait while that is paused, and must otherwise end in time. */
-export class Connection {
+export class Connection implements CallPath {
   readonly life: Life;
   readonly clock: SkewedClock;
   readonly #context: ClientContext;
@@ -48,14 +62,12 @@ export class Connection {
     this.#pending.clear();
   }
 
-  /** Calls `check` after the checks of calls whose promises have already settled, unless those are lost. */
   afterAnswers(check: () => void): void {
     Promise.resolve()
       .then(() => (this.life.isAlive && !this.#isCut ? check() : undefined))
       .catch((error: unknown) => this.#context.world.broken(error));
   }
 
-  /** Makes a call, and checks it in the moment in which it ends. */
   call<T>(call: Call<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#pending.add(reject);
@@ -101,12 +113,9 @@ export class Connection {
       const answer = told instanceof RaftError ? `${told.message} (${told.outcome})` : textOf(told);
       return `@${reference.now().worldMs}ms n${this.life.node} answers ${what}: ${answer}`;
     });
-    let defect = this.life.isPaused ? undefined : deadline.defect;
     if (told instanceof AccessError) world.coverage.countKnown(`access-${told.flaw}`);
-    else if (told instanceof RaftError) {
-      world.coverage.countKnown(`store-${told.code}`);
-      if (!codes.has(told.code)) defect ??= refusalDefect("write", told);
-    }
+    else if (told instanceof RaftError) world.coverage.countKnown(`store-${told.code}`);
+    const defect = (this.life.isPaused ? undefined : deadline.defect) ?? storeRefusalDefect(told);
     if (defect !== undefined) throw defect;
     call.check(told, called);
   }

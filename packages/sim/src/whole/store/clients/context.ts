@@ -8,8 +8,15 @@ import type { LeaseChecker } from "../checkers/leases.ts";
 import type { WriteChecker } from "../checkers/writes.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
 
+/** The model of one group's store, and the checkers that compare its answers with that model. */
+export interface StoreCheckers {
+  readonly reference: ReferenceStore;
+  readonly writes: WriteChecker;
+  readonly leases: LeaseChecker;
+}
+
 /** What the clients of a store share: their world, and the checkers that hear what they are told. */
-export interface ClientContext {
+export interface ClientContext extends StoreCheckers {
   readonly world: {
     readonly plan: WholePlan;
     readonly timeline: Timeline;
@@ -19,9 +26,6 @@ export interface ClientContext {
     readonly isHealed: boolean;
     broken(error: unknown): void;
   };
-  readonly reference: ReferenceStore;
-  readonly writes: WriteChecker;
-  readonly leases: LeaseChecker;
   /** What a store in the process with this life knows of others; in some worlds, nothing. */
   processesOf(life: Life): Pick<StorePlatform, "processes">;
 }

@@ -1,0 +1,71 @@
+import type { Store } from "@quorate/coordinate";
+import { RaftError } from "@quorate/core";
+import type { Revision } from "@quorate/store";
+import type { Draw } from "../../engine/draw.ts";
+import type { Append } from "../store/checkers/counters.ts";
+import { MirrorChecker } from "../store/checkers/mirrors.ts";
+import { outcomeOf } from "../store/clients/client.ts";
+import { type Group, sharedKeys } from "./checkers/origins.ts";
+import type { PlatformContext } from "./context.ts";
+
+/** What the use of shared state needs of its application. */
+interface SharedStateDeps {
+  readonly world: PlatformContext;
+  readonly store: Store;
+  readonly process: { readonly number: number; readonly draw: Draw; readonly group: Group };
+  isClosing(): boolean;
+  sleep(ms: number): Promise<void>;
+}
+
+/**
+ * Until the application closes, appends to a list with `update`, calls a rate limit, and keeps a
+ * mirror of both keys. All processes use the same keys.
+ */
+export async function shareState(deps: SharedStateDeps): Promise<void> {
+  const { world, store, process } = deps;
+  let count = 0;
+  while (!deps.isClosing()) {
+    // The checkers know one group, so an instance that has joined another begins anew.
+    const { group } = process;
+    const isInGroup = (): boolean => process.group === group && !deps.isClosing();
+    const mirror = await outcomeOf(store.as("bytes").mirror(sharedKeys.prefix));
+    if (mirror instanceof RaftError) {
+      await deps.sleep(1000);
+      continue;
+    }
+    const checker = new MirrorChecker(group.reference, sharedKeys.prefix, mirror);
+    mirror.onChange((keys) => {
+      world.count("mirror-changed");
+      if (isInGroup()) world.check(() => checker.look(keys));
+    });
+    while (isInGroup()) {
+      const revision = await append(deps, `${process.number}.${++count}`);
+      if (isInGroup()) checker.demand(revision);
+      await limitRate(deps);
+      await deps.sleep(process.draw.between(1, 8000));
+    }
+    mirror.close();
+  }
+}
+
+/** Returns the revision of the update, or 0 if it fails. */
+async function append({ store, process }: SharedStateDeps, name: string): Promise<Revision> {
+  const { group } = process;
+  const record: Append = { name, store: process.number, told: undefined };
+  group.appends.push(record);
+  const told = await outcomeOf(
+    store.update(sharedKeys.list, (names: string[] = []) => [...names, name]),
+  );
+  if (process.group === group) record.told = told;
+  return told instanceof RaftError ? 0 : told.revision;
+}
+
+async function limitRate({ world, store, process }: SharedStateDeps): Promise<void> {
+  const { group } = process;
+  const { key, ...limit } = sharedKeys.window;
+  const place = group.reference.steps.length;
+  const told = await outcomeOf(store.rateLimit(key, limit));
+  if (told instanceof RaftError || process.group !== group) return;
+  if (!told.allowed) world.count("store-rate-limited");
+  group.rateLimit.answered(1, told, group.reference.statesSince(place));
+}
