@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { type NodeId, RaftError } from "@quorate/core";
 import {
   GuestClock,
@@ -6,6 +5,7 @@ import {
   openOnDisk,
   type StartOptions,
   ReplicaWarnings,
+  UnfakedClock,
   warnOfWeakSync,
   warnThrough,
 } from "@quorate/node";
@@ -15,6 +15,7 @@ import {
   type Clock,
   type Network,
   type Replica,
+  Scope,
 } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 
@@ -71,10 +72,11 @@ export async function loggedMembers(
   replica: Pick<Replica<never, unknown>, "status" | "members">,
   signal?: AbortSignalLike,
 ): Promise<NodeId[]> {
+  const scope = new Scope(new UnfakedClock());
   let status = replica.status();
   const { commitIndex } = status;
   while (status.appliedIndex < commitIndex && status.state === "running") {
-    await sleep(2);
+    await scope.sleep(2);
     checkWanted(signal);
     status = replica.status();
   }

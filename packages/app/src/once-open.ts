@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Job, Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
-import { Alerts, whenChanged } from "@quorate/runtime";
+import { UnfakedClock } from "@quorate/node";
+import { Alerts, Scope, whenChanged } from "@quorate/runtime";
 import { claimWaitMs, tryDefaultStore } from "./default-store.ts";
 import { onError, shared } from "./shared.ts";
 
@@ -44,6 +44,7 @@ export function onceOpen(job: WaitingJob, signal: AbortSignal): Promise<Job | un
 async function keepTrying(signal: AbortSignal): Promise<void> {
   const quietUntil = performance.now() + claimWaitMs;
   const printed = new Alerts(whenChanged);
+  const scope = new Scope(new UnfakedClock(), signal);
   while (!signal.aborted) {
     let pauseMs = 5000;
     try {
@@ -60,7 +61,7 @@ async function keepTrying(signal: AbortSignal): Promise<void> {
         }
       }
     }
-    await sleep(pauseMs, undefined, { signal }).catch(() => {});
+    await scope.sleep(pauseMs);
   }
 }
 

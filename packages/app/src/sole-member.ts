@@ -1,6 +1,5 @@
 // A group of one runs every job. If its address is that of a service, each instance is such a group.
 import { promises as dns, type LookupAddress } from "node:dns";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isLoopback } from "@quorate/client/internal";
 import { type RaftError, sameBytes } from "@quorate/core";
 import {
@@ -9,6 +8,7 @@ import {
   GuestClock,
   incarnationAt,
   parseAddress,
+  UnfakedClock,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { MemberConfig } from "./environment.ts";
@@ -90,8 +90,9 @@ export class SoleMember {
 
   /** The first problem from now on; undefined once `signal` aborts. Its pauses keep no process alive. */
   async laterProblem(signal: AbortSignal): Promise<RaftError | undefined> {
+    const scope = new Scope(new UnfakedClock(), signal);
     for (;;) {
-      await sleep(againMs, undefined, { signal, ref: false }).catch(() => {});
+      await scope.sleep(againMs, { keepAlive: false });
       const problem = signal.aborted ? undefined : await this.problem(true, callsLater);
       if (signal.aborted) return undefined;
       if (problem !== undefined) return problem;

@@ -1,6 +1,6 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { isOn, type LogIndex, type NodeId, RaftError } from "@quorate/core";
-import type { MembersView, MemberWish } from "@quorate/runtime";
+import { UnfakedClock } from "@quorate/node";
+import { type MembersView, type MemberWish, Scope } from "@quorate/runtime";
 import { type Caller, checkRoot } from "@quorate/store";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
@@ -160,7 +160,7 @@ export class MemberChanges {
         const code = error instanceof RaftError ? error.code : undefined;
         if (code !== "change_pending" && code !== "configuration_changed") throw error;
       }
-      await delay(turnMs);
+      await new Scope(new UnfakedClock()).sleep(turnMs);
     }
   }
 

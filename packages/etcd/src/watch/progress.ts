@@ -1,4 +1,6 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { UnfakedClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
 import type { EtcdNode } from "../api/node.ts";
 import type { WatchResponse } from "../proto/rpc_pb.ts";
@@ -17,7 +19,7 @@ export class Progress {
   readonly #node: EtcdNode;
   readonly #feeds: ReadonlyMap<bigint, Feed>;
   readonly #outbox: Outbox<WatchResponse>;
-  readonly #signal: AbortSignal;
+  readonly #scope: Scope;
   /** The request that waits for watches to catch up. It stands for earlier ones too. */
   #asked: { readonly revision: Revision; readonly untilMs: number } | undefined;
 
@@ -30,7 +32,7 @@ export class Progress {
     this.#node = node;
     this.#feeds = feeds;
     this.#outbox = outbox;
-    this.#signal = signal;
+    this.#scope = new Scope(new UnfakedClock(), signal);
   }
 
   /** Tells each quiet watch that wants it, again and again. Rejects when the call is over. */
@@ -39,7 +41,7 @@ export class Progress {
     // Streams that began together, as after a restart, drift apart.
     const intervalMs = Math.min(node.limits.progressMs * (1 + Math.random() / 10), 2 ** 31 - 1);
     for (;;) {
-      await sleep(intervalMs, undefined, { signal: this.#signal });
+      await this.#scope.pause("the next notification", intervalMs);
       const responses: WatchResponse[] = [];
       for (const feed of this.#feeds.values()) {
         const isDue = feed.isOpen && feed.terms.progressNotify && feed.isQuiet;
@@ -67,7 +69,7 @@ export class Progress {
 
   async #answerLater(): Promise<void> {
     while (this.#asked !== undefined) {
-      await sleep(lookMs, undefined, { signal: this.#signal });
+      await this.#scope.pause("the watches to catch up", lookMs);
       const answer = this.#answer(this.#asked.revision);
       if (answer !== undefined || performance.now() > this.#asked.untilMs) this.#asked = undefined;
       if (answer !== undefined) return answer;

@@ -30,13 +30,13 @@ import { existsSync } from "node:fs";
 import fs from "node:fs/promises";
 import net from "node:net";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { processWide, RaftError } from "@quorate/core";
-import { type AbortSignalLike, checkWanted } from "@quorate/runtime";
+import { type AbortSignalLike, checkWanted, Scope } from "@quorate/runtime";
 import { temporaryDirectory } from "../system/machine.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { hostDirectoryOf } from "./host-directory.ts";
 
 /**
@@ -133,7 +133,7 @@ async function lockBySocket(
         throw inUse(directory, `process ${holder.pid}`);
       }
       if (attempt >= attemptCountMax) throw new RaftError("locked", `${directory} is in use`);
-      await sleep(Math.random() * 5 * attempt);
+      await new Scope(new UnfakedClock()).sleep(Math.random() * 5 * attempt);
     }
   } catch (error) {
     throw error instanceof RaftError ? error : storageError(`lock ${directory}`, error);

@@ -5,14 +5,14 @@
 // finds no log in use, has all logs of the group to itself.
 import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, RaftError } from "@quorate/core";
 import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
-import { type AbortSignalLike, checkWanted, type Disk } from "@quorate/runtime";
+import { type AbortSignalLike, checkWanted, type Disk, Scope } from "@quorate/runtime";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { newSecret } from "../tls/secret.ts";
 import {
   addressesIn,
@@ -46,6 +46,7 @@ export class LocalPool implements FolderPool {
     freeBytes: () => this.#disk.freeBytes(),
   };
   readonly #root: string;
+  readonly #scope = new Scope(new UnfakedClock());
   #path = "";
   #disk = new NodeDisk("");
   #lock: DirectoryLock | undefined;
@@ -113,7 +114,7 @@ export class LocalPool implements FolderPool {
         await this.#take(await foldersIn(this.#root));
       });
       if (this.#lock !== undefined) return;
-      await sleep(pauseMs);
+      await this.#scope.sleep(pauseMs);
     }
   }
 
@@ -126,7 +127,7 @@ export class LocalPool implements FolderPool {
   async #locked(signal: AbortSignalLike | undefined, work: () => Promise<void>): Promise<void> {
     let lock: DirectoryLock | undefined;
     for (let count = 1; lock === undefined; count++) {
-      if (count > 1) await sleep(2 * pauseMs * Math.random());
+      if (count > 1) await this.#scope.sleep(2 * pauseMs * Math.random());
       checkWanted(signal);
       lock = await lockDirectory(this.#root, signal).catch((error: unknown) => {
         if (!hasCode(error, "locked") || count === lockTryCount) throw error;

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type ConfState, emptyConfState, type Entry, newEntry, RaftError } from "@quorate/core";
 import {
   foldMembership,
@@ -7,6 +6,7 @@ import {
   type Membership,
   readableOrigin,
   restoredMembership,
+  Scope,
 } from "@quorate/runtime";
 import {
   type FoundBatch,
@@ -21,6 +21,7 @@ import { hostFolderName, ownerOf } from "../disk/host-directory.ts";
 import { type LineageStep, readLineage } from "./lineage.ts";
 import { type LogTrail, trailOf } from "./log-trail.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 import type { ArchivedMember } from "./snapshot-archive.ts";
 
 /** The members of a group, according to a log. */
@@ -97,7 +98,7 @@ export async function verifyDataDir(path: string): Promise<InspectedDataDir> {
     const isSettled = found.holder === undefined || damages === "" || damages === before;
     if (isSettled || look === lookMax) return found;
     before = damages;
-    await sleep(againMs);
+    await new Scope(new UnfakedClock()).sleep(againMs);
   }
 }
 

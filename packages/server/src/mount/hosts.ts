@@ -1,5 +1,4 @@
 import { Readable } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
 import { ApiError } from "@quorate/client";
 import {
   apiErrorOf,
@@ -9,7 +8,8 @@ import {
   splitTarget,
 } from "@quorate/client/internal";
 import type { Host } from "@quorate/host";
-import type { Warn } from "@quorate/node";
+import { UnfakedClock, type Warn } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import { GroupSurvey } from "../hosts/group.ts";
 import { HostSurvey, times } from "../hosts/survey.ts";
 
@@ -51,10 +51,11 @@ async function* eventsOf(
   next: () => Promise<string>,
   warn: Warn,
 ): AsyncGenerator<string> {
+  const scope = new Scope(new UnfakedClock());
   yield first;
   try {
     for (;;) {
-      await sleep(times.roundMs, undefined, { ref: false });
+      await scope.sleep(times.roundMs, { keepAlive: false });
       yield await next();
     }
   } catch (thrown) {
