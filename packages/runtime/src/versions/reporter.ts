@@ -8,6 +8,7 @@ import {
 } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
+import { Alerts } from "../time/alerts.ts";
 import { type CommandRegistry, type CommandReport, isReportedToLack } from "./registry.ts";
 import type { PeerAnswer, Survey } from "./survey.ts";
 import { addedWarning, lackedWarning } from "./words.ts";
@@ -34,7 +35,7 @@ export class Reporter {
   readonly #deps: ReporterDeps;
   /** The answers that the log has had. */
   readonly #logged = new WeakSet<PeerAnswer>();
-  #hasWarned = false;
+  readonly #alerts = new Alerts<"difference">();
   /** The last reports among which that of this replica was right. */
   #checked: CommandRegistry["reports"] | undefined;
   /** Nothing is proposed before this time, and before this entry is applied. */
@@ -126,16 +127,15 @@ export class Reporter {
 
   /** Says, once, how this version differs from the one that ran before. */
   #warn(members: readonly NodeId[]): void {
-    if (this.#hasWarned) return;
     const { names, reports, uses, warn } = this.#registry;
     const before = reports.get(this.#deps.node.id)?.names ?? names;
     const added = [...names].filter((name) => !before.has(name) && !uses.has(name));
-    if (added.length > 0) warn?.(addedWarning(added));
     // A command that all have given up is history.
     const lacked = this.#dropped().filter((name) =>
       members.some((id) => reports.get(id)?.names.has(name) === true),
     );
+    if (added.length + lacked.length === 0 || !this.#alerts.note("difference")) return;
+    if (added.length > 0) warn?.(addedWarning(added));
     if (lacked.length > 0) warn?.(lackedWarning(lacked));
-    this.#hasWarned = added.length + lacked.length > 0;
   }
 }

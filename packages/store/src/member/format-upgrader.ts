@@ -1,5 +1,5 @@
 import { expected, type NodeId, none, RaftError, type Term } from "@quorate/core";
-import type { FormatStatus, MemberView } from "@quorate/runtime";
+import { Alerts, type FormatStatus, type MemberView } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
@@ -27,6 +27,7 @@ export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
+  readonly #alerts = new Alerts<"refusal">();
   #waitsFor: FormatStatus["waitsFor"] = [];
   /**
    * The term in which this member, as the leader, has checked the limits of the history and set
@@ -34,7 +35,6 @@ export class FormatUpgrader {
    */
   #limitedIn: Term = none;
   #isWorking = false;
-  #hasWarned = false;
   /**
    * Counts the calls of `observe`, so that an attempt can tell whether the group changed while it
    * ran.
@@ -86,8 +86,7 @@ export class FormatUpgrader {
     if (error.code !== "unavailable") return error;
     const refusal = this.refusal();
     if (refusal === undefined) return this.#group.diskRefusal() ?? error;
-    if (!this.#hasWarned) this.#options.warn?.(refusal);
-    this.#hasWarned = true;
+    if (this.#alerts.note("refusal")) this.#options.warn?.(refusal);
     return refusal;
   }
 
