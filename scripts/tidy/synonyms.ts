@@ -98,6 +98,13 @@ export const synonyms: readonly Synonym[] = [
     // The first three are the released `CompanionHost` and its extensions. The others are hosts.
     except: /:(Companion|Library|Inner|Running|Measured|Mutable)Host$/,
   },
+  {
+    name: /^Host$/,
+    instead: "…Deps for dependencies (a host runs many groups)",
+    // The first two are released. The others also run a node, in a simulation and in the core's tests.
+    except:
+      /^packages\/(host\/src\/api|sim\/src\/stage|sim\/src\/whole\/computers|core\/test)\/host\.ts:/,
+  },
   { name: /^(max|min)[A-Z]/, instead: "…Max, …Min: qualifiers come last", of: "value" },
   ...coinedWords,
 ];

@@ -18,6 +18,8 @@ test.each([
   "class LockJudge {}",
   "const errands = [];",
   "function nameFlaw() {}",
+  "interface Host {}",
+  "type Host = () => void;",
 ])("houseWords refuses %j", (text) => {
   expect(houseWords({ path, text })).toMatchObject([{ line: 1, rule: "house-words" }]);
 });
@@ -41,6 +43,11 @@ test.each([
 test("houseWords knows where a word is the right one", () => {
   const text = "function f(payload: Uint8Array) {}";
   expect(houseWords({ path: "packages/wire/src/frame.ts", text })).toEqual([]);
+});
+
+test.each(["host/src/api", "sim/src/stage"])("houseWords accepts the Host of %s", (folder) => {
+  const text = "export interface Host {}";
+  expect(houseWords({ path: `packages/${folder}/host.ts`, text })).toEqual([]);
 });
 
 test("houseWords refuses a file whose name says nothing", () => {

@@ -4,15 +4,15 @@ import { expect, test } from "vitest";
 import { Cluster, Watched } from "./cluster.ts";
 import { bytesOf, type JournalQuery, textOf } from "./journal.ts";
 
-type Host = CompanionHost<JournalQuery, readonly string[]>;
+type JournalDeps = CompanionHost<JournalQuery, readonly string[]>;
 
 /** Does what a question says, or repeats it. */
 class Echo implements Companion<JournalQuery, readonly string[]> {
   readonly heard: string[] = [];
   stopCount = 0;
-  #host: Host | undefined;
+  #host: JournalDeps | undefined;
 
-  start(host: Host): void {
+  start(host: JournalDeps): void {
     this.#host = host;
   }
 

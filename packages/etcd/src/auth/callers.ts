@@ -8,7 +8,7 @@ import { type JwtClaims, type Jwts, openJwts } from "./jwt.ts";
 import { nameFromWire } from "./names.ts";
 import { type AuthSettings, authSettingsOf } from "./options.ts";
 
-type Host = Pick<EtcdNode, "store" | "options">;
+type CallersDeps = Pick<EtcdNode, "store" | "options">;
 
 /** Has a token while control is off here. If the store then finds it on, the token is invalid. */
 const lapsed: Caller = { user: "", since: 1 };
@@ -18,12 +18,12 @@ const passwordBytesMax = 72;
 
 /** Logs users in, and finds out who makes a call. */
 export class Callers {
-  readonly #node: Host;
+  readonly #node: CallersDeps;
   readonly #settings: AuthSettings;
   readonly #jwts: Jwts | undefined;
   readonly #logins: Logins;
 
-  constructor(node: Host, settings: AuthSettings, jwts: Jwts | undefined) {
+  constructor(node: CallersDeps, settings: AuthSettings, jwts: Jwts | undefined) {
     this.#node = node;
     this.#settings = settings;
     this.#jwts = jwts;
@@ -95,7 +95,7 @@ export function checkPassword(password: string): void {
 }
 
 /** Rejects with `invalid_options`. */
-export async function openCallers(node: Host, options?: EtcdAuthOptions): Promise<Callers> {
+export async function openCallers(node: CallersDeps, options?: EtcdAuthOptions): Promise<Callers> {
   const settings = authSettingsOf(options);
   return new Callers(node, settings, settings.jwt && (await openJwts(settings.jwt)));
 }

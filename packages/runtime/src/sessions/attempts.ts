@@ -56,7 +56,7 @@ const passing: ReadonlySet<ErrorCode> = new Set(["unavailable", "superseded"]);
 const silenceMsMin = 100;
 
 /** The dependencies of `Attempts`. */
-interface Host {
+interface AttemptsDeps {
   readonly replica: Proposer;
   readonly clock: Clock;
   /** How long to wait before repeating an attempt that failed, in milliseconds. */
@@ -67,10 +67,10 @@ interface Host {
 
 /** Proposes commands that may end up in the log more than once. */
 export class Attempts {
-  readonly #host: Host;
+  readonly #deps: AttemptsDeps;
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(deps: AttemptsDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -80,20 +80,20 @@ export class Attempts {
    */
   make(encode: () => Uint8Array, budget: CallBudget): Promise<Attempted> {
     return new Promise((resolve, reject) => {
-      new Series(this.#host, encode, budget, { resolve, reject }).attempt();
+      new Series(this.#deps, encode, budget, { resolve, reject }).attempt();
     });
   }
 
   /** Resolves when it is time for another attempt, or at the deadline. */
   async pause({ deadline }: CallBudget): Promise<void> {
-    const { clock, closing } = this.#host;
-    await pauseIn(new Scope(clock, closing, Math.max(1, deadline - clock.now())), this.#host);
+    const { clock, closing } = this.#deps;
+    await pauseIn(new Scope(clock, closing, Math.max(1, deadline - clock.now())), this.#deps);
   }
 }
 
 /** The attempts at one command. Each may take all the time that is left, so that several may be pending. */
 class Series {
-  readonly #host: Host;
+  readonly #deps: AttemptsDeps;
   readonly #encode: () => Uint8Array;
   readonly #budget: CallBudget;
   readonly #caller: Caller;
@@ -104,15 +104,15 @@ class Series {
   #next: Timer | undefined;
   #isAnswered = false;
 
-  constructor(host: Host, encode: () => Uint8Array, budget: CallBudget, caller: Caller) {
-    this.#host = host;
+  constructor(deps: AttemptsDeps, encode: () => Uint8Array, budget: CallBudget, caller: Caller) {
+    this.#deps = deps;
     this.#encode = encode;
     this.#budget = budget;
     this.#caller = caller;
   }
 
   attempt(): void {
-    const { clock } = this.#host;
+    const { clock } = this.#deps;
     const timeoutMs = Math.max(1, this.#budget.deadline - clock.now());
     this.#repeatIfSilent(timeoutMs);
     this.#pendingCount += 1;
@@ -124,7 +124,7 @@ class Series {
 
   async #propose(timeoutMs: number): Promise<Answer> {
     const { signal } = this.#budget;
-    const applied = await this.#host.replica.propose(this.#encode(), { timeoutMs, signal });
+    const applied = await this.#deps.replica.propose(this.#encode(), { timeoutMs, signal });
     return { applied, result: resultOf(applied) };
   }
 
@@ -147,14 +147,14 @@ class Series {
   /** Whether another attempt may succeed after `error`. */
   #mayPass(error: unknown): boolean {
     if (!(error instanceof RaftError) || final.has(error.code)) return false;
-    const { clock, retryMs } = this.#host;
+    const { clock, retryMs } = this.#deps;
     const { deadline, signal } = this.#budget;
     if (clock.now() + retryMs >= deadline || signal?.aborted === true) return false;
     return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
 
   async #repeatAfterPause(): Promise<void> {
-    const scope = new Scope(this.#host.clock, this.#host.closing);
+    const scope = new Scope(this.#deps.clock, this.#deps.closing);
     let isWanted = true;
     this.#next = {
       cancel() {
@@ -162,17 +162,17 @@ class Series {
         scope.stop();
       },
     };
-    await pauseIn(scope, this.#host);
+    await pauseIn(scope, this.#deps);
     if (isWanted) this.attempt();
   }
 
   /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */
   #repeatIfSilent(leftMs: number): void {
     if (leftMs < silenceMsMin) return;
-    this.#next = this.#host.clock.setTimer(leftMs / 2, () => {
+    this.#next = this.#deps.clock.setTimer(leftMs / 2, () => {
       // The node that has the command may have lost it. If it is only slow, its answer still counts. But
       // without a leader, all attempts would wait, and then reach the next one together.
-      if (waitsForLeader(this.#host.replica)) this.#repeatIfSilent(leftMs / 2);
+      if (waitsForLeader(this.#deps.replica)) this.#repeatIfSilent(leftMs / 2);
       else this.attempt();
     });
     routinely(this.#next, retrying);
@@ -186,7 +186,7 @@ interface Caller {
 }
 
 /** Waits before another attempt. A pause that is cut short still lets other events go first. */
-async function pauseIn(scope: Scope, { clock, closing, retryMs }: Host): Promise<void> {
+async function pauseIn(scope: Scope, { clock, closing, retryMs }: AttemptsDeps): Promise<void> {
   await scope.sleep(retryMs);
   if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
 }

@@ -4,7 +4,7 @@ import { warnThrough } from "@quorate/node";
 import { type NodeRequest, type NodeResponse, serveNode, serveWeb } from "./frameworks.ts";
 import { Mount } from "./mount.ts";
 import { MountedStore, type StoreSource } from "./source.ts";
-import type { Host } from "./visit.ts";
+import type { VisitHandler } from "./visit.ts";
 
 /** The options of `createDashboard`. */
 export interface DashboardOptions {
@@ -62,11 +62,11 @@ export function createDashboard(store: StoreSource, options: DashboardOptions = 
   const warn = warnThrough(options.onError);
   const mounted = new MountedStore(store, warn);
   const mount = new Mount(mounted, options.access, warn);
-  const host: Host = (visit) => mount.answer(visit);
+  const handler: VisitHandler = (visit) => mount.answer(visit);
   const handle = (request: NodeRequest, response: NodeResponse): Promise<void> =>
-    serveNode(host, request, response).catch(warn);
+    serveNode(handler, request, response).catch(warn);
   return Object.assign(handle, {
-    fetch: (request: Request) => serveWeb(host, request),
+    fetch: (request: Request) => serveWeb(handler, request),
     isReady: () => mounted.isReady(false),
   });
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { Host, Visit } from "./visit.ts";
+import type { Visit, VisitHandler } from "./visit.ts";
 
 /** A request of Node.js, possibly with the fields that Express adds, or a request of Fastify. */
 export type NodeRequest = (IncomingMessage | { readonly raw: IncomingMessage }) & {
@@ -15,7 +15,7 @@ export type NodeResponse = ServerResponse | { readonly raw: ServerResponse; hija
 
 /** Resolves when the answer has been sent, or the visitor is gone. */
 export async function serveNode(
-  host: Host,
+  handler: VisitHandler,
   given: NodeRequest,
   reply: NodeResponse,
 ): Promise<void> {
@@ -26,7 +26,7 @@ export async function serveNode(
   if (response.destroyed) return;
   response.once("close", () => gone.abort());
   const isClosing = closingOf(request);
-  const { status, headers, body } = await host({
+  const { status, headers, body } = await handler({
     request: given,
     method: request.method ?? "",
     target: given.originalUrl ?? request.url ?? "",
@@ -66,9 +66,9 @@ function closingOf({ socket }: IncomingMessage): (() => boolean) | undefined {
 }
 
 /** The response to `request`. */
-export async function serveWeb(host: Host, request: Request): Promise<Response> {
+export async function serveWeb(handler: VisitHandler, request: Request): Promise<Response> {
   const { pathname, search } = new URL(request.url);
-  const { status, headers, body } = await host({
+  const { status, headers, body } = await handler({
     request,
     method: request.method,
     target: pathname + search,

@@ -25,4 +25,4 @@ export interface VisitAnswer {
 }
 
 /** Answers a visit. Never rejects. */
-export type Host = (visit: Visit) => Promise<VisitAnswer>;
+export type VisitHandler = (visit: Visit) => Promise<VisitAnswer>;

@@ -22,7 +22,7 @@ import {
 } from "./report.ts";
 
 /** What an overview uses of its replica. */
-type Host = Pick<CompanionHost<never, unknown>, "replica" | "node" | "ask">;
+type OverviewDeps = Pick<CompanionHost<never, unknown>, "replica" | "node" | "ask">;
 
 /** How long a question that is passed on stays open, in milliseconds: less than the asker waits. */
 const passedOnMs = 4000;
@@ -34,7 +34,7 @@ const passedOnMs = 4000;
 export class GroupOverview {
   readonly #clock: Clock;
   readonly #journal: Journal;
-  #started: { readonly host: Host; readonly poller: GroupPoller } | undefined;
+  #started: { readonly deps: OverviewDeps; readonly poller: GroupPoller } | undefined;
   #status: (() => ReplicaStatus) | undefined;
 
   constructor(clock: Clock = new NodeClock()) {
@@ -50,9 +50,9 @@ export class GroupOverview {
     const inner: LibraryCompanion<Query, Answer> | undefined = other;
     const companion: LibraryCompanion<Query, Answer> = {
       awaitsCommits: inner?.awaitsCommits ?? false,
-      start: (host) => {
-        this.#start(host);
-        inner?.start(host);
+      start: (deps) => {
+        this.#start(deps);
+        inner?.start(deps);
       },
       answer: (request) =>
         isReportQuestion(request) ? this.#answer(request) : (inner?.answer(request) ?? refuse()),
@@ -60,9 +60,9 @@ export class GroupOverview {
       stop: () => inner?.stop(),
       onReplacing: () => inner?.onReplacing?.(),
       onReplaced: (isSameGroup) => {
-        const { host, poller } = this.#running;
-        this.#journal.noteNewId(host.node.id, isSameGroup);
-        poller.renew(host.node.id);
+        const { deps, poller } = this.#running;
+        this.#journal.noteNewId(deps.node.id, isSameGroup);
+        poller.renew(deps.node.id);
         inner?.onReplaced?.(isSameGroup);
       },
       ...(inner?.format && { format: inner.format.bind(inner) }),
@@ -89,28 +89,28 @@ export class GroupOverview {
     return (viewer) => poller.view(viewer);
   }
 
-  get #running(): { readonly host: Host; readonly poller: GroupPoller } {
+  get #running(): { readonly deps: OverviewDeps; readonly poller: GroupPoller } {
     if (this.#started !== undefined) return this.#started;
     throw new RaftError("invalid_options", "start the replica with the companion of the overview");
   }
 
-  #start(host: Host): void {
-    const { replica, node } = host;
+  #start(deps: OverviewDeps): void {
+    const { replica, node } = deps;
     // Only an instance can leave.
     const words =
-      "leave" in host ? new FormingWords(() => replica.status(), node.confState) : undefined;
+      "leave" in deps ? new FormingWords(() => replica.status(), node.confState) : undefined;
     const poller = new GroupPoller(replica.id, {
       clock: this.#clock,
       ask: (to, question, timeoutMs) => {
-        const via = words && goBetween(host, to);
+        const via = words && goBetween(deps, to);
         const request = encodeReportQuestion(
           via === undefined ? question : { ...question, of: to },
         );
-        return host.ask(via ?? to, request, timeoutMs);
+        return deps.ask(via ?? to, request, timeoutMs);
       },
       report: (question) => this.#report(question),
     });
-    this.#started = { host, poller };
+    this.#started = { deps, poller };
     replica.subscribe((event) => {
       if (!this.#journal.note(replica.id, event, words)) return;
       // After these, the process may not live to see another round.
@@ -120,7 +120,7 @@ export class GroupOverview {
   }
 
   #report(question: ReportQuestion): MemberReport {
-    const { replica } = this.#running.host;
+    const { replica } = this.#running.deps;
     const status = this.#status?.() ?? replica.status();
     return this.#journal.report(question, status, replica.members.list().members);
   }
@@ -129,7 +129,7 @@ export class GroupOverview {
     try {
       const { of, ...question } = decodeReportQuestion(request);
       if (of === undefined) return encodeReport(forOthers(this.#report(question)));
-      return await this.#running.host.ask(of, encodeReportQuestion(question), passedOnMs);
+      return await this.#running.deps.ask(of, encodeReportQuestion(question), passedOnMs);
     } catch (error) {
       if (error instanceof RaftError) throw error;
       // Any other error would stop the replica.
@@ -144,7 +144,7 @@ async function refuse(): Promise<never> {
 }
 
 /** The voter through which one learner asks another; undefined if it asks `to` itself. */
-function goBetween({ replica, node }: Host, to: NodeId): NodeId | undefined {
+function goBetween({ replica, node }: OverviewDeps, to: NodeId): NodeId | undefined {
   const { voters, learners } = node.confState;
   if (!learners.includes(node.id) || !learners.includes(to)) return undefined;
   const { connected } = replica.status();

@@ -23,7 +23,7 @@ import { encodeStoreCommand, type Step } from "../format/command.ts";
 import { decodeNumbers, encodeQuestion, type Question } from "../format/question.ts";
 import type { KvAnswer, KvQuery } from "../machine/machine.ts";
 
-type Host = CompanionHost<KvQuery, KvAnswer>;
+type StoreGroupDeps = CompanionHost<KvQuery, KvAnswer>;
 
 /** The answers that the voters have given so far, by node id. */
 export type Answers = ReadonlyMap<NodeId, readonly number[]>;
@@ -38,8 +38,8 @@ const stragglerMs = 100;
  */
 export class Group {
   readonly clock: Clock;
-  readonly replica: Host["replica"];
-  readonly node: Host["node"];
+  readonly replica: StoreGroupDeps["replica"];
+  readonly node: StoreGroupDeps["node"];
   /**
    * The state of the instance behind `replica`. Undefined for a fixed member.
    *
@@ -55,16 +55,16 @@ export class Group {
    * beginning and the current state.
    */
   isRejoining = false;
-  readonly #host: LibraryHost<KvQuery, KvAnswer>;
+  readonly #deps: LibraryHost<KvQuery, KvAnswer>;
   readonly #scope: Scope;
 
-  constructor(host: Host, clock: Clock, timeoutMs: number) {
-    this.#host = host;
+  constructor(deps: StoreGroupDeps, clock: Clock, timeoutMs: number) {
+    this.#deps = deps;
     this.clock = clock;
     this.#scope = new Scope(clock);
-    this.replica = host.replica;
-    this.node = host.node;
-    this.life = lifeOf(host.replica);
+    this.replica = deps.replica;
+    this.node = deps.node;
+    this.life = lifeOf(deps.replica);
     this.timeoutMs = timeoutMs;
   }
 
@@ -80,7 +80,7 @@ export class Group {
    */
   isLinkedTo(id: NodeId): boolean {
     const { id: own, confState } = this.node;
-    if (id === own || this.#host.leave === undefined) return true;
+    if (id === own || this.#deps.leave === undefined) return true;
     return !(confState.learners.includes(own) && confState.learners.includes(id));
   }
 
@@ -92,7 +92,7 @@ export class Group {
 
   /** The last entry that a restore or a recovery took over from another group, or `none`. */
   get restoredIndex(): LogIndex {
-    return this.#host.restoredIndex?.() ?? none;
+    return this.#deps.restoredIndex?.() ?? none;
   }
 
   /**
@@ -101,7 +101,7 @@ export class Group {
    */
   get historyRoom(): number {
     const { bytesMax = Infinity } = this.replica.status().memory;
-    const { reserveBytes } = this.#host;
+    const { reserveBytes } = this.#deps;
     const diskBytes = reserveBytes === 0 ? Infinity : Math.max(256 * 1024, reserveBytes / 4);
     return Math.floor(Math.min(bytesMax / 16, diskBytes));
   }
@@ -122,7 +122,7 @@ export class Group {
    * done. Returns undefined in any other group.
    */
   leave(): Promise<void> | undefined {
-    return this.#host.leave?.();
+    return this.#deps.leave?.();
   }
 
   /** Resolves once this member's state is fresh enough for a read with `options`. */
@@ -140,7 +140,7 @@ export class Group {
   }
 
   async ask(to: NodeId, question: Question, timeoutMs: number = this.timeoutMs): Promise<number[]> {
-    return decodeNumbers(await this.#host.ask(to, encodeQuestion(question), timeoutMs));
+    return decodeNumbers(await this.#deps.ask(to, encodeQuestion(question), timeoutMs));
   }
 
   /**
