@@ -85,7 +85,10 @@ function adopt({ onError: handler, onForming, discover, mayFound }: DefaultStore
   shared.hooks = { ...shared.hooks, ...hooks };
 }
 
-/** The same without waiting for a directory. If the variables are wrong, it throws instead of rejecting. */
+/**
+ * Opens the default store as `defaultStore` does, but without waiting for a locked directory. If
+ * the environment variables are wrong, it throws instead of rejecting.
+ */
 export function tryDefaultStore(): Promise<Store> {
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;

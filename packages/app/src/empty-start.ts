@@ -61,7 +61,10 @@ async function fleetingPlaceOf(path: string): Promise<string | undefined> {
   return fleetingMountOf(real, await readFile("/proc/self/mountinfo", "utf8").catch(() => ""));
 }
 
-/** The same for a real path, by the text of `/proc/self/mountinfo`. */
+/**
+ * Describes the mount that holds the real path `path`, if files there do not last. `mountinfo` is
+ * the text of `/proc/self/mountinfo`.
+ */
 export function fleetingMountOf(path: string, mountinfo: string): string | undefined {
   let nearest = { point: "", root: "", type: "" };
   for (const line of mountinfo.split("\n")) {

@@ -10,7 +10,10 @@ export interface WaitingJob {
   start(store: Store): Job;
   /** Never throws. */
   report(error: unknown): void;
-  /** If not, what is wrong with the store is reported for only one such job. */
+  /**
+   * Whether the job has its own `onError`. Of the jobs that have none, only one reports each
+   * failure to open the store.
+   */
   readonly hasOnError: boolean;
 }
 
@@ -21,7 +24,7 @@ interface Waiter {
 }
 
 const waiters = new Set<Waiter>();
-/** Ends the one loop that tries for all of them. */
+/** Ends the one loop that tries to open the store for all waiting jobs. */
 let trying: AbortController | undefined;
 
 /** Starts `job` on the default store, however long that takes to open. Undefined if it is too late. */

@@ -8,7 +8,10 @@ import type { FormingHooks } from "./environment.ts";
 export interface ScheduledJob {
   /** Stands for the copy of the library that has scheduled it. */
   readonly copy: object;
-  /** Its expression and the source of its work; undefined until the code that scheduled it has yielded. */
+  /**
+   * The job's expression and the source text of its work. It is undefined until the code that
+   * scheduled the job has yielded.
+   */
   text: string | undefined;
   stop(): Promise<void>;
 }

@@ -24,7 +24,10 @@ function elected(confState: ConfState, options: RaftOptions = {}): RaftNode {
   return node;
 }
 
-/** The same, after its first entry was committed and applied. */
+/**
+ * Returns node 1 as the elected leader of `confState`, after its first entry was committed and
+ * applied.
+ */
 function leader(confState: ConfState, options: RaftOptions = {}): RaftNode {
   const node = elected(confState, options);
   commit(node, confState);

@@ -58,7 +58,7 @@ export class Instance<Query, Answer> {
   readonly #stopped = new StopSignal();
   readonly #running: Promise<void>;
   #reconciler: Reconciler<Query, Answer> | undefined;
-  /** These two functions resolve and reject `joined`. */
+  /** `#onJoined` resolves the promise `joined`, and `#onEnded` rejects it. */
   #onJoined: (replica: Replica<Query, Answer>) => void = () => {};
   #onEnded: (error: unknown) => void = () => {};
   /** The last member for which the event `joined` was emitted. */

@@ -16,7 +16,7 @@ interface Flow extends Work {
 
 /** A call, while it may go back and forth between the group and a function of the user's. */
 interface Turns {
-  /** It waits for the group, unless it has settled. */
+  /** Notes that the call now waits for the group, unless the call has settled. */
   begin(): void;
   end(): void;
   onSettled(): void;
@@ -24,7 +24,10 @@ interface Turns {
   readonly stuck: Promise<never>;
 }
 
-/** Those methods of what a store hands out, such as a lock, a job or a list, that wait for the group. */
+/**
+ * The methods that wait for the group, on the objects that a store hands out, such as locks, jobs
+ * and lists.
+ */
 const handleMethods = ["release", "leave", "revoke", "stop", "toArray", Symbol.asyncDispose];
 
 /** Tells the driver when the user's code waits for the group, and when the group waits for that code. */

@@ -130,7 +130,10 @@ class Group {
     this.#driver.onMoved();
   }
 
-  /** Its methods need no `this`. */
+  /**
+   * Returns the `TestGroup` that a test is given. Its methods work without `this`, so they can be
+   * destructured.
+   */
   facade(): TestGroup {
     const [instances, timeline] = [this.#instances, this.#timeline];
     const change = (act: (instance: number) => unknown) => (instance: number) =>

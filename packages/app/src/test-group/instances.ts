@@ -8,7 +8,10 @@ import type { GroupSettings } from "./options.ts";
 import { TestProcess } from "./process.ts";
 import { skip } from "./skip.ts";
 
-/** So long after a change, a leader without a majority has stepped down, and a silent one is missed. */
+/**
+ * How long a group takes to notice a change, in milliseconds. By then, a leader without a majority
+ * has stepped down, and a silent leader is missed.
+ */
 const unrestMs = 2500;
 /** How long a process that has ended may go on with its timers, to finish closing. */
 const windUpMs = 60_000;
@@ -53,7 +56,10 @@ export class Instances {
     }));
   }
 
-  /** Those that can reach each other, if they are a majority; otherwise none. */
+  /**
+   * The running processes that can reach each other, if they are a majority. Otherwise the list is
+   * empty.
+   */
   get majority(): readonly TestProcess[] {
     const count = this.#places.length;
     const joined = this.#running.filter(

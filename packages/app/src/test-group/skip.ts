@@ -6,9 +6,12 @@ import type { TestProcess } from "./process.ts";
 /** A group that is calm, and has nothing to do at this moment. */
 export interface Scene {
   readonly timeline: Timeline;
-  /** Those that have not ended, and are not paused. */
+  /** The processes that have not ended and are not paused. */
   readonly running: readonly TestProcess[];
-  /** Those of them that are in touch with the leader; none if there is no leader. */
+  /**
+   * The running processes that are in touch with the leader. The list is empty if there is no
+   * leader.
+   */
   readonly majority: readonly TestProcess[];
 }
 

@@ -66,7 +66,10 @@ const idleSwitches = words(`
   txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag
   discovery-insecure-transport discovery-insecure-skip-tls-verify`);
 
-/** The same for flags with a value. */
+/**
+ * The flags of etcd that take a value, and that tune what Quorate does not have or ask for what it
+ * does anyway.
+ */
 const idleFlags = words(`
   max-snapshots max-wals backend-bbolt-freelist-type backend-batch-interval backend-batch-limit
   grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout raft-read-timeout

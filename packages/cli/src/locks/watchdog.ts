@@ -52,7 +52,10 @@ interface Report {
 
 /** A command that runs only while a lock is held. */
 export interface GuardedCommand {
-  /** Its exit status as a shell has it; undefined if it was ended since the lock was no longer certain. */
+  /**
+   * Resolves with the command's exit status, as a shell reports it. Resolves with undefined if the
+   * command was ended because the lock was no longer certain.
+   */
   readonly ended: Promise<number | undefined>;
   pass(signal: NodeJS.Signals): void;
 }

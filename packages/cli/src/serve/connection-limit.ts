@@ -21,7 +21,10 @@ export function connectionLimit(
   return count;
 }
 
-/** The same for etcd's API: half of the files that the `httpCount` connections of HTTP leave. */
+/**
+ * Returns how many connections to etcd's API may be open at once: half of the files that the
+ * `httpCount` connections of HTTP leave, and at most 10,000.
+ */
 export function etcdConnectionLimit(
   httpCount = 0,
   fileCountMax: number = openFileCountMax(),

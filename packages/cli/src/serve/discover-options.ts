@@ -7,7 +7,10 @@ import { integer } from "../shell/options.ts";
 /** The flags that make sense only for a fixed member. */
 const fixedFlags = ["--id", "--cluster", "--join", "--learner", "--priority"];
 
-/** The other flags for which an instance reads a variable, as one in an application does. */
+/**
+ * The flags that an instance shares with a fixed member, and for which it reads an environment
+ * variable, as an instance in an application does.
+ */
 const sharedFlags = [
   ...["--http", "--data-dir", "--cluster-id", "--format-max", "--token-file", "--insecure"],
   ...["--peer-tls-ca", "--peer-tls-cert", "--peer-tls-key"],

@@ -20,7 +20,7 @@ export class InstanceNode {
   #replica: KvReplica | undefined;
   #hasJoined = false;
 
-  /** Its id at this moment; undefined while it has no group. */
+  /** The instance's current node id, which is undefined while the instance has no group. */
   get id(): NodeId | undefined {
     return this.#started?.instance.status().phase === "seeking" ? undefined : this.#replica?.id;
   }

@@ -45,7 +45,7 @@ export interface ServingPlan {
   readonly store: Omit<StoreMemberOptions, "clock" | "warn" | "application">;
   /** Where to serve the HTTP interface, if at all. */
   readonly http: (HttpServerOptions & { readonly address: Address }) | undefined;
-  /** The same for etcd's API. */
+  /** Where and how to serve etcd's API, if at all. */
   readonly etcd: EtcdPlan | undefined;
 }
 

@@ -54,7 +54,7 @@ interface NodeOptions extends SecuritySettings, Omit<ProcessOptions, "id"> {
   readonly historyBytes?: number;
 }
 
-/** Those of a fixed member. */
+/** The options for a node of the key-value store that is a fixed member. */
 export interface ServeOptions extends NodeOptions {
   readonly id: NodeId;
   /** The first nodes, including `id`, and where they listen for one another; when joining, only this one. */

@@ -20,7 +20,10 @@ export const exitStatus = {
   unavailable: 3,
   /** A write was sent, and may or may not take effect. */
   unknown: 4,
-  /** It is undecided whether a history is correct: the budget ran out. */
+  /**
+   * The check of a history used up its budget before it could decide whether the history is
+   * correct.
+   */
   undecided: 4,
   /** A server stopped because its node was permanently removed from the group. */
   removed: 5,

@@ -130,7 +130,7 @@ export function inUse({ holder }: InspectedDataDir): string {
   return holder.pid === undefined ? "by a process" : `by process ${holder.pid}`;
 }
 
-/** The same as `renderDataDir`, as a value for JSON. */
+/** Returns what `renderDataDir` shows of a data directory, as a value for JSON. */
 export function dataDirJson(found: InspectedDataDir): object {
   const { log, ...rest } = found;
   const { entries: _none, incarnation, damages, snapshots, ...plain } = log;

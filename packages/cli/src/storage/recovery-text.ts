@@ -108,7 +108,10 @@ export function renderNextSteps({ clusterId, id, address }: RecoveryPlan, into: 
   ].join("\n");
 }
 
-/** The same for a group that forms itself, from a directory that has a group of one. */
+/**
+ * Tells the operator how to start a group that forms itself, from a directory that holds a group of
+ * one.
+ */
 export function instanceSteps(clusterId: string, dataDir: string): string {
   return [
     "Stop all instances of the old group. Start this one, and then the others with empty directories:",

@@ -23,7 +23,9 @@ import { instanceSteps } from "./recovery-text.ts";
 /** The settings of `snapshot restore`. */
 export interface RestoreSettings {
   readonly dataDir: string;
-  /** Both are missing for a group that forms itself. */
+  /**
+   * The id of the restored node. Both `id` and `cluster` are missing for a group that forms itself.
+   */
   readonly id?: NodeId;
   readonly cluster?: ReadonlyMap<NodeId, Address>;
   readonly clusterId?: string;

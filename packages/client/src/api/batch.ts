@@ -16,13 +16,13 @@ export interface BatchedRequest {
   readonly body: Uint8Array;
 }
 
-/** The answer to one of them. */
+/** The answer to one of the requests in a batch. */
 export interface BatchedAnswer {
-  /** Its place in the batch, from 0. */
+  /** The position of the answered request in the batch, counted from 0. */
   readonly request: number;
   readonly status: number;
   readonly isReplay: boolean;
-  /** Its body. */
+  /** The body of the answer, as JSON text. */
   readonly json: string;
 }
 

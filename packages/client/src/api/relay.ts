@@ -14,7 +14,7 @@ export interface RelayedRequest {
   readonly signal: AbortSignal;
 }
 
-/** Its answer. The caller must read or destroy a body that is a stream. */
+/** The answer to a relayed request. The caller must read or destroy a body that is a stream. */
 export interface RelayedAnswer {
   readonly status: number;
   readonly contentType: string;
@@ -24,7 +24,10 @@ export interface RelayedAnswer {
 /** Passes on a request. A refusal is either an answer or an `ApiError`. */
 export type Relay = (request: RelayedRequest) => Promise<RelayedAnswer>;
 
-/** The same in every copy of this library. */
+/**
+ * The property that holds a relay. The symbol is registered, so all copies of the library use the
+ * same one.
+ */
 const key = Symbol.for("quorate.relay");
 
 /** Gives `raw`, the `RawStore` of a store, its relay. */

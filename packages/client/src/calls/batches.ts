@@ -74,7 +74,10 @@ class Waiting {
     });
   }
 
-  /** Its headers now: the server has less time, so that its verdict still arrives. */
+  /**
+   * The headers to send now. The time that the request has waited is taken off the server's
+   * timeout, so that the server's verdict still arrives in time.
+   */
   get headers(): Record<string, string> {
     const headers = { ...this.call.headers };
     const givenMs = Number(headers["x-quorate-timeout-ms"]);

@@ -140,7 +140,7 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
 export type Download =
   | { readonly kind: "whole"; readonly bytes: number }
   | { readonly kind: "refused"; reply: Reply }
-  /** It is not what the caller wants. */
+  /** The headers of the response show that it is not what the caller wants. */
   | { readonly kind: "unwanted" };
 
 /** How to download. */

@@ -22,7 +22,10 @@ const lasting = new Set([
 ]);
 /** How long one request for a stream is tried, in milliseconds. Then its watches make another. */
 const openingMs = 60_000;
-/** The same if all its watches are in the background. Then they end. */
+/**
+ * How long a request for a stream is tried if all its watches are in the background, in
+ * milliseconds. After that time, the watches end.
+ */
 const backgroundOpeningMs = 5000;
 
 /** What a stream needs of its store. */
@@ -32,9 +35,12 @@ export interface StreamDeps {
   readonly silenceMs: number;
   /** Hears why a stream has not begun yet. */
   readonly onFailure: (reason: string) => void;
-  /** It has begun, or lost a watch, or become wasteful. */
+  /** Called when the stream has begun, has lost a watch, or has become wasteful. */
   onChange(): void;
-  /** It is `unwanted` once it has no watch, and `unsupported` by a server that has no shared streams. */
+  /**
+   * Called when the stream ends. `unwanted` means that it has no watch left, and `unsupported` that
+   * the server has no shared streams.
+   */
   onEnd(stream: WatchStream, end: "unwanted" | "unsupported" | "failed"): void;
 }
 

@@ -26,7 +26,10 @@ export interface WatchDeps {
 /** The place of a watch in one stream. */
 export interface Subscription {
   readonly watch: HttpWatch;
-  /** Its events continue those up to this revision. Undefined until the first one. */
+  /**
+   * The subscription's next events continue the changes up to this revision. It is undefined until
+   * the first event.
+   */
   after: Revision | undefined;
   /** Whether the node has had no later changes for it. */
   hasCaughtUp: boolean;

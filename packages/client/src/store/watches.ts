@@ -32,7 +32,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
   readonly silenceMs: number;
   queuedBytes = 0;
   readonly #all = new Set<HttpWatch>();
-  /** Those that wait for a stream. */
+  /** The watches that wait for a stream. */
   readonly #wanted = new Set<HttpWatch>();
   readonly #streams = new Set<WatchStream>();
   readonly #oldServers = new OldServers();

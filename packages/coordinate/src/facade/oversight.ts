@@ -75,7 +75,7 @@ export interface Oversight {
   leases(options?: StatusPageOptions): Promise<StatusPage<LeaseStatus>>;
 }
 
-/** These calls, over `connection`. */
+/** Returns the calls of `Oversight`, which are made over `connection`. */
 export function oversightOn(connection: Connection): Oversight {
   const controls = (name: string, options: CallOptions = {}): JobControls =>
     new JobControls(connection, name, options);

@@ -8,13 +8,13 @@ export function invalid(message: string): RaftError {
 /** The fields that an object may have, and what to check of each. A `whole` number is at least 0. */
 export type Fields = Readonly<Record<string, "boolean" | "whole" | "positive" | "other">>;
 
-/** Those of the options of any call. */
+/** The fields that the options of any call may have. */
 export const callFields: Fields = { signal: "other", timeoutMs: "other" };
 
-/** Those of the options of a write. */
+/** The fields that the options of a write may have. */
 export const writeFields: Fields = { ...callFields, idempotencyKey: "other" };
 
-/** Those of the options of a read. */
+/** The fields that the options of a read may have. */
 export const readFields: Fields = {
   ...callFields,
   consistency: "other",

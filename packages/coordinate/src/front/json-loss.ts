@@ -2,9 +2,9 @@ import { shortened, shown } from "@quorate/core";
 
 /** A part of a value that would come back from JSON as something else, or not at all. */
 export interface JsonLoss {
-  /** Such as `a Map`. */
+  /** What the lost part is, in words such as `a Map`. */
   readonly what: string;
-  /** Such as `.users[0].tags`; empty for the value itself. */
+  /** The path to the lost part, such as `.users[0].tags`. It is empty for the value itself. */
   readonly path: string;
   /** Whether the codec `structured` keeps it. */
   readonly isStructured: boolean;

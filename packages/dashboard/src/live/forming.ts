@@ -18,7 +18,7 @@ export interface FormingGroup {
   readonly loss: NextLoss | undefined;
 }
 
-/** One of its members. */
+/** A member of a group that forms itself, as the page shows it. */
 export interface ShownInstance extends Omit<InstanceWithRole, "health"> {
   /** Undefined if all is well with it. */
   readonly state: "leaving" | "silent" | "stranded" | "catching up" | undefined;

@@ -20,7 +20,7 @@ import { marks, type Verdict, verdictOf } from "./verdict.ts";
 /** The tabs that need a live group. */
 export const liveTabs = ["live", "jobs", "locks", "keys"] as const;
 
-/** One of those. */
+/** The name of a tab that needs a live group. */
 export type LiveTab = (typeof liveTabs)[number];
 
 /** Whether `name` is one. */

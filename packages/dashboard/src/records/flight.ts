@@ -54,7 +54,7 @@ class FlightRun implements Run {
   readonly #replay: FlightReplay;
   readonly #survey: FlightSummary;
   readonly #id: NodeId;
-  /** Those of successive positions, from `#first` up to where the replay is. */
+  /** The frames of successive positions, from `#first` up to the current position of the replay. */
   #frames: Frame[] = [];
   #first = 0;
 

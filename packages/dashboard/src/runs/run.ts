@@ -102,7 +102,9 @@ export interface Moment {
   readonly scene: Scene;
   /** The node that took the step that led here, or `none`. */
   readonly node: NodeId;
-  /** That step as a line, and further lines for what it led to. */
+  /**
+   * The step that led to this position as one line of text, followed by lines for its consequences.
+   */
   readonly lines: readonly string[];
   readonly rule: Rule | undefined;
   /** Whether a client writes steadily. */

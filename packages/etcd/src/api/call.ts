@@ -4,7 +4,7 @@ import type { DescMessage, DescService, MessageInitShape, MessageShape } from "@
 export interface Call {
   /** From the metadata `token` or `authorization`. */
   readonly token: string | undefined;
-  /** That of a verified client certificate, if it is to count as a user. */
+  /** The common name of the client's verified certificate, if that name is to count as a user. */
   readonly commonName: string | undefined;
   /** How long the client waits, if it has said so. */
   readonly timeoutMs: number | undefined;

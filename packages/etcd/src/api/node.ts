@@ -7,7 +7,10 @@ import type { EtcdLimits } from "./limits.ts";
 
 /** What services are made from. */
 export interface EtcdNode {
-  /** Its own methods are not checked against the rules of access: use `enter` for what a client asks. */
+  /**
+   * The node's store. Its methods do not check the rules of access, so use `enter` for what a
+   * client asks.
+   */
   readonly store: StoreMember;
   readonly replica: Replica<KvQuery, KvAnswer>;
   readonly cachedStatus: CachedStatus;

@@ -72,9 +72,10 @@ export function statusOf(thrown: unknown): EtcdError {
 }
 
 /**
- * The same for a call that must not take effect twice. If it may have, its status is one after which no
- * client tries again: the npm client does so after *unavailable*, *unknown*, *internal* and four more. The
- * text stays, by which the others recognize a timeout.
+ * Returns the status for an error, as `statusOf` does, of a call that must not take effect twice.
+ * If it may have, its status is one after which no client tries again: the npm client does so after
+ * *unavailable*, *unknown*, *internal* and four more. The text stays, by which the others recognize
+ * a timeout.
  */
 export function statusOfWrite(thrown: unknown): EtcdError {
   const status = statusOf(thrown);

@@ -9,7 +9,7 @@ import type { JwtSettings } from "./options.ts";
 /** What a JSON Web Token says. */
 export interface JwtClaims {
   readonly username: string;
-  /** That of the rules when it was signed. */
+  /** The revision of the rules of access at the time when the token was signed. */
   readonly revision: number;
   /** When it expires, in seconds since 1970. */
   readonly exp: number;

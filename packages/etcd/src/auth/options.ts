@@ -10,7 +10,10 @@ export interface JwtSettings {
   readonly ttlMs: number;
 }
 
-/** The same with defaults. `jwt` is undefined for simple tokens. */
+/**
+ * The options of authentication, with their defaults filled in. `jwt` is undefined for simple
+ * tokens.
+ */
 export interface AuthSettings {
   readonly jwt: JwtSettings | undefined;
   readonly tokenTtlMs: number;

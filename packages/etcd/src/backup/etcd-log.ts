@@ -28,7 +28,10 @@ export interface Applied {
 
 /** The fields of a request that change keys. */
 const keyChanges = [4, 5, 6];
-/** Also those for history, leases, users and roles. Others read, log in, or are about alarms or members. */
+/**
+ * The fields of a request that change keys, history, leases, users or roles. The remaining fields
+ * read, log in, or concern alarms or members.
+ */
 const changes = [
   ...keyChanges,
   7,

@@ -11,7 +11,10 @@ export interface Item {
 /** What is to be a bucket. */
 export interface BucketSource {
   readonly name: ByteString;
-  /** Its items in the order of their keys, some at a time. Each call must give the same ones. */
+  /**
+   * Returns the bucket's items in the order of their keys, some at a time. Each call must give the
+   * same items.
+   */
   items(): AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
 }
 

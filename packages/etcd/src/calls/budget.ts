@@ -29,7 +29,10 @@ export class Account {
     return this.#exceeds(this.#budget.bytesMax);
   }
 
-  /** The same for twice the budget. Only answers get so far, to calls that were let in before. */
+  /**
+   * Whether twice the budget is spent, and this connection has at least its share of that. Only
+   * answers to calls that were let in earlier can take an account so far.
+   */
   get isFarOverdrawn(): boolean {
     return this.#exceeds(2 * this.#budget.bytesMax);
   }

@@ -9,9 +9,9 @@ import { Account, Budget } from "./budget.ts";
 import { Exchange, type ExchangeDeps, type Metadata, type ResponseSink } from "./exchange.ts";
 import type { Method } from "./methods.ts";
 
-/** The other side of a connection. */
+/** The client at the other end of a connection. */
 export interface Client {
-  /** That of its certificate, if it is to count as a user. */
+  /** The common name of the client's certificate, if that name is to count as a user. */
   readonly commonName: string | undefined;
   /** Whether it has come to a loopback address, without TLS. */
   readonly isPlainLoopback: boolean;

@@ -38,8 +38,9 @@ export interface Joined {
 }
 
 /**
- * Those who want a lock or an office, as one call sees them. Each has the key `NAME/LEASE`, with the lease in
- * hexadecimal, and the oldest key has it. Clients of etcd do the same by themselves, so both can be mixed.
+ * The clients that want a lock or an office, as one call sees them. Each has the key `NAME/LEASE`,
+ * with the lease in hexadecimal, and the oldest key has it. Clients of etcd do the same by
+ * themselves, so both can be mixed.
  */
 export class Queue {
   readonly #node: EtcdNode;

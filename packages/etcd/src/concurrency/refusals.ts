@@ -13,8 +13,8 @@ const refusals: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * The same service, whose refusals keep their text and have the status *unknown*. etcd serves locks and
- * elections through a client of its own, which drops the status.
+ * Wraps a service so that its refusals keep their text and have the status *unknown*. etcd serves
+ * locks and elections through a client of its own, which drops the status.
  */
 export function withUnknownRefusals({ service, handlers }: Served): Served {
   const wrapped = Object.entries(handlers).map(([name, handler]): [string, unknown] => {

@@ -18,7 +18,10 @@ export interface GatewayOptions extends Pick<EtcdServerOptions, "origins" | "hos
 
 const versions = { etcdserver: etcdVersion, etcdcluster: clusterVersion, storage: clusterVersion };
 
-/** It has no body, which would have to wait for its client too. */
+/**
+ * The answer to a client whose account is overdrawn. It has no body, because a body would also have
+ * to wait for that client to read it.
+ */
 const overdrawn: Page = { status: 429, text: "" };
 
 /** What a visit counts besides its headers while its page is made, which outlasts a client that gives up. */

@@ -55,7 +55,7 @@ const routes: Readonly<Record<string, string>> = {
   "election/resign": "Election/Resign",
 };
 
-/** Those of `methods` that can be called with JSON, by their paths. */
+/** Returns the methods that can be called with JSON, by their HTTP paths. */
 export function routesOf(methods: Iterable<Method>): ReadonlyMap<string, Method> {
   const byName = new Map([...methods].map((method) => [method.path.replace(/.*\./, ""), method]));
   return new Map(

@@ -12,7 +12,7 @@ interface Field {
   /** The name of the choice that it is a case of. */
   readonly choice: string | undefined;
   readonly tag: number;
-  /** Those of its message, if it has one. */
+  /** The fields of the nested message, if this field holds a message. */
   readonly fields: readonly Field[];
 }
 

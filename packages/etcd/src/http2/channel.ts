@@ -4,7 +4,7 @@ export interface ChannelListener {
   readonly pieceBytes?: number | undefined;
   /** The next part of its body. */
   onData(chunk: Buffer): void;
-  /** Its body is complete. */
+  /** Called when the body of the request is complete. */
   onEnd(): void;
   /** `write` has returned false, and there is room again. */
   onDrain(): void;

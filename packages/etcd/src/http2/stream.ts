@@ -21,9 +21,11 @@ export interface StreamDeps {
   readonly guard: FloodGuard;
   /** The streams that could send if the connection let them, in the order of their turns. */
   readonly waiting: Set<Stream>;
-  /** How much all of them together may send. */
+  /** How many bytes all streams of the connection together may send. */
   sendWindow: number;
-  /** The window that each of them begins with. A change applies to those that are open too. */
+  /**
+   * The window that each stream begins with. A change also applies to the streams that are open.
+   */
   readonly streamSendWindow: number;
   /** Tells the client that a stream is over. With any reason but `none`, may throw a `ConnectionError`. */
   sendReset(id: number, reason: number): void;
@@ -79,7 +81,10 @@ export class Stream implements Channel {
     this.begin(encodeHeaders({ ":status": String(status), ...headers }));
   }
 
-  /** The same, with headers that are encoded. They must fit one frame. */
+  /**
+   * Begins the response as `respond` does, with headers that are already encoded. They must fit one
+   * frame.
+   */
   begin(headers: Buffer): void {
     if (this.#isClosed) return;
     this.#hasResponded = true;

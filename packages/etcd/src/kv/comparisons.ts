@@ -32,7 +32,10 @@ export function comparisonOf(compare: Compare): Comparison {
   return { key, end, target, is, operand: bounded(operand) };
 }
 
-/** It still names the keys, since the caller must be allowed to read them. */
+/**
+ * Returns a comparison whose result is always `holds`. It still names the keys, because the caller
+ * must be allowed to read them.
+ */
 function constant(range: KeyRange, holds: boolean): Comparison {
   return { ...range, target: "version", is: holds ? "!=" : "=", operand: beyond };
 }

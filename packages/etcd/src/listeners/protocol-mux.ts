@@ -28,7 +28,7 @@ const sliceMs = 5;
 export class ProtocolMux {
   readonly #calls: Calls;
   readonly #gateway: Gateway;
-  /** It does not listen, but is handed its connections. */
+  /** The server for HTTP/1. It does not listen, but is handed its connections. */
   readonly #http1: Server;
   readonly #handOver: (socket: Socket) => void;
   readonly #silent = new Set<Socket>();

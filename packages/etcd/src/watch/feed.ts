@@ -13,7 +13,7 @@ const responseBytesMax = 1024 * 1024;
 export interface Terms {
   /** 0 for whatever comes next. */
   readonly startRevision: Revision;
-  /** That of the store when the watch began. */
+  /** The revision up to which the store was compacted when the watch began. */
   readonly compactedRevision: Revision;
   readonly progressNotify: boolean;
   readonly fragment: boolean;

@@ -41,14 +41,14 @@ export interface HostReport {
   readonly copies: readonly CopyReport[];
 }
 
-/** One copy in that. */
+/** What a host reports about one of its copies. */
 export interface CopyReport {
   readonly name: string;
   readonly term: number;
   /** The host that leads, or `none`. */
   readonly leader: NodeId;
   readonly appliedIndex: number;
-  /** That of its most serious finding, if it has any. */
+  /** The severity of the copy's most serious finding, if it has any. */
   readonly severity?: Severity | undefined;
 }
 

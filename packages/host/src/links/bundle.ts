@@ -54,7 +54,7 @@ export interface Parcel {
   readonly chunks: readonly Uint8Array[];
   readonly skippedBytes: number;
   readonly bytes: number;
-  /** That of the payload, if it is known. */
+  /** The checksum of the payload, if it is known. */
   readonly checksum?: number | undefined;
 }
 

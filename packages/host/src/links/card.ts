@@ -25,11 +25,14 @@ export interface Card {
   readonly node: NodeId;
   /** Tells this run of the copy from all others of its host's run. */
   readonly run: number;
-  /** Its end of the connection: a new one after it has given one up. */
+  /**
+   * Identifies the copy's end of the connection. The copy takes a new number after it has given up
+   * an end.
+   */
   readonly end: number;
   readonly incarnation: Uint8Array;
   readonly origin: Origin | undefined;
-  /** Its peers on the receiver's host. */
+  /** The copy's peers on the host that receives the card. */
   readonly wanted: readonly NodeId[];
   /** The end of the receiver's copy that it has decided on, or 0. It is let in, unless refused. */
   readonly seen: number;

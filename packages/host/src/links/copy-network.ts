@@ -285,7 +285,7 @@ export class CopyNetwork implements Network, Liveness {
     return true;
   }
 
-  /** The other copy is no longer let in. */
+  /** Disconnects `end`, so that the copy on the other host is no longer let in. */
   #release(end: End, reason: string): void {
     const { peer, admitted } = end;
     end.disconnect();

@@ -73,7 +73,7 @@ export class FairQueue {
     this.#retire(flow);
   }
 
-  /** The other host has confirmed more. */
+  /** Notes that the other host has confirmed more of what was sent, which begins a new round. */
   onEcho(): void {
     this.#round++;
   }

@@ -33,13 +33,16 @@ function advisedForHosts(text: string): string {
   return corrections.reduce((result, [wrong, right]) => result.replaceAll(wrong, right), text);
 }
 
-/** The same for a finding. */
+/** Returns `finding` with the advice that is right for a host in its message and its remedy. */
 export function findingForHosts(finding: Finding): Finding {
   const { message, remedy } = finding;
   return { ...finding, message: advisedForHosts(message), remedy: advisedForHosts(remedy) };
 }
 
-/** The same for an error. One that needs no correction is returned as it is. */
+/**
+ * Returns `error` with the advice that is right for a host. An error that needs no correction is
+ * returned as it is.
+ */
 export function errorForHosts<Thrown>(error: Thrown): Thrown | RaftError {
   if (!(error instanceof RaftError)) return error;
   const { code, leader, outcome, cause } = error;

@@ -41,7 +41,7 @@ export class Handle implements Replica<unknown, unknown> {
   readonly #route: Route;
   readonly #events: Events;
   readonly #unfollow: () => void;
-  /** Those who need the copy here: the listeners of typed state. */
+  /** The listeners of typed state, which need a copy of the group on this host. */
   readonly #watchers = new Set<() => void>();
   /** The calls that the copy here did not take at once. */
   readonly #searches = new Set<Pick<Search<unknown>, "isElsewhere" | "stop">>();

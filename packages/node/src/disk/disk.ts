@@ -163,7 +163,7 @@ const joinBytesMax = 65_536;
 interface WritingHandle {
   /** Each write is durable when it completes. */
   readonly syncedFd?: number;
-  /** The same, past the page cache. */
+  /** A descriptor whose writes are durable when they complete, and bypass the page cache. */
   readonly directFd?: number;
   readonly writer?: DenoWriter;
 }

@@ -87,7 +87,10 @@ export function recordFailure(
   return () => writing;
 }
 
-/** The same for a replica that has just failed with `error`. Never rejects. */
+/**
+ * Writes the flight record of a replica that has just failed with `error` to `directory`, unless
+ * the disk was the cause. Never rejects.
+ */
 export async function writeFailure(
   replica: Pick<Replica<never, unknown>, "flightRecord">,
   error: Error,

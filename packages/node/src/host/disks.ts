@@ -142,7 +142,7 @@ export class HostDisks implements Disks {
     return isMade;
   }
 
-  /** Those who ask during a sync share the next one. */
+  /** Syncs the folder. All callers that ask while a sync is in progress share the next one. */
   #syncFolder(): Promise<void> {
     if (this.#nextSync !== undefined) return this.#nextSync;
     const sync = this.#syncing.then(() => {

@@ -166,7 +166,10 @@ class GroupFile implements DiskFile {
   name: string | undefined;
   readonly #plain: DiskFile;
   readonly #deps: FileDeps;
-  /** The same file. While there is one, it makes all changes, since it remembers what the file ends with. */
+  /**
+   * A second, quicker handle of the file. While it exists, all changes go through it, because it
+   * remembers what the file ends with.
+   */
   #quick: DiskFile | undefined;
   /** The latest change through `#quick`. */
   #changing: Promise<void> = Promise.resolve();

@@ -32,7 +32,7 @@ const narrowMsMin = 600_000;
 
 /** The state of a link. Only `open` accepts frames. */
 type LinkState =
-  /** It has no address yet, or is between two attempts. */
+  /** The link has no address yet, or is between two attempts to connect. */
   | { readonly kind: "waiting"; readonly timer: NodeJS.Timeout | undefined }
   /** Connecting, or waiting for the welcome. */
   | {

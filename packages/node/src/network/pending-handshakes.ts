@@ -21,7 +21,7 @@ export interface PendingConnection {
   readonly socket: net.Socket;
   /** Where it comes from. */
   readonly address: string;
-  /** It was let in: it is no longer pending. */
+  /** Notes that the connection was let in, and so is no longer pending. */
   leave(): void;
 }
 

@@ -44,7 +44,10 @@ export function startMember<Query, Answer>(
   return start(options, false);
 }
 
-/** The same, but the process may end while the replica is alone, in `cluster` and in its group, and idle. */
+/**
+ * Starts a member as `startMember` does, but lets the process end while the replica is idle and
+ * alone, both in `cluster` and in its group.
+ */
 export function startGuest<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
@@ -136,7 +139,10 @@ export function openOnDisk<Query, Answer>(
   return openReplica({ ...withinProcess(options), disk, random: new NodeRandom() });
 }
 
-/** The same in `dataDir`, which stays locked until the replica is closed. */
+/**
+ * Opens a replica as `openOnDisk` does, in `dataDir`. The directory stays locked until the replica
+ * is closed.
+ */
 export async function openInDirectory<Query, Answer>(
   dataDir: string,
   onFlightRecord: (result: FlightRecordResult) => void,

@@ -49,7 +49,10 @@ export class NodeClock implements Clock {
   }
 }
 
-/** The same for a guest in a program, whose timers can let the process end. */
+/**
+ * The clock of this process for a replica that is a guest in a program. Its timers can be told to
+ * let the process end.
+ */
 export class GuestClock extends NodeClock {
   override setTimer(delayMs: number, callback: () => void): Timer {
     return startTimer(delayMs, callback);

@@ -7,7 +7,7 @@ const mebi = 1024 * 1024;
 
 /** Everything that has a say in how V8 divides a heap. */
 export interface HeapSettings {
-  /** Both generations together, as V8 reports them. */
+  /** The size of the old and the young generation together, as V8 reports it. */
   readonly heapBytes: number;
   /** The memory of the machine or the container. */
   readonly machineBytes: number;

@@ -42,7 +42,7 @@ interface Alarm {
  */
 export class UnfakedClock implements Clock {
   readonly #alarms = new Set<Alarm>();
-  /** Those of them that keep the process alive. */
+  /** The alarms that keep the process alive. */
   readonly #keeping = new Set<Alarm>();
   /** Ends no later than the first alarm is due. */
   #wait: { readonly at: number; readonly cancel: () => void } | undefined;

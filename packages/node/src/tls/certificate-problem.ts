@@ -21,7 +21,10 @@ const authorityCodes: ReadonlySet<string> = new Set([
 
 const chainTooLong = "has a longer chain than its authorities allow: issue it from a higher one";
 
-/** The other codes. Each may be about the certificate itself, or about an authority above it. */
+/**
+ * What is wrong, for each code of Node.js that is not in `authorityCodes`. A code may be about the
+ * certificate itself, or about an authority above it.
+ */
 const problems: ReadonlyMap<string, string> = new Map([
   ["CERT_HAS_EXPIRED", "has expired, or its authority has: renew it, or correct the clocks"],
   ["CERT_NOT_YET_VALID", "is not valid yet, or its authority is not: correct the clocks, or wait"],

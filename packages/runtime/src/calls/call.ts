@@ -74,7 +74,7 @@ export class Call implements Expiring {
     this.deadlineAt = deadlineAt;
   }
 
-  /** Its time has run out. */
+  /** Called when the deadline of the call has passed. */
   onDeadline(): void {
     this.#onExpired(this);
   }

@@ -21,7 +21,7 @@ export class CompanionLink<Query, Answer> {
   readonly #asked = new Map<NodeId, Map<RequestId, CallReply>>();
   #isRunning = false;
 
-  /** Its questions are calls of `method`. */
+  /** Creates the link. The companion's questions to other members are sent as calls of `method`. */
   constructor(method: number, companion: Linked<Query, Answer> | undefined, deps: CallsDeps) {
     this.#method = method;
     this.#companion = companion;

@@ -34,13 +34,15 @@ export type Place =
 
 /** Not handed over yet. */
 export const waiting: Place = { kind: "waiting" };
-/** Its outcome has been reported. */
+/** The place of a proposal whose outcome has been reported. */
 export const settled: Place = { kind: "settled" };
 
 /** An accepted command whose outcome is not known yet. */
 export class Proposal {
   readonly command: Uint8Array;
-  /** One of these two is called, once. */
+  /**
+   * Reports that the command was applied. Either `resolve` or `reject` is called, and only once.
+   */
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: RaftError) => void;
   /**

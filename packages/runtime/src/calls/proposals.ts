@@ -316,7 +316,10 @@ export class Proposals {
     return true;
   }
 
-  /** The same, if this replica is known to accept commands now. */
+  /**
+   * Hands over a waiting command as `#dispatch` does, when this replica is already known to accept
+   * commands.
+   */
   #handOver(proposal: Proposal): boolean {
     const isLeader = this.#deps.node.role === "leader";
     const refusal = isLeader || !proposal.remote ? this.#deps.check?.(proposal.command) : undefined;

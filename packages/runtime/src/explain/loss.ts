@@ -24,7 +24,10 @@ export interface NextLoss {
   /** The learners that could be promoted now, and those that are still catching up. */
   readonly ready: readonly NodeId[];
   readonly catchingUp: readonly NodeId[];
-  /** The same in whole sentences: about voters, about learners, and then about zones and hosts, if any. */
+  /**
+   * The cost of a loss in whole sentences: about voters, about learners, and then about zones and
+   * hosts, if any.
+   */
   readonly sentences: readonly string[];
 }
 

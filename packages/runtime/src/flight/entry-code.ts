@@ -63,7 +63,7 @@ export interface EntryRun {
   readonly kind: EntryKind;
   readonly term: Term;
   readonly length: number;
-  /** Their data, if it was recorded. */
+  /** The data of each entry in the run, if it was recorded. */
   readonly data: Uint8Array | undefined;
   readonly times: number;
 }

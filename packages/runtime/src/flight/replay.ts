@@ -106,7 +106,7 @@ export class FlightReplay {
   #node: RaftNode;
   #position = 0;
   #ready: Ready | undefined;
-  /** That of the latest step. */
+  /** The task of the latest step of the replay. */
   #task: FlightTask | undefined;
   #verdict: FlightVerdict = { kind: "under way" };
   #lookedIndex = 0;

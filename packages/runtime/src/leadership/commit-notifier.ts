@@ -11,7 +11,10 @@ type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "annou
 
 /** How long the announcement of a commit may wait for the next entry, in milliseconds. */
 const delayMs = 2;
-/** It waits only after so many announcements in a row that an entry has followed within that time. */
+/**
+ * An announcement waits only after at least this many in a row were followed by an entry within
+ * `delayMs`.
+ */
 const streakMin = 16;
 const streakMax = 1024;
 

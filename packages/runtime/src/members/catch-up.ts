@@ -32,7 +32,7 @@ export class CatchUp {
   #round = 1;
   #roundEnd: LogIndex;
   #roundBeganAt: number;
-  /** When all of them were last known to be heard from. */
+  /** When all nodes in `ids` were last known to be heard from. */
   #heardAt: number;
   #state: CatchUpState = "going-on";
 

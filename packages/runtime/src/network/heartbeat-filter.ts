@@ -25,7 +25,7 @@ export class HeartbeatFilter {
     this.#timeoutTicks = electionTimeoutTicks;
   }
 
-  /** Those of `messages` that are to be sent. */
+  /** Returns `messages` without the heartbeats that need not be sent. */
   select(messages: readonly Message[]): readonly Message[] {
     if (!messages.some(({ kind }) => kind === "heartbeat")) return messages;
     const { lastIndex, confState } = this.#node;
@@ -44,7 +44,10 @@ export class HeartbeatFilter {
     });
   }
 
-  /** It may be another process, which knows no leader yet. */
+  /**
+   * Forgets which heartbeats `peer` was sent, because it may now be another process that knows no
+   * leader yet.
+   */
   onConnected(peer: NodeId): void {
     this.#toVoters.delete(peer);
     this.#toLearners.delete(peer);

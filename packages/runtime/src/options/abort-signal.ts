@@ -57,8 +57,8 @@ function gather(signal: AbortSignalLike): AbortListeners {
 }
 
 /**
- * The same for a signal of a call to a replica. It belongs to the caller: if it throws, that is an error of
- * the call, which is returned, and not of the replica.
+ * Listens as `whenAborted` does, to the signal of a call to a replica. The signal belongs to the
+ * caller: if it throws, that is an error of the call, which is returned, and not of the replica.
  */
 export function listen(signal: AbortSignalLike, onAbort: () => void): (() => void) | RaftError {
   let unlisten: () => void;

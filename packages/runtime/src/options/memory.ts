@@ -72,7 +72,10 @@ export function validateMemoryOptions(options: MemoryOptions): CompleteMemoryOpt
 const everyShare = 1 / 8;
 const tailShare = 1 / 16;
 
-/** The same options, but for a log that leaves most of the memory to the state, however small its entries. */
+/**
+ * Limits the snapshot options so that the log leaves most of the memory to the state, however small
+ * its entries are.
+ */
 export function withinMemory(
   options: CompleteSnapshotOptions,
   { memoryBytesMax: bytesMax, logCountMax = Infinity }: CompleteMemoryOptions,

@@ -289,7 +289,7 @@ export function validateReplicaOptions<Query, Answer>(
   return { ...validateWithoutNetwork(options), network: options.network };
 }
 
-/** The same for a replica that has no network yet. */
+/** Validates options as `validateReplicaOptions` does, for a replica that has no network yet. */
 export function validateWithoutNetwork<Query, Answer>(
   options: Omit<ReplicaOptions<Query, Answer>, "network">,
 ): Omit<CompleteReplicaOptions<Query, Answer>, "network"> {

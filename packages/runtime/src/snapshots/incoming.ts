@@ -12,7 +12,10 @@ export interface IncomingSnapshotDeps {
   onWritten(): void;
   /** The snapshot is complete, verified, and durable. */
   onStored(stored: StoredSnapshot): void;
-  /** It cannot be received; `corrupt` if it is not what was announced. What was written has been removed. */
+  /**
+   * The snapshot cannot be received. The error is `corrupt` if the data is not what was announced.
+   * What was written has been removed.
+   */
   onFailed(error: unknown): void;
   /** Runs `work` as a separate event. */
   resume(work: () => void): void;

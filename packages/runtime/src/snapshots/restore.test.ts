@@ -38,7 +38,9 @@ function newMemory(): MemorySnapshots & { readonly restored: number[] } {
   };
 }
 
-/** The same of one that is durable up to `index`. */
+/**
+ * Returns snapshots like those of `newMemory`, for a state machine that is durable up to `index`.
+ */
 function newDurable(index: LogIndex): DurableSnapshots & { readonly restored: number[] } {
   const { restored, restore } = newMemory();
   return {

@@ -42,7 +42,7 @@ export interface StreamPurpose {
 type Phase =
   /** The snapshot to send is not available yet. */
   | "opening"
-  /** It is waiting for the answer to its offer, which says where to continue. */
+  /** The stream waits for the answer to its offer, which says where to continue. */
   | "offered"
   | "streaming"
   | "over";

@@ -150,7 +150,10 @@ class LogRepair<Query, Answer> {
     return changes.every((change) => change.id === id);
   }
 
-  /** The same way of repairing, but once started, it always runs to its end. */
+  /**
+   * Wraps a way of repairing the log, so that the repair always runs to its end once it has
+   * started.
+   */
   #unbroken(way: Damage): Damage {
     return { ...way, mend: (entries) => this.#disk.unbroken(() => way.mend(entries)) };
   }

@@ -230,7 +230,10 @@ export class ApplyQueue<Query, Answer> {
     this.#deps.resume(() => this.#onDone(() => this.#onRestored(from)));
   }
 
-  /** The same chunks, but ending in an error when the queue stops, so that nobody waits for the rest. */
+  /**
+   * Passes on `chunks`, but ends in an error when the queue stops, so that nobody waits for the
+   * rest.
+   */
   async *#untilStopped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
     for await (const chunk of chunks) {
       if (this.#stopped) throw new RaftError("closed", "the replica was closed during a restore");

@@ -33,7 +33,10 @@ export interface SkippableTimer extends Timer {
 
 const plain: Routine = {};
 
-/** That of another attempt after a failure: nothing to skip, but in vain without a majority. */
+/**
+ * Marks the timer of another attempt after a failure. The timer is never skipped, but may fire less
+ * often while there is no majority, because the attempt would be in vain.
+ */
 export const retrying: Routine = { asks: true, until: () => 0 };
 
 /** Says that `timer` is routine, and returns it. Real clocks ignore that. */

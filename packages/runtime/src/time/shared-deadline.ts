@@ -46,7 +46,7 @@ export class SharedDeadline<Call> implements Expiring {
     this.#key = this.#deadlines.add(this, this.timeoutMs, now);
   }
 
-  /** One of its calls has ended. */
+  /** Notes that one of the calls that share this deadline has ended. */
   leave(): void {
     if (--this.#pendingCount === 0) this.#deadlines.remove(this.#key);
   }

@@ -11,7 +11,7 @@ import {
 
 /** What a version of the program can apply. */
 export interface Abilities {
-  /** Its commands. */
+  /** The names of the commands that this version can apply. */
   readonly names: ReadonlySet<string>;
   /** The newest format that it agrees to. */
   readonly formatMax: number;

@@ -40,7 +40,10 @@ export interface CommandRegistry extends Abilities {
   isReports(bytes: Uint8Array): boolean;
 }
 
-/** The same in every copy of the library. */
+/**
+ * The property that holds a command registry. The symbol is registered, so all copies of the
+ * library use the same one.
+ */
 const key = Symbol.for("quorate.commandRegistry");
 
 /** Gives `machine` a registry. A wrapper does not inherit it, since it may expect other bytes. */

@@ -103,7 +103,10 @@ export class HostSurvey {
     return { name, hosts, isMoving, leader, tone, rate: copyOn(leader)?.rate ?? 0 };
   }
 
-  /** Those of all hosts. What several say about the same hosts is told once, if possible by this one. */
+  /**
+   * Returns the findings of all hosts. What several of them say about the same hosts is listed
+   * once, if possible in the words of this host.
+   */
   #findings(): Finding[] {
     const own = this.#host.id;
     const heard = [...this.#heard].sort(

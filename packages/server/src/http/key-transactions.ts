@@ -10,7 +10,10 @@ export interface GuardedOptions extends RawWriteOptions {
   readonly timeoutMs: number;
   /** What must hold for the key; undefined if nothing must. */
   readonly condition: Condition | undefined;
-  /** If not, a write without a condition does not find out what the key was before. */
+  /**
+   * Whether the caller may read the key. If it may not, a write without a condition does not find
+   * out what the key was before.
+   */
   readonly mayRead: boolean;
 }
 

@@ -85,7 +85,10 @@ const aboutReplica: ReadonlySet<string | undefined> = new Set([
   "page",
 ]);
 
-/** Its answer to `request`; undefined if it answers as any member does. Throws `unavailable`. */
+/**
+ * Returns the answer to `request` of an instance that has yet to join its group, or undefined if
+ * the instance answers as any member does. Throws `unavailable`.
+ */
 export async function answerBeforeJoining(
   request: IncomingMessage,
   { waitsFor, hasReplica, page }: Newcomer,

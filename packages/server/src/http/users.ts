@@ -117,7 +117,10 @@ export class HttpUsers {
     await catchUp(this.#replica, options);
   }
 
-  /** The same for what has to work without a majority: gives up soon, and says whether it has succeeded. */
+  /**
+   * Tries to catch up with the latest rules, for a request that has to work without a majority.
+   * Gives up soon, and returns whether it has succeeded.
+   */
   async tryToCatchUp({ signal }: CallOptions): Promise<boolean> {
     try {
       await this.catchUp({ signal, timeoutMs: majorityWaitMs });

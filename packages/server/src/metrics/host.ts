@@ -14,7 +14,10 @@ interface HostFigures extends HostStatus {
   readonly findings: readonly Finding[];
   /** By the names of the groups and sets of shards that have series of their own, and `others`. */
   readonly sets: ReadonlyMap<string, SetFigures>;
-  /** Its status in the catalog's group, with the counters, queues and sizes of all copies added. */
+  /**
+   * The host's status in the catalog's group, with the counters, queues and sizes of all its copies
+   * added.
+   */
   readonly summed: ReplicaStatus;
 }
 
@@ -60,7 +63,10 @@ export class MeasuredHost {
     return this.#host.inspector.catalog.subscribe(listener);
   }
 
-  /** The same for all metrics of one answer: a registry collects them before any promise goes on. */
+  /**
+   * Returns the host's figures. They are kept until the next microtask, so all metrics of one
+   * answer see the same ones: a registry collects them before any promise goes on.
+   */
   figures(): HostFigures {
     if (this.#figures !== undefined) return this.#figures;
     queueMicrotask(() => (this.#figures = undefined));

@@ -25,7 +25,7 @@ export interface CallRoute {
   readonly timeoutMs: number;
 }
 
-/** One of those, or the readiness check. */
+/** What a request can ask for: a file, a resource of the HTTP interface, or the readiness check. */
 export type Route = FileRoute | CallRoute | { readonly kind: "readiness" };
 
 /** A read ends before the page gives up, so that it can show why it has failed. */

@@ -16,7 +16,10 @@ export class MemberHistory {
   /** What is added to the member's times, and by how much that may be wrong. */
   #offsetMs = 0;
   #doubtMs = 0;
-  /** The same in whole seconds. It changes only if it must, since that skips or drops a sample. */
+  /**
+   * The offset that is added to the times of samples, rounded to whole seconds. It changes only if
+   * it must, because a change skips or drops a sample.
+   */
   #shiftMs = 0;
 
   /** Adds what is new in `report`, which was made between `askedAtMs` and `heardAtMs`. */

@@ -19,7 +19,7 @@ const transitMs = 300;
 export class Source {
   readonly id: NodeId;
   readonly history: MemberHistory = new MemberHistory();
-  /** Its latest report, and when that arrived by the wall clock. */
+  /** The member's latest report. `heardAtMs` is when it arrived, by the wall clock. */
   report: MemberReport | undefined;
   heardAtMs: number | undefined;
   readonly #clock: Clock;
@@ -35,7 +35,7 @@ export class Source {
     this.#clock = clock;
   }
 
-  /** Its report, if that is of the present. */
+  /** The member's latest report, if it is recent and the member still answers. */
   get present(): MemberReport | undefined {
     const isRecent = this.#clock.now() - this.#answeredMs < presentMs;
     return isRecent && this.#failure === undefined && !this.#isOverdue ? this.report : undefined;

@@ -29,7 +29,7 @@ interface HostInfo {
   readonly deliveries: Map<number, Transition>;
   /** Answers from this term or earlier can no longer matter to the node, not even after a crash. */
   readonly deafTerm: number;
-  /** The same for votes. */
+  /** Votes from this term or earlier can no longer matter to the node, not even after a crash. */
   readonly electedTerm: number;
 }
 

@@ -48,7 +48,7 @@ interface KeyState {
   readonly values: Map<string | undefined, Value>;
   /** The values that are known to have existed, ordered by `firstEnd`. */
   readonly seen: Value[];
-  /** The `lastCall` of each of these. */
+  /** The `lastCall` of each value in `seen`. */
   readonly lastCalls: RangeMax;
   /** How many deletes were called that did not fail. If there are any, a missing value proves nothing. */
   deleteCount: number;

@@ -66,8 +66,9 @@ export function prefixOf<State, Input, Output>(
 }
 
 /**
- * The same part with fewer requirements: the operations that `isFree` selects may have any result, and take
- * effect at any time after their call, or never. If the relaxed part is illegal, so is the original.
+ * Returns `part` with fewer requirements: the operations that `isFree` selects may have any result,
+ * and take effect at any time after their call, or never. If the relaxed part is illegal, so is the
+ * original.
  */
 export function relax<State, Input, Output>(
   model: Model<State, Input, Output>,

@@ -103,7 +103,7 @@ class Search<State, Input, Output> {
   /** The changes of unknown outcome, by rank: those that a read shows, and the others. */
   readonly #shown: readonly number[];
   readonly #unshown: readonly number[];
-  /** Those of `#unshown` that are not blind. */
+  /** The changes in `#unshown` that are not blind, in the sense of the model's `isBlind`. */
   readonly #unshownSighted: readonly number[];
 
   readonly #order: Linearization<Input, Output>;

@@ -35,7 +35,7 @@ export class TracedNode {
   status: Status;
   /** The moments at which it could have created the heartbeats of its next Ready, oldest first. */
   moments: Moment[] = [];
-  /** Its messages to itself that are not in a Ready yet. */
+  /** The node's messages to itself that are not in a Ready yet. */
   selfMessages: SelfMessage[] = [];
   /** Whether its vote for itself in its latest candidacy has been counted. */
   hasOwnVote = false;

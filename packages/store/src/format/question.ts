@@ -27,7 +27,10 @@ export function decodeQuestion(bytes: Uint8Array): Question {
   return questionFrom(bytes, kinds);
 }
 
-/** The same for a version that has only the first kinds. */
+/**
+ * Decodes a question as a version does that has only the kinds in `known`, which are the first
+ * ones. Throws `malformed`.
+ */
 export function questionFrom<Kind extends Question["kind"]>(
   bytes: Uint8Array,
   known: readonly Kind[],

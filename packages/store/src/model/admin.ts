@@ -71,7 +71,7 @@ export interface Admin {
   readonly notes: ReadonlyMap<ByteString, ByteString>;
 }
 
-/** That of a new store. */
+/** The rules of access, the alarms and the notes of a new store. */
 export const blankAdmin: Admin = {
   access: { isEnabled: false, revision: 1, secret: "", users: new Map(), roles: new Map() },
   alarms: [],

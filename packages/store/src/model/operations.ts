@@ -148,8 +148,8 @@ export function mayOverlap(operation: Operation): boolean {
 }
 
 /**
- * Its `success` has puts that differ only in their values, and each gets a revision of its own. So several
- * updates of a key share one comparison. Needs format 3.
+ * A transaction whose `success` has puts that differ only in their values, and each gets a revision
+ * of its own. So several updates of a key share one comparison. Needs format 3.
  */
 interface SeriesTransaction extends TransactionOperation {
   readonly isSeries: true;

@@ -81,7 +81,7 @@ export class Execution {
     }
   }
 
-  /** The same as `run` for a put, which is too short to yield. */
+  /** Carries out a put as `run` would, but at once, because a put is too short to yield. */
   put(put: PutOperation): OperationResult {
     const state = this.#state;
     const { keepValue = false, keepLease = false, lease: id = noLease } = put;

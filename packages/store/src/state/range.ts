@@ -44,7 +44,7 @@ export function* findRange(
   return { entries: page.entries, more: page.more, count };
 }
 
-/** The same for a request without an `end`. */
+/** Answers a request for one key, which has no `end`, as `findRange` would. */
 export function findKey(view: View, request: RangeRequest, slicer?: TimeSlicer): RangeResult {
   const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request), slicer);
   const count = request.count && (found === undefined ? 0 : 1);

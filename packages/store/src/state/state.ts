@@ -134,7 +134,7 @@ export class State implements View {
     this.#countLease(lease, 1);
   }
 
-  /** Both have the same id. */
+  /** Replaces `lease` with `by`, which must have the same id. */
   replaceLease(lease: Lease, by: Lease): void {
     this.#countLease(lease, -1);
     this.addLease(by);

@@ -60,7 +60,10 @@ export function heapBytesOf(length: number): number {
   return length <= packedBytesMax ? overhead.slot : overhead.array;
 }
 
-/** The same outside of it, with its share of the room that is unused. */
+/**
+ * Returns the memory that a value of `length` takes outside the heap, including its share of the
+ * unused room in pages.
+ */
 export function arrayBytesOf(length: number): number {
   if (length <= stringBytesMax) return 0;
   return length <= packedBytesMax
@@ -76,7 +79,10 @@ export function arrayBytesOf(length: number): number {
 export class Values {
   /** The page that is being filled. */
   #newest: Page | undefined;
-  /** Those that are less than `usedShareMin` in use, in the order in which they became so. */
+  /**
+   * The pages of which less than `usedShareMin` is in use, in the order in which they became so
+   * sparse.
+   */
   readonly #sparse = new Set<Page>();
   #pageCount = 0;
   #usedBytes = 0;

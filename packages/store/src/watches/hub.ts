@@ -24,11 +24,11 @@ export class WatchHub implements WatcherDeps {
   readonly #view: () => View | undefined;
   readonly #all = new Set<Watcher>();
   readonly #listening = new RangeIndex<Watcher>();
-  /** Those that wait for the state to be at rest. */
+  /** The watchers that wait for the state to be at rest. */
   readonly #joining = new Set<Watcher>();
-  /** Those that were offered a change of the revision in progress. */
+  /** The watchers that were offered a change of the revision in progress. */
   readonly #concerned = new Set<Watcher>();
-  /** Those that keep the process alive. */
+  /** The watchers that keep the process alive. */
   readonly #holding = new Set<Watcher>();
   #release: (() => void) | undefined;
   #serial = 0;

@@ -135,7 +135,10 @@ export interface Definition {
   readonly schemas: ReadonlyMap<string, readonly ArgumentSchema[]>;
   readonly frees: ReadonlySet<string>;
   readonly migrations: ReadonlySet<string>;
-  /** It may be more than this version of Quorate knows. */
+  /**
+   * The newest format that the program allows, which may be newer than any that this version of
+   * Quorate knows.
+   */
   readonly formatMax: number;
   readonly rehearse: boolean;
 }

@@ -61,11 +61,13 @@ export class Formats {
     return this.at(checkHead(what, bytes, this.newest));
   }
 
-  /** Decodes a command of any of them. Throws `malformed` or `unsupported_version`. */
+  /** Decodes a command in any known format. Throws `malformed` or `unsupported_version`. */
   decodeCommand(bytes: Uint8Array): TypedCommand {
     return this.of("command", bytes).decodeCommand(bytes);
   }
 }
 
-/** Those of this version. A format never changes, and is never taken out. */
+/**
+ * The formats that this version of Quorate knows. A format never changes, and is never taken out.
+ */
 export const ownFormats: Formats = new Formats([]);

@@ -13,7 +13,10 @@ export function formatOf(bytes: Uint8Array): number {
   return bytes[0] === 0x51 && bytes[1] === 0x54 ? (bytes[2] ?? 0) : 0;
 }
 
-/** The same for a reader of all up to `newest`. Throws `malformed` or `unsupported_version`. */
+/**
+ * Returns the format that the head of `bytes` names, for a reader that knows all formats up to
+ * `newest`. Throws `malformed` or `unsupported_version`.
+ */
 export function checkHead(what: string, bytes: Uint8Array, newest: number): number {
   const format = formatOf(bytes);
   if (format === 0) {

@@ -12,7 +12,10 @@ export interface LocalCopy {
   onChange(listener: () => void): () => void;
 }
 
-/** The same in every copy of the library. */
+/**
+ * The property that holds a `LocalCopy`. The symbol is registered, so all copies of the library use
+ * the same one.
+ */
 const key = Symbol.for("quorate.localCopy");
 
 /** Says that `replica` may send its calls to other hosts. */

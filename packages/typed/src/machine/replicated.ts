@@ -111,7 +111,7 @@ export function replicatedOn<State extends object, Commands, Queries>(
   return replicatedWith(ownFormats, platform, options);
 }
 
-/** The same for a version of Quorate that has `formats`. */
+/** Creates typed state as `replicatedOn` does, for a version of Quorate that has `formats`. */
 export function replicatedWith<State extends object, Commands, Queries>(
   formats: Formats,
   platform: Platform,

@@ -38,7 +38,10 @@ export async function readImage(
   return [known, state];
 }
 
-/** The same, with the registry and the format. */
+/**
+ * Reads a snapshot of typed state as `readImage` does, and also returns its registry and its
+ * format.
+ */
 export async function readSaved(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   formats: Formats = ownFormats,

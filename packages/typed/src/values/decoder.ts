@@ -14,7 +14,10 @@ const holderKinds: readonly Kind[] = ["object", "dictionary", "array", "map", "s
 /** Decodes the blocks of a `DataEncoder` as they come. Its methods throw `malformed`. */
 export class DataDecoder {
   readonly #objects: object[] = [];
-  /** Those that have contents, and how many of them have been begun. */
+  /**
+   * The decoded objects that have contents. `#begunCount` says how many of them the decoder has
+   * begun to fill.
+   */
   readonly #holders: object[] = [];
   #begunCount = 0;
   readonly #result: unknown[] = [];

@@ -13,7 +13,10 @@ export class DataEncoder {
   readonly #earlier: WeakMap<object, object> | undefined;
   /** The number of each object that was met. */
   readonly #numbers = new Map<object, number>();
-  /** Those that have contents, and how many of them have been begun. */
+  /**
+   * The objects met so far that have contents. `#begunCount` says how many of them the encoder has
+   * begun to write.
+   */
   readonly #holders: object[] = [];
   #begunCount = 0;
   #contents: readonly unknown[];

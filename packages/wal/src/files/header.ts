@@ -26,7 +26,7 @@ type FileOwner = Pick<FileHeader, "sequence" | "identity" | "incarnation">;
 
 /** How to recognize files of one kind. */
 export interface HeaderKind {
-  /** Their first 8 bytes. */
+  /** The first 8 bytes of every file of this kind. */
   readonly magic: Uint8Array;
   /** What error messages call such a file. */
   readonly noun: string;

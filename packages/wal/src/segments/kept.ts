@@ -24,7 +24,7 @@ export class KeptFiles {
     this.#lifecycle = lifecycle;
   }
 
-  /** Their total length. */
+  /** The total length of the kept files, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }

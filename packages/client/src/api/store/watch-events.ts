@@ -66,7 +66,9 @@ export function* batchEvents(
   yield progressEvent(batch.revision, isCurrent, start, watch);
 }
 
-/** It has no name, so that it reaches `onmessage`. */
+/**
+ * Formats a change as a server-sent event. The event has no name, so that it reaches `onmessage`.
+ */
 function changeEvent(
   position: WatchPosition,
   change: RawChange,

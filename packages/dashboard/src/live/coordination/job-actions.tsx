@@ -38,7 +38,7 @@ const texts = {
   },
 };
 
-/** Those that make sense for `job`. */
+/** Returns the actions that make sense for a job in its current state. */
 export function actionsFor({ processes, pausedAt, findings }: JobStatus): JobAction[] {
   const isScheduled = processes.length > 0;
   if (findings.some(({ code }) => code === "job_damaged")) return isScheduled ? [] : ["forget"];

@@ -71,7 +71,7 @@ export function JobDetail({ name, mayWrite, turn, onChange }: DetailProps): VNod
   );
 }
 
-/** Those that say more than the runs and the badge do. */
+/** Shows the findings of a job, except those that its runs and its badge already show. */
 function Findings({ findings }: Pick<JobStatus, "findings">): VNode {
   const telling = findings.filter(({ code }) => code !== "job_failing" && code !== "job_paused");
   return (

@@ -42,7 +42,10 @@ export function valueOf({ text, isSpelled }: Draft): Bytes {
   return isSpelled ? unspelled(text) : utf8Of(text);
 }
 
-/** The same bytes, written the other way; undefined if they are no plain text. */
+/**
+ * Switches a draft between plain text and text with escapes, keeping its bytes. Returns undefined
+ * if the bytes cannot be shown as plain text.
+ */
 export function respelled(before: Draft): Draft | undefined {
   const text = (before.isSpelled ? plainText : spelledValue)(valueOf(before));
   return text === undefined ? undefined : { ...before, text, isSpelled: !before.isSpelled };

@@ -23,7 +23,10 @@ export function spelledKey(key: Bytes): string {
   return spelled(key, hiddenInKey);
 }
 
-/** The same for a value, whose line feeds and tabs stand for themselves. */
+/**
+ * Spells a value with `\xNN` for each byte that is no visible text, and `\\` for a backslash. Line
+ * feeds and tabs stand for themselves.
+ */
 export function spelledValue(value: Bytes): string {
   return spelled(value, hiddenInValue);
 }

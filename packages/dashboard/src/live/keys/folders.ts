@@ -6,7 +6,7 @@ import { type Entry, type KeysLocation, list } from "./store.ts";
 export interface Row {
   /** The folder with its final slash; undefined for a key that is in none. */
   readonly folder: Bytes | undefined;
-  /** One of its keys, without the value. */
+  /** One of the row's keys, without the value. */
   readonly entry: Entry;
   count: number;
 }

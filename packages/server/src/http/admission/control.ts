@@ -69,7 +69,10 @@ export class AdmissionControl {
     return this.#count("checked", streamCount);
   }
 
-  /** The same for a request with `method` in `batch`. Returns what to call when it is over. */
+  /**
+   * Lets in a request with `method` that is part of `batch`, or throws as `enter` does. Returns the
+   * function to call when the request is over.
+   */
   enterBatched(batch: IncomingMessage, method: string, streamCount: number): () => void {
     this.#checkRate(batch);
     if (method !== "GET" && !this.#access.mayWrite(batch)) throw readingOnly();

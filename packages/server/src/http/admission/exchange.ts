@@ -19,7 +19,7 @@ export interface Exchange {
   readonly signal: RequestSignal;
 }
 
-/** That of a request that has just arrived. */
+/** Creates the exchange for a request that has just arrived. */
 export function exchangeOf(request: IncomingMessage, response: ServerResponse): Exchange {
   const { path, query } = splitTarget(request.url ?? "");
   const resource = path === batchPath ? ({ kind: "batch" } as const) : resourceOf(path);

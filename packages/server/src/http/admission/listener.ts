@@ -51,7 +51,7 @@ export class HttpListener {
   /** What accepts its connections, before any handshake: `server` itself, except for TLS in Bun. */
   readonly acceptor: NetServer;
   readonly #credentials: TlsCredentials | undefined;
-  /** Those that accept connections for `acceptor` at further addresses. */
+  /** The servers that accept connections for `acceptor` at further addresses. */
   readonly #others: NetServer[] = [];
 
   /** Throws `invalid_options` for unusable certificates. */

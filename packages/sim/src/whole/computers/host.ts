@@ -32,7 +32,10 @@ export class Host<Query, Answer> extends Computer {
   isRefused = false;
   /** The group removed the node, and it stopped: it stays down. */
   isRemoved = false;
-  /** Its replica diverged, and was closed in good order, so its disk must be refused from now on. */
+  /**
+   * Whether the node's replica diverged and was closed in good order, so that its disk must be
+   * refused from now on.
+   */
   #mustBeRefused = false;
 
   constructor(id: NodeId, world: HostWorld<Query, Answer>) {

@@ -21,7 +21,7 @@ export interface FaultTargets {
   readonly coverage: WholeCoverage;
   /** The nodes that have run at some time, and may run again. */
   readonly born: readonly NodeId[];
-  /** Those that consider themselves leaders. */
+  /** The nodes that consider themselves leaders. */
   readonly leaders: readonly NodeId[];
 }
 

@@ -46,7 +46,7 @@ export const troubleNames = [
   "machine-hangs",
 ] as const;
 
-/** One of those. */
+/** The name of a trouble that can befall a host or one of its copies. */
 export type TroubleName = (typeof troubleNames)[number];
 
 /** What an operator does. */
@@ -60,7 +60,7 @@ export const hostOperationNames = [
   "leadership-transferred",
 ] as const;
 
-/** One of those. */
+/** The name of an operation that an operator carries out on hosts and groups. */
 export type HostOperationName = (typeof hostOperationNames)[number];
 
 /** An operation that is begun together with the fault that makes an old copy outlast it. */
@@ -70,7 +70,9 @@ export const overlapNames = [
   "host-refilled-during-apply",
 ] as const;
 
-/** One of those. */
+/**
+ * The name of an operation that is begun together with the fault that makes an old copy outlast it.
+ */
 export type OverlapName = (typeof overlapNames)[number];
 
 /** A time with faults, and the calm before it. Times are in election timeouts. */
@@ -88,7 +90,9 @@ export interface Episode {
 
 /** What all runs of hosts have: computers and links as for whole replicas, and a program. */
 export interface ClusterPlan {
-  /** Its nodes are the hosts, and its limits those of every group. */
+  /**
+   * The plan of computers and links. Its nodes are the hosts, and its limits apply to every group.
+   */
   readonly whole: WholePlan;
   readonly rates: FaultRates;
   /** What the program asks for from the start. */

@@ -117,7 +117,10 @@ export class Troubles {
     return trouble.name.startsWith("host");
   }
 
-  /** The same for the copy of `group` there. One that has lost its directory must be replaced at once. */
+  /**
+   * Whether nothing can be expected now of the copy of `group` on `host`. A copy that has lost its
+   * directory is not excused, because it must be replaced at once.
+   */
   isAfflicted(group: GroupId, host: NodeId): boolean {
     const trouble = this.#current;
     const isThere = trouble?.group === group && hostOf(trouble.node) === host;

@@ -33,7 +33,10 @@ export function replicaOptionsOf(
   };
 }
 
-/** Those options that are the same for all replicas, and that a group on a host may set, too. */
+/**
+ * Returns the options that are the same for all replicas of `plan`, and that a group on a host may
+ * set, too.
+ */
 export function limitsOf(plan: WholePlan): GroupLimits {
   const { segmentBytes, reserveBytes } = plan;
   return {

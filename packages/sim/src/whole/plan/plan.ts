@@ -206,7 +206,7 @@ export const operationNames = [
 /** One kind of operation. */
 export type OperationName = (typeof operationNames)[number];
 
-/** Those that may remove a node. */
+/** The operations that may remove a node. */
 const removing: ReadonlySet<OperationName> = new Set(["shrink", "replace", "set"]);
 
 /** Draws the plan of a seed. */

@@ -59,7 +59,10 @@ export class SkewedClock implements Clock {
     return [...this.#timers].filter(({ isCounted }) => isCounted).length;
   }
 
-  /** The same clock for a program beside the replica, whose timers may outlast that and are not counted. */
+  /**
+   * A view of this clock for a program beside the replica. Its timers may outlast the replica, and
+   * are left out of `timerCount`.
+   */
   get beside(): Clock {
     return {
       now: () => this.now(),
