@@ -37,8 +37,8 @@ interface Alarm {
 }
 
 /**
- * A clock for tests, whose timers take real time beside fake ones. Its time of day is that of `Date`. A wait
- * is costly to cancel, so all timers share one, and another keeps the process alive.
+ * A clock whose timers take real time even if a test runner has faked the timers. Its time of day is that
+ * of `Date`. A wait is costly to cancel, so all timers share one, and another keeps the process alive.
  */
 export class UnfakedClock implements Clock {
   readonly #alarms = new Set<Alarm>();
@@ -103,6 +103,10 @@ export class UnfakedClock implements Clock {
       if (this.#keeping.size > 0) return void (this.#release ??= wait(delayMsMax, true, () => {}));
       this.#release?.();
       this.#release = undefined;
+      if (this.#alarms.size > 0) return;
+      // Otherwise a long wait would keep this clock in memory after its last user has gone.
+      this.#wait?.cancel();
+      this.#wait = undefined;
     });
   }
 }
