@@ -6,7 +6,3 @@ test("a seed gives the same run each time", async () => {
     (await hostsSimulation().simulate(36)).hash,
   );
 });
-
-test("a leadership that was won without a pre-vote is returned", async () => {
-  await expect(hostsSimulation().simulate(33)).resolves.toBeDefined();
-});

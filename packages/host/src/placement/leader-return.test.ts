@@ -1,0 +1,32 @@
+import type { Replica } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
+import { expect, test, vi } from "vitest";
+import type { GroupRecord } from "../catalog/state.ts";
+import { LeaderReturn } from "./leader-return.ts";
+import { Turns } from "./turns.ts";
+
+const electionMs = 1000;
+
+test.each([
+  ["is returned if it was won after a silence, without a pre-vote", 1500, [[1]]],
+  ["stays if the leader has just handed it over", 10, []],
+])("a leadership %s", async (_, heardAgoMs, transfers) => {
+  const clock = new ManualClock();
+  const transferLeadership = vi.fn(() => new Promise(() => {}));
+  const status = () => ({
+    leaderHeard: { leader: 1, agoMs: heardAgoMs },
+    connected: [1, 3],
+    progress: [{ id: 1, kind: "replicate" }],
+  });
+  const replica = { id: 2, status, transferLeadership } as unknown as Replica<unknown, unknown>;
+  const deps = { clock, electionMs, transfers: new Turns(1), isAlive: () => true };
+  const leaderReturn = new LeaderReturn(replica, deps);
+  const copies = [1, 2, 3].map((node) => ({ node }));
+  leaderReturn.follow({ leader: 1, copies } as unknown as GroupRecord);
+  for (const role of ["candidate", "leader"] as const) {
+    leaderReturn.onEvent({ kind: "role-changed", role, term: 2 });
+  }
+  clock.advance(100 * electionMs);
+  await Promise.resolve();
+  expect(transferLeadership.mock.calls).toEqual(transfers);
+});
