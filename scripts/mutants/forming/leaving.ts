@@ -78,6 +78,16 @@ export const leavingMutants: readonly Mutant[] = [
     why: "An instance that restarts at once becomes ready, loses its id, and cannot serve for seconds.",
   },
   {
+    id: "F12-reads-answered-locally",
+    rows: ["F12"],
+    property: "LIN",
+    ...catchers,
+    patches: [
+      patch("facade", "replica.read(query, left)", 'replica.read(query, { consistency: "local" })'),
+    ],
+    why: "An instance that is cut off, and perhaps removed, answers linearizable reads from its old state.",
+  },
+  {
     id: "F14-addresses-only-from-log",
     rows: ["F14"],
     property: "LIVE",

@@ -108,6 +108,24 @@ longTest(
   },
 );
 
+longTest("12: the reads and watches of an instance stay right while it joins anew", async () => {
+  const platform = await formed(4, { sharesState: true, writesKeys: true });
+  const away = at(followersOf(platform), 0);
+  await platform.pass(10_000);
+  platform.split([away]);
+  await platform.demand(
+    "not-healed",
+    120_000,
+    () => platform.leader.replica?.members.list().removed.includes(away.id) === true,
+  );
+  platform.split([]);
+  await platform.heal();
+  await platform.pass(10_000);
+  platform.checkers.finish();
+  expect(away.has("removed")).toBe(true);
+  expect(away.group.replicas.confState).toEqual(platform.leader.status.confState);
+});
+
 longTest("13: where folders last, all stop in turn, and the last need not return", async () => {
   const platform = await formed(3, { options: { dataDirLasts: true } });
   const all = platform.running;
