@@ -16,6 +16,11 @@ export class LeaderTerms implements Observer {
     this.#note(id, term);
   }
 
+  /** The newest term that has had a leader, or 0. */
+  get newest(): Term {
+    return Math.max(0, ...this.#terms.values());
+  }
+
   /** Whether `node` has led `term`, or a newer one. */
   hasLedSince(term: Term, node: NodeId): boolean {
     return (this.#terms.get(node) ?? -1) >= term;

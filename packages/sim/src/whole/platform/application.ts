@@ -6,7 +6,7 @@ import { WholeLivenessFailure } from "../checks/liveness.ts";
 import { type JobPlan, periodOf } from "../plan/platform-plan.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import { outcomeOf } from "../store/clients/client.ts";
-import { recoveryMs } from "./checkers/conditions.ts";
+import { type Conditions, recoveryMs } from "./checkers/conditions.ts";
 import type { Group } from "./checkers/origins.ts";
 import { quietMs } from "./checkers/reports.ts";
 import type { SlotChecker } from "./checkers/slots.ts";
@@ -200,8 +200,7 @@ export class Application {
     await end;
     if (!signal.aborted || this.#isClosing) return;
     this.#world.count("lock-lost");
-    const fromMs = conditions.now() - defaultTtlMs - recoveryMs;
-    if (!conditions.hadOutage(fromMs)) this.#lost(what, signal);
+    if (!mayLoseLease(conditions, defaultTtlMs)) this.#lost(what, signal);
   }
 
   async #holdLeases(ttlMs: number): Promise<void> {
@@ -214,11 +213,7 @@ export class Application {
       await abortOf(lease.signal);
       if (this.#isClosing) return;
       this.#world.count("lease-lost");
-      const fromMs = conditions.now() - ttlMs - recoveryMs;
-      // A short lease need not outlast an election.
-      const isExcused =
-        conditions.hadOutage(fromMs) || (ttlMs < defaultTtlMs && conditions.electionMs >= fromMs);
-      if (!isExcused) this.#lost(`a lease of ${ttlMs} ms`, lease.signal);
+      if (!mayLoseLease(conditions, ttlMs)) this.#lost(`a lease of ${ttlMs} ms`, lease.signal);
     }
   }
 
@@ -254,6 +249,17 @@ export class Application {
       timeline.add(ms * usPerMs, "timer", resolve, this.#process.life),
     );
   }
+}
+
+/**
+ * Whether the world has given a reason to lose a lease of `ttlMs` now. A lease with the default time
+ * to live must outlast one election, but need not outlast two in a row. A shorter one need not outlast any.
+ */
+function mayLoseLease(conditions: Conditions, ttlMs: number): boolean {
+  const fromMs = conditions.now() - ttlMs - recoveryMs;
+  if (conditions.hadOutage(fromMs)) return true;
+  if (ttlMs < defaultTtlMs) return conditions.electionMs >= fromMs;
+  return ttlMs === defaultTtlMs && conditions.secondElectionMs >= conditions.now() - ttlMs;
 }
 
 function abortOf(signal: PlatformSignal): Promise<void> {

@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, type SeededRandom } from "@quorate/core";
+import { type NodeId, RaftError, type SeededRandom, type Term } from "@quorate/core";
 import type {
   FormingEvent,
   FormingStatus,
@@ -279,8 +279,16 @@ export class AppProcess implements Running {
     if (event.kind === "members-changed") this.#noteMembers();
     if (event.kind !== "role-changed") return;
     world.tell(() => `${this.name} is ${event.role} in term ${event.term}`);
-    if (event.role === "pre-candidate") world.conditions.electionMs = world.conditions.now();
+    if (event.role === "pre-candidate") this.#noteElection(event.term);
     if (event.role === "leader") this.#noteMembers();
+  }
+
+  #noteElection(term: Term): void {
+    const { conditions } = this.#world;
+    conditions.electionMs = conditions.now();
+    if (term > this.group.replicas.frames.leaderTerms.newest) {
+      conditions.secondElectionMs = conditions.now();
+    }
   }
 
   #noteMembers(): void {

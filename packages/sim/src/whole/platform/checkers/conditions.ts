@@ -28,6 +28,8 @@ export class Conditions {
   callMs = 0;
   /** When a member last called for an election. */
   electionMs: number = -Infinity;
+  /** When a member last did so because the previous election had produced no leader. */
+  secondElectionMs: number = -Infinity;
   /** By how much the time of day of a machine may be wrong without anybody having set it. */
   skewMs: number;
   /** Whether the time of day of any machine has been set wrong. */
