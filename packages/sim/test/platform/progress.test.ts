@@ -127,6 +127,16 @@ const situations: readonly Situation[] = [
     },
     "job-paused",
   ],
+  [
+    "a job that is catching up goes on with the slots of a changed expression",
+    {
+      seed: 353,
+      clientCount: 1,
+      jobs: [{ ...poll, runMs: 700, hasOnError: true }],
+      episodes: ["kill-majority", "new-version"],
+    },
+    "job-reported",
+  ],
 ];
 
 describe.each([

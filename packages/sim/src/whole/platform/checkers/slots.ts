@@ -38,6 +38,7 @@ export class SlotChecker {
   /** When a run last began, or ended, or something else was in the way of the next. */
   #busyMs = 0;
   #callMs = 0;
+  #periodMs = 0;
   /** The processes that the state of the job has a run of. */
   #claimants: readonly string[] = [];
   #isPaused = false;
@@ -73,6 +74,7 @@ export class SlotChecker {
     const { name, ttlMs, lateMsMax } = this.#job;
     const nowMs = conditions.now();
     const periodMs = Math.max(...conditions.versions.map((each) => periodOf(this.#job, each)));
+    if (periodMs !== this.#periodMs) this.#changePeriod(periodMs);
     const after = (ms: number): number => ms - (ms % periodMs) + periodMs;
     for (let slot = after(this.#seenMs); slot <= nowMs; slot += periodMs) {
       if (this.#started.size > 0 && !this.#started.has(slot)) this.#owed.add(slot);
@@ -124,10 +126,25 @@ export class SlotChecker {
     }
   }
 
+  /** A changed expression also replaces the slots that a job which is catching up has yet to start. */
+  #changePeriod(periodMs: number): void {
+    this.#periodMs = periodMs;
+    const last = this.#lastStarted;
+    for (const slot of this.#owed) {
+      if (slot > last && slot % periodMs !== 0) this.#owed.delete(slot);
+    }
+  }
+
+  /** The latest slot that has started, leaving out those that a wrong clock has started early. */
+  get #lastStarted(): number {
+    const nowMs = this.#conditions.now();
+    return Math.max(...[...this.#started].filter((slot) => slot <= nowMs));
+  }
+
   /** A pause gives up the slots that have not started. */
   #forgive(): void {
     const nowMs = this.#conditions.now();
-    const last = Math.max(...[...this.#started].filter((slot) => slot <= nowMs));
+    const last = this.#lastStarted;
     for (const slot of this.#owed) if (slot > last) this.#owed.delete(slot);
     // By a clock that is ahead, the pause may also cover a slot just after its end.
     this.#seenMs = nowMs + this.#conditions.skewMs;
