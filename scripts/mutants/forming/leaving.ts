@@ -78,6 +78,16 @@ export const leavingMutants: readonly Mutant[] = [
     why: "An instance that restarts at once becomes ready, loses its id, and cannot serve for seconds.",
   },
   {
+    id: "F10-request-for-a-vote-lost",
+    rows: ["F10"],
+    property: "AVAIL",
+    ...catchers,
+    patches: [
+      { file: "packages/runtime/src/network/outbox.ts", find: '  "request-vote",\n', replace: "" },
+    ],
+    why: "New voters that have yet to connect to one another miss the handover, and wait for an election.",
+  },
+  {
     id: "F12-reads-answered-locally",
     rows: ["F12"],
     property: "LIN",

@@ -232,7 +232,7 @@ export class ReplicaParts<Query, Answer> {
     this.heartbeats?.onConnected(peer);
     this.#schedule?.onConnected?.();
     this.events.emit({ kind: "peer-connected", peer });
-    if (this.#opened.node.role === "leader" && this.outbox.makeUp(peer)) this.#loop.wake();
+    if (this.outbox.makeUp(peer, this.#opened.node)) this.#loop.wake();
     if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
     this.leadership.onConnected();
     this.sender.onConnected(peer);

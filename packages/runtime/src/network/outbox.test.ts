@@ -1,4 +1,4 @@
-import { type Message, newEntry } from "@quorate/core";
+import { type Message, newEntry, none } from "@quorate/core";
 import { decodeBatch, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Outbox } from "./outbox.ts";
@@ -78,9 +78,32 @@ test("Outbox makes up for the latest heartbeat that a peer missed, once, and unt
   ]);
   outbox.flush();
   isConnected = true;
-  expect([2, 2, 4].map((peer) => outbox.makeUp(peer))).toEqual([true, false, false]);
+  const leader = { role: "leader", term: 1, leader: 1 } as const;
+  expect([2, 2, 4].map((peer) => outbox.makeUp(peer, leader))).toEqual([true, false, false]);
   outbox.onTicks();
-  expect(outbox.makeUp(3)).toBe(false);
+  expect(outbox.makeUp(3, leader)).toBe(false);
   outbox.flush();
   expect(frames).toEqual([{ to: 2, messages: [heartbeat(2, 2)] }]);
+});
+
+const votes = { from: 1, to: 2, term: 1 } as const;
+const request: Message = { kind: "request-vote", ...votes, last: { term: 1, index: 5 } };
+const answer: Message = { kind: "request-vote-response", ...votes, granted: true };
+
+test.each([
+  ["a request for a vote, during its election", request, "candidate", 1, none, true],
+  ["a vote, during its election", answer, "follower", 1, none, true],
+  ["no request of an earlier term", request, "candidate", 2, none, false],
+  ["no vote once there is a leader", answer, "follower", 1, 3, false],
+  ["no heartbeat of a leader that has stepped down", heartbeat(2, 1), "follower", 1, none, false],
+] as const)("Outbox makes up for %s", (_, message, role, term, leader, isSent) => {
+  let isConnected = false;
+  const { outbox, frames } = newBench(() => isConnected);
+  outbox.add([message]);
+  outbox.flush();
+  if (message.kind !== "heartbeat") outbox.onTicks();
+  isConnected = true;
+  expect(outbox.makeUp(2, { role, term, leader })).toBe(isSent);
+  outbox.flush();
+  expect(frames).toEqual(isSent ? [{ to: 2, messages: [message] }] : []);
 });

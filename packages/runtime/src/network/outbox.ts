@@ -1,4 +1,4 @@
-import { at, entryBytes, type Message, type NodeId } from "@quorate/core";
+import { at, entryBytes, type Message, type NodeId, none, type RaftNode } from "@quorate/core";
 import { BatchFramer, type Runs } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 
@@ -7,6 +7,13 @@ import type { Network } from "../api/ports.ts";
  * a heartbeat behind it is not late, and that a follower can write one while the next is on its way.
  */
 const frameBytesMax = 256 * 1024;
+
+/** The kinds of messages that are sent late if their peer connects in time. */
+const madeUpKinds: ReadonlySet<Message["kind"]> = new Set([
+  "heartbeat",
+  "request-vote",
+  "request-vote-response",
+]);
 
 /** The messages that wait for one peer, and those for the peer whose first message came next. */
 interface Waiting {
@@ -22,7 +29,10 @@ export class Outbox {
   readonly #onSent: (messages: readonly Message[]) => void;
   readonly #isFutile: (message: Message) => boolean;
   readonly #framer: BatchFramer;
-  /** For each peer, the latest heartbeat since the last tick that could not be sent to it. */
+  /**
+   * For each peer, the latest message that could not be sent to it and is worth sending late: a heartbeat
+   * since the last tick, or a request for a vote or its answer.
+   */
   readonly #missed = new Map<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
@@ -70,23 +80,30 @@ export class Outbox {
   }
 
   /**
-   * Adds the heartbeat that `peer` has just missed, if any, so that it need not wait for the next. To the
-   * protocol, this is a message that was delayed. Returns whether there was one.
+   * Adds the message that `peer` has missed, if `node` still leads or still waits for the election that the
+   * message belongs to. So the peer need not wait for the next heartbeat, nor the group for the next
+   * election. To the protocol, this is a message that was delayed. Returns whether one was added.
    */
-  makeUp(peer: NodeId): boolean {
-    const heartbeat = this.#missed.get(peer);
-    if (heartbeat !== undefined) this.#queue(heartbeat);
-    return this.#missed.delete(peer);
+  makeUp(peer: NodeId, node: Pick<RaftNode, "role" | "term" | "leader">): boolean {
+    const message = this.#missed.get(peer);
+    this.#missed.delete(peer);
+    if (message?.term !== node.term) return false;
+    const isOfUse = message.kind === "heartbeat" ? node.role === "leader" : node.leader === none;
+    if (isOfUse) this.#queue(message);
+    return isOfUse;
   }
 
   /** Forgets missed heartbeats: a leader that has fallen silent must not be heard of much later. */
   onTicks(): void {
-    if (this.#missed.size > 0) this.#missed.clear();
+    if (this.#missed.size === 0) return;
+    for (const [peer, { kind }] of this.#missed) {
+      if (kind === "heartbeat") this.#missed.delete(peer);
+    }
   }
 
   #onMissed({ to, messages }: Waiting): void {
-    const heartbeat = messages.findLast(({ kind }) => kind === "heartbeat");
-    if (heartbeat !== undefined) this.#missed.set(to, heartbeat);
+    const message = messages.findLast(({ kind }) => madeUpKinds.has(kind));
+    if (message !== undefined) this.#missed.set(to, message);
     this.#onUnreachable(to);
   }
 

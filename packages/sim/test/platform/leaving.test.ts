@@ -108,6 +108,17 @@ longTest(
   },
 );
 
+longTest("10: new voters elect a leader at once, although they have yet to connect", async () => {
+  // Learners are not connected to one another, and connecting takes longer than the handover.
+  const platform = await formed(3, { delayUs: 5000, diskUsMax: 200 });
+  const old = platform.running;
+  const { term } = platform.leader.status;
+  await platform.ready(platform.start(3));
+  await platform.stop(old);
+  await platform.heal();
+  expect(platform.leader.status.term).toBe(term + 1);
+});
+
 longTest("12: the reads and watches of an instance stay right while it joins anew", async () => {
   const platform = await formed(4, { sharesState: true, writesKeys: true });
   const away = at(followersOf(platform), 0);
