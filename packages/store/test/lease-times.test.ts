@@ -133,20 +133,30 @@ describe("a lease that nobody holds", () => {
     expect(await leased.outage(2 * hourMs)).toBe(false);
   });
 
-  test("leaves a later grant of its id held, although its mark is repeated", async () => {
-    const group = await Members.ready();
-    const { leader, followers } = group;
-    const [{ id, store }] = followers;
-    const granted = store.grant(lease, hourMs, { isHeld: false });
-    await group.done(granted.then(() => group.hub.isolate(id)));
-    await group.done(leader.store.revoke(lease));
-    await group.done(leader.store.grant(lease, hourMs));
-    await group.run(6000);
-    group.hub.rejoin(id);
-    await group.run(4000);
-    const { serial, isUnheld = false } = store.machine.view?.leases.get(lease) ?? {};
-    expect({ serial, isUnheld }).toEqual({ serial: 2, isUnheld: false });
-  });
+  test.each(["entries", "a snapshot"])(
+    "leaves a later grant of its id held, although its mark is repeated after %s",
+    async (how) => {
+      const group = await Members.ready();
+      const { leader, followers, hub } = group;
+      const [{ id, store }] = followers;
+      // The follower gets the answer to its grant, and not the entry.
+      hub.meddle(({ to, frame }) => Number(to !== id || frame.type !== "raft"));
+      const granted = store.grant(lease, hourMs, { isHeld: false });
+      await group.done(granted.then(() => hub.isolate(id)));
+      await group.done(leader.store.revoke(lease));
+      await group.done(leader.store.grant(lease, hourMs));
+      await group.run(6000);
+      for (let count = 0; how === "a snapshot" && count < 12; count++) {
+        await group.done(leader.store.write({ kind: "put", key: "k", value: "x".repeat(10_000) }));
+        await group.done(leader.replica.snapshot());
+      }
+      hub.meddle(() => 1);
+      hub.rejoin(id);
+      await group.run(4000);
+      const { serial, isUnheld = false } = store.machine.view?.leases.get(lease) ?? {};
+      expect({ serial, isUnheld }).toEqual({ serial: 2, isUnheld: false });
+    },
+  );
 
   test("ends amid restarts although it was granted when all times of day were ahead", async () => {
     const leased = await Leased.for(10_000, false, { aheadMs: [hourMs, hourMs, hourMs] });

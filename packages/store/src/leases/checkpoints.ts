@@ -136,6 +136,17 @@ export class Checkpoints {
   }
 
   /**
+   * Call this before a snapshot is restored. A snapshot does not tell whether its lease is of the
+   * grant that a mark was meant for, so the marks of grants that were never applied here are given up.
+   * @internal
+   */
+  onRestoring(): void {
+    for (const [id, serial] of this.#markedSerials) {
+      if (serial === undefined) this.#markedSerials.delete(id);
+    }
+  }
+
+  /**
    * Records in the log that nobody holds the lease `id`. The grant itself cannot say so, because a
    * repeated grant must have the same bytes in every format. If all attempts to record the mark
    * fail, the lease is treated as held.

@@ -131,6 +131,7 @@ export class MemberContext {
       onRestoring: () => {
         this.#isRestoring = true;
         times.clear();
+        this.parts?.checkpoints.onRestoring();
         watches.onRestoring();
       },
       onBumping: () => {
