@@ -4,7 +4,10 @@ import { expect, test } from "vitest";
 import { Outbox } from "./outbox.ts";
 import type { Network } from "../api/ports.ts";
 
-function newBench(reachable: (to: number) => boolean): {
+function newBench(
+  reachable: (to: number) => boolean,
+  isFutile?: () => boolean,
+): {
   outbox: Outbox;
   frames: { to: number; messages: Message[] }[];
   unreachable: number[];
@@ -22,7 +25,8 @@ function newBench(reachable: (to: number) => boolean): {
     setRemoved: () => {},
     close: async () => {},
   };
-  return { outbox: new Outbox(network, (peer) => unreachable.push(peer)), frames, unreachable };
+  const outbox = new Outbox(network, (peer) => unreachable.push(peer), undefined, isFutile);
+  return { outbox, frames, unreachable };
 }
 
 function append(to: number, index: number, bytes: number): Message {
@@ -94,6 +98,7 @@ test.each([
   ["a request for a vote, during its election", request, "candidate", 1, none, true],
   ["a vote, during its election", answer, "follower", 1, none, true],
   ["no request of an earlier term", request, "candidate", 2, none, false],
+  ["no request of a candidate that has given up", request, "pre-candidate", 1, none, false],
   ["no vote once there is a leader", answer, "follower", 1, 3, false],
   ["no heartbeat of a leader that has stepped down", heartbeat(2, 1), "follower", 1, none, false],
 ] as const)("Outbox makes up for %s", (_, message, role, term, leader, isSent) => {
@@ -106,4 +111,16 @@ test.each([
   expect(outbox.makeUp(2, { role, term, leader })).toBe(isSent);
   outbox.flush();
   expect(frames).toEqual(isSent ? [{ to: 2, messages: [message] }] : []);
+});
+
+test("Outbox does not make up for a request that has become futile", () => {
+  let isFutile = false;
+  const { outbox } = newBench(
+    () => false,
+    () => isFutile,
+  );
+  outbox.add([request]);
+  outbox.flush();
+  isFutile = true;
+  expect(outbox.makeUp(2, { role: "candidate", term: 1, leader: none })).toBe(false);
 });

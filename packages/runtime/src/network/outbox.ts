@@ -15,6 +15,9 @@ const madeUpKinds: ReadonlySet<Message["kind"]> = new Set([
   "request-vote-response",
 ]);
 
+/** The state of the node that decides whether a missed message is still sent. */
+type Sender = Pick<RaftNode, "role" | "term" | "leader">;
+
 /** The messages that wait for one peer, and those for the peer whose first message came next. */
 interface Waiting {
   readonly to: NodeId;
@@ -84,13 +87,13 @@ export class Outbox {
    * message belongs to. So the peer need not wait for the next heartbeat, nor the group for the next
    * election. To the protocol, this is a message that was delayed. Returns whether one was added.
    */
-  makeUp(peer: NodeId, node: Pick<RaftNode, "role" | "term" | "leader">): boolean {
+  makeUp(peer: NodeId, node: Sender): boolean {
     const message = this.#missed.get(peer);
     this.#missed.delete(peer);
     if (message?.term !== node.term) return false;
-    const isOfUse = message.kind === "heartbeat" ? node.role === "leader" : node.leader === none;
-    if (isOfUse) this.#queue(message);
-    return isOfUse;
+    if (!isStillOfUse(message, node) || this.#isFutile(message)) return false;
+    this.#queue(message);
+    return true;
   }
 
   /** Forgets missed heartbeats: a leader that has fallen silent must not be heard of much later. */
@@ -147,6 +150,12 @@ export class Outbox {
     if (isTaken) this.#messageCount += messages.length;
     return isTaken;
   }
+}
+
+/** Whether a message of `madeUpKinds` can still achieve anything in the sender's current term. */
+function isStillOfUse({ kind }: Message, { role, leader }: Sender): boolean {
+  if (kind === "heartbeat") return role === "leader";
+  return kind === "request-vote" ? role === "candidate" : leader === none;
 }
 
 /** The size that is assumed for a message without its entries, in bytes: more than any really has. */
