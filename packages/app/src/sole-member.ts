@@ -8,7 +8,6 @@ import {
   GuestClock,
   incarnationAt,
   parseAddress,
-  UnfakedClock,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { MemberConfig } from "./environment.ts";
@@ -90,7 +89,7 @@ export class SoleMember {
 
   /** The first problem from now on; undefined once `signal` aborts. Its pauses keep no process alive. */
   async laterProblem(signal: AbortSignal): Promise<RaftError | undefined> {
-    const scope = new Scope(new UnfakedClock(), signal);
+    const scope = new Scope(new GuestClock(), signal);
     for (;;) {
       await scope.sleep(againMs, { keepAlive: false });
       const problem = signal.aborted ? undefined : await this.problem(true, callsLater);

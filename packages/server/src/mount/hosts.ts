@@ -8,7 +8,7 @@ import {
   splitTarget,
 } from "@quorate/client/internal";
 import type { Host } from "@quorate/host";
-import { UnfakedClock, type Warn } from "@quorate/node";
+import { GuestClock, type Warn } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import { GroupSurvey } from "../hosts/group.ts";
 import { HostSurvey, times } from "../hosts/survey.ts";
@@ -51,7 +51,7 @@ async function* eventsOf(
   next: () => Promise<string>,
   warn: Warn,
 ): AsyncGenerator<string> {
-  const scope = new Scope(new UnfakedClock());
+  const scope = new Scope(new GuestClock());
   yield first;
   try {
     for (;;) {
