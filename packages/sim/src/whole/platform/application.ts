@@ -253,13 +253,17 @@ export class Application {
 
 /**
  * Whether the world has given a reason to lose a lease of `ttlMs` now. A lease with the default time
- * to live must outlast one election, but need not outlast two in a row. A shorter one need not outlast any.
+ * to live must outlast an election, but not a blocked event loop and two elections in a row. A shorter
+ * lease need not outlast any election.
  */
 function mayLoseLease(conditions: Conditions, ttlMs: number): boolean {
   const fromMs = conditions.now() - ttlMs - recoveryMs;
   if (conditions.hadOutage(fromMs)) return true;
   if (ttlMs < defaultTtlMs) return conditions.electionMs >= fromMs;
-  return ttlMs === defaultTtlMs && conditions.secondElectionMs >= conditions.now() - ttlMs;
+  const { secondElectionMs, blockEndMs } = conditions;
+  return (
+    ttlMs === defaultTtlMs && Math.min(secondElectionMs, blockEndMs) >= conditions.now() - ttlMs
+  );
 }
 
 function abortOf(signal: PlatformSignal): Promise<void> {

@@ -138,10 +138,11 @@ export class AppProcess implements Running {
 
   /** Blocks the event loop for `ms` more. Applications do that, so it excuses nothing. */
   block(ms: number): void {
-    const { timeline, network } = this.#world;
+    const { timeline, network, conditions } = this.#world;
     const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);
     this.#world.tell(() => `${this.name} blocks for ${ms} ms`);
     this.life.isPaused = true;
+    conditions.blockEndMs = Math.max(conditions.blockEndMs, until / usPerMs);
     if (ms > 1000) this.#longPauseEnd = until;
     if (until - timeline.now > deadConnectionUs) {
       timeline.add(

@@ -30,6 +30,8 @@ export class Conditions {
   electionMs: number = -Infinity;
   /** When a member last did so because the previous election had produced no leader. */
   secondElectionMs: number = -Infinity;
+  /** When the latest block of an event loop ends. */
+  blockEndMs: number = -Infinity;
   /** By how much the time of day of a machine may be wrong without anybody having set it. */
   skewMs: number;
   /** Whether the time of day of any machine has been set wrong. */

@@ -126,7 +126,10 @@ export class SlotChecker {
     }
   }
 
-  /** A changed expression also replaces the slots that a job which is catching up has yet to start. */
+  /**
+   * A changed expression also replaces the slots that a job which is catching up has yet to start. The new
+   * one may apply at any moment of its deploy, so those slots are no longer owed once the deploy begins.
+   */
   #changePeriod(periodMs: number): void {
     this.#periodMs = periodMs;
     const last = this.#lastStarted;
