@@ -2,7 +2,6 @@ import { type LogIndex, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, RawStore, StoreMember } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
-import { digestOf } from "../checkers/one-log.ts";
 import { Deadline } from "../checkers/settlement.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Life } from "../ports/timeline.ts";
@@ -11,6 +10,7 @@ import { textOf } from "../store/checkers/call.ts";
 import { checkStatus } from "../store/checkers/status.ts";
 import { CheckedStore } from "../store/clients/checked-store.ts";
 import { type Call, type CallPath, storeRefusalDefect } from "../store/clients/connection.ts";
+import { observedMachine } from "../store/observed-machine.ts";
 import type { Group } from "./checkers/origins.ts";
 import type { PlatformContext } from "./context.ts";
 import type { Server } from "./relay.ts";
@@ -77,28 +77,16 @@ export class CheckedMember implements Server {
   /** Wraps `machine`, so that the model gets each entry first, and the member is then compared with it. */
   stateMachine(machine: StateMachine<KvQuery, KvAnswer>): StateMachine<KvQuery, KvAnswer> {
     const world = this.#world;
-    return {
-      ...digestOf(machine),
-      snapshots: machine.snapshots,
-      mayGoBack: () => machine.mayGoBack?.() === true,
-      query: (query) => machine.query(query),
-      apply: (entries) => {
-        const { group } = this.#owner;
-        world.check(() => {
-          for (const { command } of entries.flatMap((entry) => world.checkers.take(group, entry))) {
-            world.tell(() => `applied: ${textOf(command)}`);
-            if (command.kind === "expire") world.count("store-expire");
-          }
-        });
-        const compare = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
-          const last = entries.at(-1);
-          if (last !== undefined) world.check(() => this.#compare(group, last.index));
-          return results;
-        };
-        const results = machine.apply(entries);
-        return "then" in results ? results.then(compare) : compare(results);
-      },
-    };
+    return observedMachine(machine, (entries) => {
+      const { group } = this.#owner;
+      world.check(() => {
+        for (const { command } of entries.flatMap((entry) => world.checkers.take(group, entry))) {
+          world.tell(() => `applied: ${textOf(command)}`);
+          if (command.kind === "expire") world.count("store-expire");
+        }
+      });
+      return (index) => world.check(() => this.#compare(group, index));
+    });
   }
 
   /**

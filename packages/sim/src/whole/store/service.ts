@@ -3,7 +3,6 @@ import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import { Draw } from "../../engine/draw.ts";
-import { digestOf } from "../checkers/one-log.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import type { Program } from "../computers/process.ts";
@@ -29,6 +28,7 @@ import { platformOf } from "./clients/platform.ts";
 import { workloadOf } from "./clients/workloads.ts";
 import { demandStoreLiveness } from "./liveness.ts";
 import { ReferenceStore } from "./model/reference-store.ts";
+import { observedMachine } from "./observed-machine.ts";
 
 /** Runs a `StoreMember` in each process of a world, and connects it to the clients and the checkers. */
 export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
@@ -131,27 +131,14 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
 
   /** The machine of `member`, which shows each entry to the model first, and is then compared with it. */
   #machineOf(node: NodeId, member: StoreMember): StateMachine<KvQuery, KvAnswer> {
-    const machine = member.stateMachine;
-    return {
-      ...digestOf(machine),
-      snapshots: machine.snapshots,
-      mayGoBack: () => machine.mayGoBack?.() === true,
-      query: (query) => machine.query(query),
-      apply: (entries) => {
-        for (const entry of entries) this.#take(entry);
-        const check = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
-          const last = entries.at(-1);
-          if (last !== undefined) {
-            const state = this.reference.stateAt(last.index);
-            checkRules(node, member.admin.access, state.rules);
-            checkStatus(node, member.status(), state);
-          }
-          return results;
-        };
-        const results = machine.apply(entries);
-        return "then" in results ? results.then(check) : check(results);
-      },
-    };
+    return observedMachine(member.stateMachine, (entries) => {
+      for (const entry of entries) this.#take(entry);
+      return (index) => {
+        const state = this.reference.stateAt(index);
+        checkRules(node, member.admin.access, state.rules);
+        checkStatus(node, member.status(), state);
+      };
+    });
   }
 
   #take(entry: Entry): void {
