@@ -127,6 +127,7 @@ export class Reporter {
 
   /** Says, once, how this version differs from the one that ran before. */
   #warn(members: readonly NodeId[]): void {
+    if (this.#alerts.has("difference")) return;
     const { names, reports, uses, warn } = this.#registry;
     const before = reports.get(this.#deps.node.id)?.names ?? names;
     const added = [...names].filter((name) => !before.has(name) && !uses.has(name));

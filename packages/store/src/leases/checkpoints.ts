@@ -126,11 +126,12 @@ export class Checkpoints {
 
   /** Call this when a lease was granted or amended. */
   onLease(id: LeaseId): void {
-    const timing = this.#parts.times.get(id);
+    const { times } = this.#parts;
     if (this.#markedSerials.has(id)) {
-      this.#markedSerials.set(id, this.#markedSerials.get(id) ?? timing?.serial);
+      this.#markedSerials.set(id, this.#markedSerials.get(id) ?? times.get(id)?.serial);
     }
-    if (timing === undefined || this.#term === none) return;
+    const timing = this.#term === none ? undefined : times.get(id);
+    if (timing === undefined) return;
     if (awaitsFirst(timing) && this.#new.size < newCountMax) this.#new.add(timing);
     if (this.#timer === undefined || this.#new.size > 0) this.#plan();
   }
