@@ -136,7 +136,7 @@ export class AppProcess implements Running {
     return this.events.some((event) => event.kind === kind);
   }
 
-  /** Blocks the event loop for `ms` more. Applications do that, so it excuses nothing. */
+  /** Blocks the event loop for `ms` more. Applications do that, so it is no outage. */
   block(ms: number): void {
     const { timeline, network, conditions } = this.#world;
     const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);

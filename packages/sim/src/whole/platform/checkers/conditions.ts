@@ -17,7 +17,7 @@ export const recoveryMs = 7000;
 
 /**
  * What the world has done to a service, and so what can be asked of it. Deploys and short blocks of the
- * event loop are ordinary: they excuse nothing, and are not noted. All times are the world's.
+ * event loop are ordinary, and excuse nothing by themselves. All times are the world's.
  */
 export class Conditions {
   readonly now: () => number;
@@ -28,7 +28,7 @@ export class Conditions {
   callMs = 0;
   /** When a member last called for an election. */
   electionMs: number = -Infinity;
-  /** When a member last did so because the previous election had produced no leader. */
+  /** When a member last called for an election because the previous one had produced no leader. */
   secondElectionMs: number = -Infinity;
   /** When the latest block of an event loop ends. */
   blockEndMs: number = -Infinity;

@@ -25,6 +25,7 @@ export class Group implements StoreCheckers {
   readonly replicas: GroupChecker = new GroupChecker();
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
+  /** Checks what calls are told about leases. When a lease may expire is left to `expiry`. */
   readonly leases: LeaseChecker;
   readonly expiry: ExpiryChecker;
   readonly rateLimit: RateLimitChecker;
