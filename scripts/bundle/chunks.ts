@@ -20,7 +20,7 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
-    /packages\/(store\/src\/(model\/|group\/activities)|coordinate\/src\/(?!assembly|index))/,
+    /packages\/(store\/src\/(model\/|group\/activities)|coordinate\/src\/(?!assembly|index|link|remote))/,
   store: /packages\/(store|typed|coordinate)\/src\//,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
@@ -63,7 +63,8 @@ export const typeChunks: CodeSplittingOptions = chunksOf({
   "core.d": /packages\/core\/src\//,
   "runtime.d": /packages\/(wire|wal|runtime|forming)\/src\//,
   "client.d": /packages\/client\/src\/calls\/client\./,
-  "node.d": /packages\/(typed|host|store|coordinate|node)\/src\/|packages\/app\/src\/open-store\./,
+  "node.d":
+    /packages\/(typed|host|store|coordinate|node)\/src\/|packages\/app\/src\/(open-store|start\/options)\./,
 });
 
 /** Each chunk gets the modules whose paths match, and all that they import, unless one above has them. */

@@ -30,6 +30,13 @@ export function minified(code: string): string {
   });
 }
 
+/** V8 keeps every source, and takes two bytes for each character if it has a single one beyond Latin-1. */
+export function inAscii(text: string): string {
+  return text.replaceAll(/[\u0080-\uffff]/g, (unit) => {
+    return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
+}
+
 function reprinted(code: string): string {
   return printed("chunk.mjs", code, { module: true, compress: false, mangle: false });
 }

@@ -5,6 +5,7 @@ import { brotliCompress } from "node:zlib";
 import type { BuildOptions, Plugin } from "rolldown";
 import { licensePlugin } from "rolldown-license-plugin";
 import { bundle } from "./bundler.ts";
+import { inAscii } from "./compact.ts";
 import type { Library } from "./notices.ts";
 import { type BuiltPage, builtPage } from "./page.ts";
 import { workers } from "./subpaths.ts";
@@ -23,7 +24,7 @@ export interface Embedded {
 
 /** Builds all that is embedded. */
 export function builtTexts(): Promise<readonly Embedded[]> {
-  return Promise.all([packedPage(), passwordProgram()]);
+  return Promise.all([packedPage(), passwordProgram(), storeProgram()]);
 }
 
 /** Puts the texts in the place of their modules. */
@@ -71,10 +72,31 @@ async function passwordProgram(): Promise<Embedded> {
   };
 }
 
+/**
+ * The program of the store's thread, which unpacks itself. The package has it twice, and an application's
+ * heap once, so it is worth the few milliseconds. Its functions keep their names for stack traces.
+ */
+async function storeProgram(): Promise<Embedded> {
+  const { files, libraries } = await program(
+    { input: workers.store, output: { format: "cjs" } },
+    true,
+  );
+  const [code = "", ...others] = Object.values(files);
+  if (others.length > 0) throw new Error("the program of the store's thread must be one file");
+  const packed = (await promisify(brotliCompress)(inAscii(code))).toString("base64");
+  const unpacked = `require("node:zlib").brotliDecompressSync(Buffer.from("${packed}", "base64")).toString()`;
+  return {
+    path: "packages/app/src/thread/program.ts",
+    name: "storeProgram",
+    text: `new Function("require", ${unpacked})(require);`,
+    libraries,
+  };
+}
+
 /** A minified program with all that it imports. Classes keep their names, which errors are known by. */
-async function program(options: BuildOptions): Promise<BuiltPage> {
+async function program(options: BuildOptions, namesFunctions = false): Promise<BuiltPage> {
   let libraries: readonly Library[] = [];
-  const keepNames = { function: false, class: true };
+  const keepNames = { function: namesFunctions, class: true };
   const output = await bundle({
     ...options,
     plugins: [rawText(), licensePlugin({ done: (found) => void (libraries = found) })],

@@ -9,7 +9,7 @@ import { root } from "../tree.ts";
 import { bundle } from "./bundler.ts";
 import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
-import { minified, withoutBlanks } from "./compact.ts";
+import { inAscii, minified, withoutBlanks } from "./compact.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
 import { builtTexts, embed, type Embedded } from "./embedded.ts";
 import { asInFirstRelease } from "./first-release.ts";
@@ -115,6 +115,7 @@ function withoutUnused(): Plugin {
 /** A chunk with most of a package would be called after its folder, `src`. */
 function chunkName({ name, moduleIds }: PreRenderedChunk): string {
   if (name === "packed-page") return "[name]";
+  if (name === "program") return "store-program";
   const [, owner] = /(\w+)[\\/]src[\\/](?!.*packages)/.exec(moduleIds.at(-1) ?? "") ?? [];
   return `${name === "src" ? (owner ?? name) : name}-[hash]`;
 }
@@ -144,13 +145,6 @@ function compact(): Plugin {
       }
     },
   };
-}
-
-/** V8 keeps every source, and takes two bytes for each character if it has a single one beyond Latin-1. */
-function inAscii(text: string): string {
-  return text.replaceAll(/[\u0080-\uffff]/g, (unit) => {
-    return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  });
 }
 
 /** For a late import of a module in a shared chunk, the bundler makes a file that only passes names on. */

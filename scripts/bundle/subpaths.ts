@@ -46,8 +46,9 @@ export const programs: Readonly<Record<string, string>> = {
 };
 
 /** Programs that the bundle holds as text. */
-export const workers: Readonly<Record<"password" | "dashboard", string>> = {
+export const workers: Readonly<Record<"password" | "store" | "dashboard", string>> = {
   password: "packages/node/src/logins/password-worker.js",
+  store: "packages/app/src/thread/main.ts",
   dashboard: "packages/dashboard/src/worker.ts",
 };
 

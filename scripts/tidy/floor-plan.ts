@@ -44,7 +44,7 @@ export const floorPlan: FloorPlan = {
     "leases/",
     "member/",
   ],
-  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/", "assembly/"],
+  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/", "link/", "remote/", "assembly/"],
   sim: [
     "engine/",
     "checking/",
@@ -89,6 +89,7 @@ export const floorPlan: FloorPlan = {
     "replica/",
     "recovery/",
     "forming/",
+    "thread/",
     "platform/",
     "logins/",
     "host/",
@@ -127,7 +128,7 @@ export const floorPlan: FloorPlan = {
     "mount/",
     "metrics/",
   ],
-  app: ["./", "test-group/"],
+  app: ["start/", "thread/", "./", "test-group/"],
   cli: [
     "shell/",
     "logging/",

@@ -22,7 +22,7 @@ function coined(words: string, instead: string, except?: RegExp): Synonym {
 
 /** The simulator's injected bugs, two fields, and the functions that say what is wrong with an input. */
 const releasedUses =
-  /\/(sim|dashboard)\/|(inspect|error)\.ts:flaw$|:(address|clusterId|command|confState|on|snapshot)Flaw$/;
+  /\/(sim|dashboard)\/|(inspect|errors?)\.ts:flaw$|:(address|clusterId|command|confState|on|snapshot)Flaw$/;
 
 /** Words for which the field has its own. */
 export const coinedWords: readonly Synonym[] = [

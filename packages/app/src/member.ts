@@ -1,10 +1,10 @@
 import { beforeClose } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { findHolder, type Warn } from "@quorate/node";
-import { loggedMembers } from "./alone.ts";
+import { loggedMembers } from "./start/alone.ts";
 import { emptyStartWarning } from "./empty-start.ts";
 import type { MemberConfig } from "./environment.ts";
-import { type MemberStore, openStore } from "./open-store.ts";
+import { type MemberStore, openMemberStore } from "./open-store.ts";
 import { SoleMember } from "./sole-member.ts";
 import { misconfigured, type ProcessEnvironment } from "./variables.ts";
 
@@ -26,7 +26,7 @@ export async function openMember(
   }
   const warning = await emptyStartWarning(here, options);
   const onError: Warn = (error, job) => warn(job === undefined ? explained(error) : error, job);
-  const store = await openStore({ ...options, onError });
+  const store = await openMemberStore({ ...options, onError }, true);
   try {
     if (isFounderAmongOthers) await checkAmongOthers(store, options.dataDir);
     if (sole !== undefined) await keepSole(store, sole, warn);

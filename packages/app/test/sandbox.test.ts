@@ -6,6 +6,8 @@ import { defaultStore } from "../src/default-store.ts";
 import { openStore } from "../src/open-store.ts";
 
 const idle = (): void => {};
+/** The refusals of this file apply only to its own thread. */
+const thread = false;
 let dataDir: string;
 
 function refuse(): never {
@@ -52,6 +54,7 @@ test("an instance that is told where to listen founds its group there", async ()
   const store = await openStore({
     discover,
     expect: 1,
+    thread,
     secret: newSecret(),
     dataDir,
     onError: idle,
@@ -63,7 +66,9 @@ test("an instance that is told where to listen founds its group there", async ()
 
 test("an instance that cannot know its address names the variable that gives it", async () => {
   const options = { discover: () => [], listen: "0.0.0.0:0", secret: newSecret(), dataDir };
-  await expect(openStore(options)).rejects.toThrow(/invalid_options: .* set QUORATE_ADVERTISE/);
+  await expect(openStore({ ...options, thread })).rejects.toThrow(
+    /invalid_options: .* set QUORATE_ADVERTISE/,
+  );
 });
 
 test("a fixed member that cannot know its id names the variable, and a misspelt one", async () => {

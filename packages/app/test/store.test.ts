@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
-import { startAlone } from "../src/alone.ts";
+import { startAlone } from "../src/start/alone.ts";
 import { type MemberStore, openStore, type OpenStoreOptions } from "../src/open-store.ts";
 import { taken } from "./store-suite/check.ts";
 import { storeSuite } from "./store-suite/suite.ts";

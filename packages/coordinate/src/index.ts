@@ -2,6 +2,8 @@
 export { assembleMember, type MemberAssembly } from "./assembly/member.ts";
 export {
   assembleStore,
+  runMember,
+  storeOverMember,
   type StartedReplica,
   type StoreAssembly,
   type StoreProgram,
@@ -21,6 +23,7 @@ export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing
 export {
   disposable,
   type Disposes,
+  type ExitStage,
   type Flow,
   type JobPlatform,
   type PlatformSignal,
@@ -79,3 +82,7 @@ export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expres
 export { zoneRemedy } from "./jobs/zones.ts";
 export { holdersText } from "./locks/places.ts";
 export type { Mirror } from "./mirror/mirror.ts";
+export { type Channel, Link, type Remote } from "./link/link.ts";
+export type { Batch } from "./link/packing.ts";
+export { MemberConnection, type RunningMember } from "./remote/connection.ts";
+export { type Departing, MemberServer, type MemberStart } from "./remote/server.ts";

@@ -18,7 +18,13 @@ export {
   type InstanceStartOptions,
   type StartedInstance,
   startInstance,
+  claimFolder,
 } from "./forming/start.ts";
+export { leaveAtSignals } from "./forming/signals.ts";
+export { type ClaimedDirectory, claimDirectory } from "./disk/claim.ts";
+export { leaveAtExit } from "./thread/exit.ts";
+export { linkToParent } from "./thread/inside.ts";
+export { LinkedThread } from "./thread/linked-thread.ts";
 export { discovers, startReplica } from "./forming/start-replica.ts";
 export { discoverOptionsIn } from "./forming/variables.ts";
 export type { HostOptions } from "./host/options.ts";

@@ -25,3 +25,4 @@ export {
   encodeReport,
   encodeReportQuestion,
 } from "./overview/report.ts";
+export type { GroupView } from "./overview/group-view.ts";

@@ -25,12 +25,22 @@ export {
   decodeReleasedResult,
 } from "./format/released.ts";
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
+export { viewOfChunks, viewOfSnapshot } from "./format/restorer.ts";
+export { encodeStoreSnapshot } from "./format/snapshot.ts";
+export { Writer } from "./format/writer.ts";
 export { type SnapshotSummary, summarizeSnapshot } from "./format/summary.ts";
 export { Activities, type Activity } from "./group/activities.ts";
 export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
-export { StoreMember, skippedRenewalsOf, untilBumped } from "./member/member.ts";
+export {
+  type Glance,
+  glanceAt,
+  type MemberElsewhere,
+  StoreMember,
+  skippedRenewalsOf,
+  untilBumped,
+} from "./member/member.ts";
 export type { StoreMemberOptions } from "./member/options.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {

@@ -14,7 +14,7 @@ import { warnOfUnscheduledJobs } from "../jobs/unscheduled.ts";
 /** What a member of a store needs from its process, and the member's settings. */
 export interface MemberPorts extends Omit<StoreMemberOptions, "clock" | "warn" | "application"> {
   /** The clock, the receiver of warnings and the other ports. The assembly adds the omitted ones. */
-  readonly platform: Omit<StorePlatform, "hold" | "stopped" | "instance">;
+  readonly platform: Omit<StorePlatform, "hold" | "stopped" | "instance" | "onExit">;
   /**
    * A positive integer that identifies the application in this process. Other members that close
    * stay until the work of this application has ended. A server has no application.

@@ -3,6 +3,7 @@ import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import type { Store } from "../facade/store.ts";
 import { storeOn } from "../facade/view.ts";
 import type { Processes, StorePlatform } from "../front/platform.ts";
+import type { RunningMember } from "../remote/connection.ts";
 import {
   assembleMember,
   type MemberAssembly,
@@ -21,7 +22,7 @@ export interface StorePorts extends MemberPorts {
    *
    * @default storeOn
    */
-  readonly front?: (platform: StorePlatform, member: StoreMember) => Store;
+  readonly front?: ((platform: StorePlatform, member: StoreMember) => Store) | undefined;
 }
 
 /** The options that make a replica, or an instance, run the store of an application. */
@@ -39,6 +40,9 @@ export interface StartedReplica {
   /** Finds out what this member knows about other processes, in place of `platform.processes`. */
   readonly processes?: (() => Promise<Processes>) | undefined;
 }
+
+/** Starts a replica or an instance with `program`. */
+type StartReplica = (program: StoreProgram, member: StoreMember) => Promise<StartedReplica>;
 
 /** An open store with all its parts. */
 export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"> {
@@ -64,30 +68,62 @@ export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"
  */
 export async function assembleStore(
   ports: StorePorts,
-  start: (program: StoreProgram, member: StoreMember) => Promise<StartedReplica>,
+  start: StartReplica,
 ): Promise<StoreAssembly> {
-  const { signal, front = storeOn, ...memberPorts } = ports;
+  const { front, ...memberPorts } = ports;
+  const running = await runMember(memberPorts, start);
+  const { member, replica, activities, stopped, abort, processes } = running;
+  const store = await storeOverMember({ platform: ports.platform, front, processes }, running);
+  return { store, member, replica, activities, stopped, abort };
+}
+
+/**
+ * The first half of `assembleStore`: starts the member and its replica. A member with a thread of its own
+ * does this there, as the `start` of a `MemberServer`.
+ */
+export async function runMember(
+  ports: Omit<StorePorts, "front">,
+  start: StartReplica,
+): Promise<RunningMember & Omit<StoreAssembly, "store"> & Pick<StartedReplica, "processes">> {
+  const { signal, ...memberPorts } = ports;
   const { member, program, activities, stopped, abort, attach } = assembleMember(memberPorts);
   try {
     const started = await start({ ...program, leadsAlone: true }, member);
     const { replica, isAlone = false, processes } = started;
     attach(replica);
-    const instance = lifeOf(replica);
-    if ((isAlone || instance !== undefined) && ports.formatMax !== 1) {
+    if ((isAlone || lifeOf(replica) !== undefined) && ports.formatMax !== 1) {
       // After one read, the status and local reads are current, even in a group that was just
       // founded. If the member cannot serve, the application's own calls will report why.
       const consistency = isAlone ? "linearizable" : "local";
       await member.range({ key: "\0" }, { consistency, signal }).catch(() => {});
       checkWanted(signal);
     }
+    return { member, replica, activities, hold: activities.hold, stopped, abort, processes };
+  } catch (error) {
+    await member.close();
+    throw error;
+  }
+}
+
+/**
+ * The second half of `assembleStore`: creates the `Store` over a member, which comes from `runMember` on
+ * this thread, or from a `MemberConnection` to another. If that fails, the member is closed.
+ */
+export async function storeOverMember(
+  ports: Pick<StorePorts, "platform" | "front"> & Pick<StartedReplica, "processes">,
+  { member, replica, hold, stopped, onExit }: RunningMember,
+): Promise<Store> {
+  const { front = storeOn, processes } = ports;
+  try {
     const platform = {
       ...ports.platform,
       ...(processes && { processes: await processes() }),
-      hold: activities.hold,
+      hold,
       stopped,
-      instance,
+      onExit,
+      instance: lifeOf(replica),
     };
-    return { store: front(platform, member), member, replica, activities, stopped, abort };
+    return front(platform, member);
   } catch (error) {
     await member.close();
     throw error;

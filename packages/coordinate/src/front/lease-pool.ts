@@ -1,6 +1,6 @@
 import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
 import { Connection } from "./connection.ts";
-import { holdLease, type Lease, relinquish } from "./lease.ts";
+import { holdLease, type Lease, partingMs, relinquish } from "./lease.ts";
 
 /**
  * A lease with several users, which is revoked when it is no longer used.
@@ -80,7 +80,10 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
       // Each read of `lease.signal` may abort it, so none may come between the check and the listener.
       const lost = lease.signal;
       if (lost.aborted) forget();
-      else whenAborted(lost, forget);
+      else {
+        whenAborted(lost, forget);
+        this.#revokeAtExit(lease, lost);
+      }
       return this.#share(lease);
     });
     shared.catch(forget);
@@ -92,5 +95,21 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
   async revokeAll(): Promise<void> {
     const all = [...this.#byKey.values()];
     await Promise.allSettled(all.map(async (shared) => relinquish((await shared).lease)));
+  }
+
+  /**
+   * Lets others take over at once what an exiting process holds. The lease's signal does not abort, since
+   * its listeners could change how the process exits.
+   */
+  #revokeAtExit({ id }: Lease, lost: AbortSignalLike): void {
+    const { raw, platform } = this.#connection;
+    // An instance that has left has closed its session, so the write identifies itself.
+    const options = {
+      timeoutMs: partingMs,
+      idempotency: { kind: "once", key: `exit/${id}` },
+    } as const;
+    const revoke = (): void => void raw.revoke(id, options).catch(() => {});
+    const unlisten = platform.onExit?.("leases", revoke);
+    if (unlisten !== undefined) whenAborted(lost, unlisten);
   }
 }

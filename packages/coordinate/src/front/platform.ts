@@ -44,7 +44,20 @@ export interface StorePlatform {
    * alive, as calls, watches and timers do by themselves.
    */
   hold?(activity: Activity): () => void;
+  /**
+   * Calls `lastCalls` if the process exits before the returned function is called. The raw store still
+   * carries out the calls that `lastCalls` makes, but nothing in this process learns what became of them.
+   *
+   * @internal
+   */
+  readonly onExit?: ((stage: ExitStage, lastCalls: () => void) => () => void) | undefined;
 }
+
+/**
+ * The stages of a process's exit. In `work`, it gives back work that it has not begun. In `leases`, no code
+ * of the application will run any more, so it can give up what that code relied on.
+ */
+export type ExitStage = "work" | "leases";
 
 /** What a store uses of its instance. */
 interface PlatformInstance {

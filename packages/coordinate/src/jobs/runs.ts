@@ -13,6 +13,7 @@ export class LocalRuns {
   readonly #runs = new Map<string, { readonly run: LocalRun; readonly release: () => void }>();
   readonly #claimed: LocalRun[] = [];
   #onClaimed: (() => void) | undefined;
+  #startCount = 0;
 
   constructor(
     platform: StorePlatform,
@@ -27,6 +28,11 @@ export class LocalRuns {
 
   get count(): number {
     return this.#runs.size;
+  }
+
+  /** How many times the work has been called. */
+  get startCount(): number {
+    return this.#startCount;
   }
 
   get all(): readonly LocalRun[] {
@@ -73,7 +79,10 @@ export class LocalRuns {
   async #perform(report: (trouble: Trouble) => void, onEnded: () => void): Promise<never> {
     for (;;) {
       await new Promise<void>((resolve) => void (this.#onClaimed = resolve));
-      for (const run of this.#claimed.splice(0)) void run.perform(this.#job, report).then(onEnded);
+      for (const run of this.#claimed.splice(0)) {
+        this.#startCount += 1;
+        void run.perform(this.#job, report).then(onEnded);
+      }
     }
   }
 }

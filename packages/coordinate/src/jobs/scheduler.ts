@@ -156,6 +156,7 @@ export class Scheduler implements ParticipantDeps {
     // An instance that is about to exit stops its jobs, since a slot that it claimed then would be
     // lost.
     void over.finally(this.platform.instance?.onEnding(stop));
+    void over.finally(this.platform.onExit?.("work", () => this.#retract(participant)));
     return disposable({ name, stop }, stop);
   }
 
@@ -196,6 +197,12 @@ export class Scheduler implements ParticipantDeps {
     if (rest.length > 0) return void this.#byKey.set(participant.key, rest);
     this.#byKey.delete(participant.key);
     this.caches.drop(participant.key);
+  }
+
+  #retract(participant: JobParticipant): void {
+    for (const retraction of participant.retractions()) {
+      this.#connection.raw.write(retraction, { timeoutMs: partingMs }).catch(() => {});
+    }
   }
 
   /**

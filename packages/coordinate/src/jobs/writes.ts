@@ -58,6 +58,23 @@ export function operationOf(write: JobWrite): { operation: Operation; bytes: num
   };
 }
 
+/** A move in which a process claims an attempt. */
+export interface SentClaim {
+  readonly before: JobState;
+  readonly after: JobState;
+}
+
+/**
+ * Returns the transaction that takes back `claim`, if the job's state is still exactly what the claim made
+ * it. That state names the lease of the process and the time of the claim, so no other write makes it.
+ */
+export function retractionOf(key: ByteString, { before, after }: SentClaim): Operation {
+  const retraction = transaction();
+  retraction.comparisons.push({ key, target: "value", is: "=", operand: jsonOf(after) });
+  retraction.success.push({ kind: "put", key, value: jsonOf(before) });
+  return retraction;
+}
+
 /** Returns how much of `write` was applied, given the `result` of its transaction. */
 export function extentOf(write: JobWrite, result: OperationResult | undefined): WriteExtent {
   if (result?.kind !== "transaction" || !result.succeeded) return "nothing";

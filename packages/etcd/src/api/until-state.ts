@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { View } from "@quorate/store";
+import { type Glance, glanceAt } from "@quorate/store";
 import type { Call } from "./call.ts";
 import type { EtcdNode } from "./node.ts";
 
@@ -8,10 +8,14 @@ import type { EtcdNode } from "./node.ts";
  * leaves its clients waiting, and so does a call that may last, for as long as its client likes. Rejects when
  * the call is over, or if waiting cannot help.
  */
-export async function untilState({ store, limits }: EtcdNode, { signal }: Call): Promise<View> {
+export async function untilState({ store, limits }: EtcdNode, { signal }: Call): Promise<Glance> {
   for (;;) {
     try {
-      return await store.view({ consistency: "local", timeoutMs: limits.callTimeoutMs, signal });
+      return await glanceAt(store, {
+        consistency: "local",
+        timeoutMs: limits.callTimeoutMs,
+        signal,
+      });
     } catch (error) {
       if (!(error instanceof RaftError) || error.code !== "unavailable") throw error;
     }

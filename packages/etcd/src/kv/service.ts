@@ -1,5 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { CompactedError, noLease, type PutOperation, type StoreReadOptions } from "@quorate/store";
+import {
+  CompactedError,
+  glanceAt,
+  noLease,
+  type PutOperation,
+  type StoreReadOptions,
+} from "@quorate/store";
 import type { Call, Handlers } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
 import type { EtcdNode } from "../api/node.ts";
@@ -91,6 +97,5 @@ async function lacksKeyAndLease(
   if (lease === noLease || !(error instanceof RaftError) || error.code !== "key_not_found") {
     return false;
   }
-  const { leases } = await node.store.view({ consistency: "local" });
-  return leases.get(lease) === undefined;
+  return !(await glanceAt(node.store, { consistency: "local" }, lease)).hasLease;
 }

@@ -1,4 +1,10 @@
-import { endOfKeys, type KeyRange, type RawWatch, type Revision, type View } from "@quorate/store";
+import {
+  endOfKeys,
+  type KeyRange,
+  type RawWatch,
+  type Revision,
+  type Glance,
+} from "@quorate/store";
 import { rangeFromWire } from "../api/bytes.ts";
 import type { Call, Sink } from "../api/call.ts";
 import { etcdError } from "../api/errors.ts";
@@ -72,7 +78,7 @@ export class WatchStream {
     const noPuts = request.filters.includes(Filter.NOPUT);
     const noDeletes = request.filters.includes(Filter.NODELETE);
     const only = noPuts ? "delete" : noDeletes ? "put" : undefined;
-    let view: View;
+    let view: Glance;
     let watch: RawWatch;
     try {
       // What this member has, as in etcd: a watch needs no leader, and begins without a round trip.

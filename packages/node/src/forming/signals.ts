@@ -14,6 +14,8 @@ export interface Leaver {
   close(): Promise<void>;
   /** Whether the instance has joined. Only then does the application have a replica that it can close. */
   hasJoined(): boolean;
+  /** Gives up the application's locks and leaderships, for a process that ends as soon as this returns. */
+  giveUp?(): void;
 }
 
 const signals = ["SIGTERM", "SIGINT"] as const;
@@ -63,6 +65,8 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
   // A second signal still gets a grace period: a handler may have removed itself and sent it right away.
   await (shared.signalCount > 1 ? new Scope(new NodeClock()).within(graceMs, leaving) : leaving);
   unlisten();
+  const isFatal = process.pid !== 1 && process.listenerCount(signal) === 0;
+  if (isFatal) for (const leaver of shared.leavers) leaver.giveUp?.();
   process.kill(process.pid, signal);
   // The first process of a container survives a signal for which it has no handler.
   if (process.pid === 1) setTimeout(() => process.exit(128 + constants.signals[signal]), 100);

@@ -8,8 +8,8 @@ import {
   registryOf,
 } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
-import { lockDirectory } from "../disk/directory-lock.ts";
-import { openNodeDisk } from "../disk/disk.ts";
+import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
+import { NodeDisk } from "../disk/disk.ts";
 import { checkNotOfHost } from "../disk/host-directory.ts";
 import { recordFailure } from "../disk/flight-files.ts";
 import { parsePeerAddress } from "../network/options.ts";
@@ -100,14 +100,21 @@ export interface StartedInstance<Query, Answer> {
   readonly dataDir: string;
 }
 
+/** How an instance fits into the program that starts it. */
+export interface InstanceSetting {
+  /** A caller that logs findings itself turns this off. @default true */
+  readonly warnsOfFindings?: boolean;
+  /** The result of `claimFolder`, if the caller has made that call itself. */
+  readonly claimed?: ClaimedDirectory | undefined;
+}
+
 /**
  * Starts an instance in this process, and resolves without waiting for a group. Rejects with
- * `invalid_options`, `locked`, `aborted` or `storage_failed`; later failures reject `Instance.joined`. A
- * caller that logs findings itself turns `warnsOfFindings` off.
+ * `invalid_options`, `locked`, `aborted` or `storage_failed`; later failures reject `Instance.joined`.
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
-  { warnsOfFindings = true }: { readonly warnsOfFindings?: boolean } = {},
+  { warnsOfFindings = true, claimed }: InstanceSetting = {},
 ): Promise<StartedInstance<Query, Answer>> {
   const { dataDir, discover, signal, leavesAtSignal = true } = options;
   validateDataDir(dataDir);
@@ -122,11 +129,12 @@ export async function startInstance<Query, Answer>(
   const discovery = discover === "local" ? undefined : discoveryOf(discover);
   const tls = tlsOf(options);
   checkWanted(signal);
-  const home = await (
-    discovery === undefined ? LocalPool.enter(dataDir, signal) : soleHome(dataDir, signal)
-  ).catch((error: unknown) => {
-    throw withRemedy(error, discovery === undefined);
-  });
+  const home =
+    discovery === undefined
+      ? await LocalPool.enter(dataDir, signal).catch((error: unknown) => {
+          throw withRemedy(error, true);
+        })
+      : homeIn(claimed ?? (await claimFolder(dataDir, signal)));
   try {
     const endpoint = await endpointOf(options, { discovery, tls, home });
     return {
@@ -149,12 +157,24 @@ interface Home {
   release(): Promise<void>;
 }
 
-async function soleHome(root: string, signal: AbortSignalLike | undefined): Promise<Home> {
-  await checkNotOfHost(root);
-  const path = await folderWithLog(root);
-  const disk = await openNodeDisk(path);
-  const lock = await lockDirectory(path, signal);
-  return { path, disk, release: () => lock.release() };
+/**
+ * Locks the folder below `root` in which an instance keeps its log, unless its group is local. Rejects as
+ * `startInstance` does.
+ */
+export async function claimFolder(
+  root: string,
+  signal: AbortSignalLike | undefined,
+): Promise<ClaimedDirectory> {
+  try {
+    await checkNotOfHost(root);
+    return await claimDirectory(await folderWithLog(root), signal);
+  } catch (error) {
+    throw withRemedy(error, false);
+  }
+}
+
+function homeIn({ path, release }: ClaimedDirectory): Home {
+  return { path, disk: new NodeDisk(path), release };
 }
 
 function withRemedy(error: unknown, isLocal: boolean): unknown {

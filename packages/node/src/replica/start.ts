@@ -17,10 +17,10 @@ import {
   type ReplicaStatus,
   type SnapshotTaken,
 } from "@quorate/runtime";
-import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
-import { openNodeDisk } from "../disk/disk.ts";
+import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
+import type { DirectoryLock } from "../disk/directory-lock.ts";
+import { NodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
-import { checkNotOfHost } from "../disk/host-directory.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
@@ -50,13 +50,15 @@ export function startMember<Query, Answer>(
  */
 export function startGuest<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
+  claimed?: ClaimedDirectory,
 ): Promise<Replica<Query, Answer>> {
-  return start(options, true);
+  return start(options, true, claimed);
 }
 
 async function start<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
   isGuest: boolean,
+  claimed?: ClaimedDirectory,
 ): Promise<Replica<Query, Answer>> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
@@ -95,7 +97,7 @@ async function start<Query, Answer>(
     onRefused: onRefused ?? ((refusal) => warnings.onRefused(refusal)),
   });
   const mayEnd = isGuest && addresses.size === 1;
-  const replica = await openInDirectory(dataDir, onFlightRecord, {
+  const replica = await openInDirectory(claimed ?? dataDir, onFlightRecord, {
     ...rest,
     onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
     stateMachine,
@@ -144,17 +146,17 @@ export function openOnDisk<Query, Answer>(
  * is closed.
  */
 export async function openInDirectory<Query, Answer>(
-  dataDir: string,
+  dataDir: string | ClaimedDirectory,
   onFlightRecord: (result: FlightRecordResult) => void,
   options: OptionsInProcess<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
   checkWanted(options.signal);
-  await checkNotOfHost(dataDir);
-  const disk = await openNodeDisk(dataDir);
-  const lock = await lockDirectory(dataDir, options.signal);
+  const lock =
+    typeof dataDir === "string" ? await claimDirectory(dataDir, options.signal) : dataDir;
   try {
-    const replica = await openOnDisk(disk, options);
-    return new LockedReplica(replica, lock, recordFailure(replica, dataDir, onFlightRecord));
+    const replica = await openOnDisk(new NodeDisk(lock.path), options);
+    const path = typeof dataDir === "string" ? dataDir : lock.path;
+    return new LockedReplica(replica, lock, recordFailure(replica, path, onFlightRecord));
   } catch (error) {
     await options.network.close();
     await lock.release();

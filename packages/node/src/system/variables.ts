@@ -33,6 +33,7 @@ const settings = [
   "PEER_TLS_KEY",
   "SECRET",
   "SECRET_FILE",
+  "THREAD",
   "TOKEN",
   "TOKEN_FILE",
   "USER",

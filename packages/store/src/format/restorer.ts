@@ -1,9 +1,11 @@
 import { RaftError } from "@quorate/core";
+import type { Clock } from "@quorate/runtime";
 import { type KeyValue, noLease } from "../model/keys.ts";
 import { keyBytesMax, storedValueBytesMax, storeFormat, valueBytesMax } from "../model/limits.ts";
-import type { State } from "../state/state.ts";
+import { State } from "../state/state.ts";
 import { plainKey } from "../state/version.ts";
-import type { TimeSlicer, Work } from "../tree/work.ts";
+import type { View } from "../state/view.ts";
+import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
 import { leaseFrom } from "./lease.ts";
 import { entryFrom, malformed, type Reader, readerOf, stringFrom, valueFrom } from "./reader.ts";
@@ -26,6 +28,21 @@ export async function restoreState(
     unread.raw(await slicer.run(restorer.take(unread.take(), false)));
   }
   await slicer.run(restorer.take(unread.take(), true));
+}
+
+/** Returns a view of the state that a whole snapshot describes. Throws as `restoreState` rejects. */
+export function viewOfSnapshot(chunks: readonly Uint8Array[]): View {
+  const state = new State();
+  const bytes = chunks.reduce((writer, chunk) => writer.raw(chunk), new Writer()).take();
+  atOnce(new Restorer(state, new TimeSlicer()).take(bytes, true));
+  return state.view();
+}
+
+/** Does the work of `viewOfSnapshot` as the chunks arrive, in slices of about 2 ms. */
+export async function viewOfChunks(chunks: AsyncIterable<Uint8Array>, clock: Clock): Promise<View> {
+  const state = new State();
+  await restoreState(state, chunks, new TimeSlicer(2000, clock));
+  return state.view();
 }
 
 /** Takes the first byte of a snapshot. Throws `malformed` or `unsupported_version`. */

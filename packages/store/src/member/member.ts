@@ -3,13 +3,25 @@ import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from
 import type { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Admin, Caller } from "../model/admin.ts";
-import type { Revision } from "../model/keys.ts";
+import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { View } from "../state/view.ts";
 import { type GuardedStore, StoreCalls } from "./calls.ts";
 import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
+
+/** The little that a server needs to know of a state, where a whole view would have to be copied. */
+export interface Glance extends Pick<View, "revision" | "compactedRevision"> {
+  /** Whether the lease that was asked about exists. */
+  readonly hasLease: boolean;
+}
+
+/** How the functions of this file reach a member that runs on another thread. */
+export interface MemberElsewhere {
+  untilBumped(options: CallOptions): Promise<void>;
+  glance(lease: LeaseId, options: StoreReadOptions): Promise<Glance>;
+}
 
 const contexts = new WeakMap<object, MemberContext>();
 
@@ -32,6 +44,8 @@ export class StoreMember extends StoreCalls {
    */
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
   readonly companion: Companion<KvQuery, KvAnswer>;
+  /** Present if this object only stands for a member that runs on another thread. @internal */
+  readonly elsewhere: MemberElsewhere | undefined = undefined;
   readonly #context: MemberContext;
 
   /** Throws `invalid_options` if an option is wrong. */
@@ -112,6 +126,22 @@ export function skippedRenewalsOf(member: StoreMember): SkippedRenewals | undefi
  * store's replica must await this promise first.
  */
 export function untilBumped(store: object, options: CallOptions): Promise<void> | undefined {
+  if (store instanceof StoreMember && store.elsewhere) return store.elsewhere.untilBumped(options);
   const parts = contexts.get(store)?.parts;
   return parts?.bumper.isDue === true ? parts.bumper.wait(options) : undefined;
+}
+
+/** Waits for a state of `member` as `view` does, and resolves with a few facts about that state. */
+export async function glanceAt(
+  member: StoreMember,
+  options: StoreReadOptions,
+  lease: LeaseId = noLease,
+): Promise<Glance> {
+  if (member.elsewhere) return member.elsewhere.glance(lease, options);
+  const { revision, compactedRevision, leases } = await member.view(options);
+  return {
+    revision,
+    compactedRevision,
+    hasLease: lease !== noLease && leases.get(lease) !== undefined,
+  };
 }

@@ -1,5 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import {
+  type ClaimedDirectory,
   GuestClock,
   openInDirectory,
   openOnDisk,
@@ -29,7 +30,7 @@ const noNetwork: Network = {
 
 /** Starts a group of one that opens no port: in `dataDir`, or without one in memory. */
 export async function startAlone<Query, Answer>(
-  dataDir: string | undefined,
+  dataDir: string | ClaimedDirectory | undefined,
   options: Omit<StartOptions<Query, Answer>, "cluster" | "dataDir">,
   clock: Clock = new GuestClock(),
 ): Promise<Replica<Query, Answer>> {

@@ -1,0 +1,89 @@
+import {
+  type Departing,
+  runMember,
+  type RunningMember,
+  type StartedReplica,
+  type StorePlatform,
+  type StoreProgram,
+} from "@quorate/coordinate";
+import {
+  type ClaimedDirectory,
+  discovers,
+  machineUptime,
+  startGuest,
+  startInstance,
+  storeObjectBytesMax,
+  type Warn,
+} from "@quorate/node";
+import { GroupOverview } from "@quorate/server/internal";
+import { startAlone } from "./alone.ts";
+import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
+
+/** What the member of an application needs from the thread on which it runs. */
+export interface ApplicationPorts {
+  readonly platform: StorePlatform;
+  readonly warn: Warn;
+  /** A positive integer that identifies the application's process. */
+  readonly applicationId: number;
+  /** The member's directory, if the caller has already locked it. */
+  readonly claimed?: ClaimedDirectory | undefined;
+  /** Called as soon as there is an instance, before it has joined. */
+  readonly onInstance?: (instance: Departing) => void;
+}
+
+/** The member of an application, on whichever thread it runs. */
+export interface ApplicationMember extends RunningMember {
+  readonly overview: GroupOverview;
+  /**
+   * The member's directory, if holding its lock proves that every earlier holder has ended. In a local
+   * group, a directory may pass from one running process to another.
+   */
+  readonly ownDirectory: string | undefined;
+}
+
+/** Starts the member that `options` describe on the current thread. Rejects as `openStore` does. */
+export async function runHere(
+  options: AnyStoreOptions,
+  ports: ApplicationPorts,
+): Promise<ApplicationMember> {
+  const { history, formatMax, callTimeoutMs, signal } = options;
+  const { platform, applicationId } = ports;
+  const overview = new GroupOverview(platform.clock);
+  const limits = { objectBytesMax: storeObjectBytesMax(), history, formatMax, callTimeoutMs };
+  let ownDirectory: string | undefined;
+  const running = await runMember(
+    { platform, applicationId, uptime: machineUptime(), ...limits, signal },
+    async (program) => {
+      const started = await start(options, ports, {
+        stateMachine: program.stateMachine,
+        companion: overview.companion(program.companion),
+        observer: overview.observer(options.observer),
+        leadsAlone: options.leadsAlone ?? program.leadsAlone,
+        isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
+      });
+      ownDirectory = started.ownDirectory;
+      return started;
+    },
+  );
+  return { ...running, overview, ownDirectory };
+}
+
+/** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */
+async function start(
+  options: AnyStoreOptions,
+  { platform, claimed, onInstance }: ApplicationPorts,
+  own: StoreProgram & Pick<ReplicaSettings, "observer">,
+): Promise<StartedReplica & Pick<ApplicationMember, "ownDirectory">> {
+  if (discovers(options)) {
+    const { instance, dataDir } = await startInstance({ ...options, ...own }, { claimed });
+    onInstance?.(instance);
+    const replica = await instance.joined;
+    return { replica, ownDirectory: options.discover === "local" ? undefined : dataDir };
+  }
+  const { id = 1, cluster, dataDir } = options;
+  const settings = { ...options, ...own, id };
+  const replica = await (cluster === undefined
+    ? startAlone(claimed ?? dataDir, settings, platform.clock)
+    : startGuest({ ...settings, cluster, dataDir }, claimed));
+  return { replica, ownDirectory: dataDir, isAlone: cluster === undefined };
+}

@@ -1,0 +1,150 @@
+import { MemberConnection } from "@quorate/coordinate";
+import { hasCode, messageOf, processWide, RaftError, shortened } from "@quorate/core";
+import {
+  booleanOf,
+  type ClaimedDirectory,
+  claimDirectory,
+  claimFolder,
+  discovers,
+  environmentVariable,
+  leaveAtExit,
+  leaveAtSignals,
+  LinkedThread,
+  type Warn,
+} from "@quorate/node";
+import { checkWanted } from "@quorate/runtime";
+import type { ApplicationMember, ApplicationPorts } from "../start/here.ts";
+import type { AnyStoreOptions } from "../start/options.ts";
+import { RemoteOverview } from "./overview.ts";
+import type { ThreadRequest } from "./protocol.ts";
+import { requestOf, serveHooks, uncrossableOption } from "./request.ts";
+
+/** Whether the member that `options` describe is to have a thread of its own. Throws `invalid_options`. */
+export function wantsThread(options: AnyStoreOptions, prefersThread: boolean): boolean {
+  const { thread } = options;
+  if (!(thread ?? (prefersThread && isAllowedByVariable()))) return false;
+  const name = uncrossableOption(options);
+  if (name === undefined || thread === undefined) return name === undefined;
+  throw new RaftError(
+    "invalid_options",
+    `${name} needs the caller's thread: leave it out, or leave out thread`,
+  );
+}
+
+function isAllowedByVariable(): boolean {
+  const text = environmentVariable("QUORATE_THREAD")?.trim() ?? "";
+  const isOn = text === "" || booleanOf(text);
+  if (isOn !== undefined) return isOn;
+  throw new RaftError(
+    "invalid_options",
+    `QUORATE_THREAD must be 1, 0, true or false: got ${shortened(text)}`,
+  );
+}
+
+/**
+ * Starts the member that `options` describe on a thread of its own. Resolves with undefined, after a
+ * warning, if no thread can start here. Rejects as `openStore` does.
+ */
+export async function runOnThread(
+  options: AnyStoreOptions,
+  ports: ApplicationPorts,
+): Promise<ApplicationMember | undefined> {
+  const { signal } = options;
+  checkWanted(signal);
+  const claimed = await claim(options);
+  let thread: LinkedThread;
+  try {
+    const { storeProgram } = await import("./program.ts");
+    thread = await LinkedThread.start(storeProgram, signal);
+  } catch (error) {
+    await claimed?.release();
+    if (hasCode(error, "aborted")) checkWanted(signal);
+    warnOfNoThread(ports.warn, error);
+    return undefined;
+  }
+  const connection = connect(thread, options, { ...ports, claimed });
+  const request = {
+    ...requestOf(options),
+    applicationId: ports.applicationId,
+    claimedPath: claimed?.path,
+  };
+  const running = await connection.open(request, signal);
+  return { ...running, overview: new RemoteOverview(thread.link), ownDirectory: claimed?.path };
+}
+
+/**
+ * Locks the member's directory on this thread. The next process to lock it takes over all that this one
+ * holds, so the lock must last until this thread has ended its leases, even if the member's thread dies.
+ * The lock of a local group proves nothing of the kind.
+ */
+async function claim(options: AnyStoreOptions): Promise<ClaimedDirectory | undefined> {
+  const { dataDir, signal } = options;
+  if (dataDir === undefined) return undefined;
+  if (!discovers(options)) return claimDirectory(dataDir, signal);
+  return options.discover === "local" ? undefined : claimFolder(dataDir, signal);
+}
+
+/** Connects this thread to `thread`, and lets the member leave when the process ends. */
+function connect(
+  thread: LinkedThread,
+  options: AnyStoreOptions,
+  ports: ApplicationPorts,
+): MemberConnection<ThreadRequest> {
+  const { platform, warn, claimed } = ports;
+  const abandoned = new FinalizationRegistry<() => void>((drop) => drop());
+  const connection = new MemberConnection<ThreadRequest>(thread.link, {
+    clock: platform.clock,
+    newAbortController: () => platform.newAbortController(),
+    warn,
+    mayEnd: !discovers(options) && countOf(options.cluster) <= 1,
+    onCollected: (owner, drop) => abandoned.register(owner, drop),
+    async release() {
+      unlisten();
+      await thread.stop();
+      await claimed?.release().catch(warn);
+    },
+  });
+  const unlisten = leaveWithProcess(connection, options);
+  serveHooks(thread.link, options, warn);
+  void thread.ended.then((death) => connection.fail(death));
+  return connection;
+}
+
+/** Lets the member leave however the process ends, until the returned function is called. */
+function leaveWithProcess(
+  connection: MemberConnection<ThreadRequest>,
+  options: AnyStoreOptions,
+): () => void {
+  const isInstance = discovers(options);
+  if (isInstance && options.leavesAtSignal === false) return () => {};
+  const exit = leaveAtExit(connection);
+  if (!isInstance) return () => exit.unlisten();
+  const unlisten = leaveAtSignals({
+    leave: () => connection.depart("leave"),
+    finish: () => connection.depart("finish"),
+    close: () => connection.depart("close"),
+    hasJoined: () => connection.isOpen,
+    giveUp: () => exit.giveUp(),
+  });
+  return () => {
+    unlisten();
+    exit.unlisten();
+  };
+}
+
+function countOf(cluster: object | undefined): number {
+  return cluster instanceof Map ? cluster.size : Object.keys(cluster ?? {}).length;
+}
+
+/** Warns once in a process, however many stores it opens. */
+function warnOfNoThread(warn: Warn, cause: unknown): void {
+  const told = processWide("noThread", () => ({ isTold: false }));
+  if (told.isTold) return;
+  told.isTold = true;
+  const reason = shortened(messageOf(cause), 200);
+  const message =
+    `the store runs on the application's thread, since no other could be started (${reason}). So a ` +
+    "blocked event loop delays the group, and the store must be closed before the process exits. Allow " +
+    "worker threads, as with --allow-worker, or set QUORATE_THREAD=0 to accept this";
+  warn(new RaftError("unavailable", message, { cause }));
+}

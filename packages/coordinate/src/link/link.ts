@@ -1,0 +1,373 @@
+import { asError, assert, hasCode, RaftError } from "@quorate/core";
+import { type AbortSignalLike, type Clock, isPromiseLike } from "@quorate/runtime";
+import { type Batch, Packer, Unpacker } from "./packing.ts";
+import { type SentSignal, SentSignals, ServedSignals } from "./signals.ts";
+import { silentSeconds, Watchdog } from "./watchdog.ts";
+
+/**
+ * Carries the batches of one side of a link, in order and without loss, to `Link.receive` on the other
+ * side. Only a channel between threads can have the optional methods, which questions need.
+ */
+export interface Channel {
+  send(batch: Batch): void;
+  /** Sends the reply to a question, which overtakes all batches. */
+  reply?(batch: Batch): void;
+  /** Blocks until the next reply has arrived. Returns undefined after `timeoutMs` milliseconds. */
+  awaitReply?(timeoutMs: number): Batch | undefined;
+}
+
+/** A protocol is an interface whose methods take and return plain data or errors. */
+type Protocol<Api> = Record<keyof Api, (...args: never[]) => unknown>;
+
+/** The functions that serve the protocol `Api`. `signal` follows the caller's. */
+export type Handlers<Api extends Protocol<Api>> = {
+  readonly [Name in keyof Api]: (
+    args: Parameters<Api[Name]>,
+    signal: AbortSignalLike | undefined,
+  ) => ReturnType<Api[Name]> | Promise<ReturnType<Api[Name]>>;
+};
+
+/** The ways to reach the other side of a link, which serves the protocol `Api`. */
+export interface Remote<Api extends Protocol<Api>> {
+  /**
+   * Calls a method. If `signal` aborts, so does the handler's, and the handler decides the outcome. Rejects
+   * with `stopped` if the link ends, and with `deadline_exceeded` if it is watched and the other side falls
+   * silent.
+   */
+  call<Name extends keyof Api & string>(
+    name: Name,
+    args: Parameters<Api[Name]>,
+    signal?: AbortSignalLike,
+  ): Promise<ReturnType<Api[Name]>>;
+  /** Calls a method that may take any time. Such a call keeps no process alive, and ignores silence. */
+  readonly waitFor: Remote<Api>["call"];
+  /** Calls a method without expecting an answer. Does nothing once the link has ended. */
+  tell<Name extends keyof Api & string>(name: Name, args: Parameters<Api[Name]>): void;
+  /**
+   * Asks a question: calls a method whose handler is synchronous, and blocks this thread until it has
+   * answered. Throws what the handler throws, and `deadline_exceeded` if that takes too long.
+   */
+  ask<Name extends keyof Api & string>(
+    name: Name,
+    args: Parameters<Api[Name]>,
+  ): ReturnType<Api[Name]>;
+}
+
+/** The first item of each message. The comments name the items that follow. */
+const kinds = {
+  /** The call's id, the method, its arguments, and the id of its signal or 0. */
+  call: 0,
+  /** The same, for a call that may take any time. */
+  wait: 1,
+  /** The call's id, and the result or the error. */
+  result: 2,
+  failure: 3,
+  /** The method, and its arguments. */
+  note: 4,
+  /** The question's id, the method, and its arguments. */
+  question: 5,
+  /** The id of the signal. */
+  abort: 6,
+  ping: 7,
+  pong: 8,
+} as const;
+
+/** A batch of this size is sent at once, so that the other side can begin with it. */
+const batchSizeMax = 8192;
+
+/** How many calls may be under way. */
+const callCountMax = 1 << 20;
+
+/** How long a question blocks its thread at most, in milliseconds. */
+const replyMsMax = 3000;
+
+type Handler = (args: never, signal: AbortSignalLike | undefined) => unknown;
+
+interface PendingCall {
+  readonly resolve: (result: never) => void;
+  readonly reject: (error: Error) => void;
+  readonly signal: SentSignal | undefined;
+  readonly isWatched: boolean;
+}
+
+/**
+ * One side of the connection between an application and its member of the store. Each side calls methods
+ * of the other, and all messages of one turn of the event loop travel as one batch. Messages are handled
+ * in the order in which they were made.
+ */
+export class Link {
+  readonly #channel: Channel;
+  readonly #clock: Clock;
+  readonly #watchdog: Watchdog;
+  readonly #handlers = new Map<string, Handler>();
+  readonly #pending = new Map<number, PendingCall>();
+  readonly #sentSignals = new SentSignals((id) => this.#post([kinds.abort, id]));
+  readonly #servedSignals = new ServedSignals();
+  readonly #beforeSend: (() => void)[] = [];
+  #warn: ((error: RaftError) => void) | undefined;
+  #packer: Packer | undefined;
+  #lastId = 0;
+  #servingCount = 0;
+  #receivedCount = 0;
+  /** Whether a question has timed out, and nothing has arrived since. Others then do not block again. */
+  #isUnresponsive = false;
+  /** The error for new calls, once this side makes none any more. */
+  #refusal: RaftError | undefined;
+  #isSending = false;
+  #hasEnded = false;
+
+  constructor(channel: Channel, clock: Clock) {
+    this.#channel = channel;
+    this.#clock = clock;
+    this.#watchdog = new Watchdog(clock, {
+      ping: () => this.#post([kinds.ping]),
+      onSilence: () => this.#onSilence(),
+    });
+  }
+
+  /** How many calls of this side have not been answered. */
+  get pendingCount(): number {
+    return this.#pending.size;
+  }
+
+  /** Whether all calls of the other side are answered, except for those that may take any time. */
+  get isIdle(): boolean {
+    return this.#servingCount === 0;
+  }
+
+  /** How many batches have arrived. */
+  get receivedCount(): number {
+    return this.#receivedCount;
+  }
+
+  /** Serves the protocol `Api`, beside those that this side already serves. */
+  serve<Api extends Protocol<Api>>(handlers: Handlers<Api>): void {
+    for (const [name, handler] of Object.entries<Handler>(handlers)) {
+      assert(!this.#handlers.has(name), "the protocols of a link have no method in common");
+      this.#handlers.set(name, handler);
+    }
+  }
+
+  /** Returns the other side, as far as it serves the protocol `Api`. */
+  remote<Api extends Protocol<Api>>(): Remote<Api> {
+    return {
+      call: (name, args, signal) => this.#call(kinds.call, name, args, signal),
+      waitFor: (name, args, signal) => this.#call(kinds.wait, name, args, signal),
+      tell: (name, args) => this.#post([kinds.note, name, args]),
+      ask: (name, args) => this.#ask(name, args),
+    };
+  }
+
+  /** Calls `hook` before each batch is sent, so that it can still add to that batch. */
+  beforeSend(hook: () => void): void {
+    this.#beforeSend.push(hook);
+  }
+
+  /** Gives up the calls under way whenever the other side falls silent, and then calls `warn`. */
+  watch(warn: (error: RaftError) => void): void {
+    this.#warn = warn;
+  }
+
+  /** Handles a batch from the other side. */
+  receive(batch: Batch): void {
+    this.#receivedCount += 1;
+    this.#isUnresponsive = false;
+    this.#watchdog.onHeard();
+    for (const items = new Unpacker(batch); items.hasNext && !this.#hasEnded;) this.#handle(items);
+  }
+
+  /** Sends the messages of this turn now. */
+  flush(): void {
+    if (this.#packer === undefined || this.#isSending) return;
+    this.#isSending = true;
+    for (const hook of this.#beforeSend) hook();
+    this.#isSending = false;
+    const batch = this.#packer.finish();
+    this.#packer = undefined;
+    this.#channel.send(batch);
+  }
+
+  /** Makes new calls and questions fail with `error`. Those under way are still answered. */
+  refuse(error: RaftError): void {
+    this.#refusal ??= error;
+  }
+
+  /** Expects no more answers: refuses new calls with `error`, and rejects those under way as `stopped`. */
+  abandon(error: RaftError): void {
+    this.refuse(error);
+    for (const [id, { isWatched }] of this.#pending) {
+      // A call that waits for any time changes nothing.
+      this.#take(id)?.reject(isWatched ? new RaftError("stopped", error.reason) : error);
+    }
+  }
+
+  /** Abandons all calls, and neither sends nor handles another message. */
+  end(error: RaftError): void {
+    this.#hasEnded = true;
+    this.#packer = undefined;
+    this.abandon(error);
+    this.#watchdog.stop();
+  }
+
+  #call<Result>(
+    kind: number,
+    name: string,
+    args: unknown,
+    given?: AbortSignalLike,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      if (this.#refusal !== undefined) throw this.#refusal;
+      if (this.#pending.size >= callCountMax) {
+        throw new RaftError("busy", `${callCountMax} calls are under way: wait for some of them`);
+      }
+      // Ids stay small integers, which need no memory of their own.
+      do this.#lastId = (this.#lastId % 2 ** 30) + 1;
+      while (this.#pending.has(this.#lastId));
+      const id = this.#lastId;
+      const signal = given && this.#sentSignals.use(given);
+      const isWatched = kind === kinds.call;
+      this.#pending.set(id, { resolve, reject, signal, isWatched });
+      if (isWatched) this.#watchdog.onCall();
+      try {
+        this.#post([kind, id, name, args, signal?.id ?? 0]);
+      } catch (error) {
+        this.#take(id)?.reject(asError(error));
+      }
+    });
+  }
+
+  #ask<Result>(name: string, args: unknown): Result {
+    if (this.#refusal !== undefined) throw this.#refusal;
+    // A reply to an earlier question shows that the other side responds again.
+    if (this.#channel.awaitReply?.(0) !== undefined) this.#isUnresponsive = false;
+    if (!this.#isUnresponsive) {
+      const id = ++this.#lastId;
+      this.#post([kinds.question, id, name, args]);
+      this.flush();
+      for (let reply; (reply = this.#channel.awaitReply?.(replyMsMax)) !== undefined;) {
+        const items = new Unpacker(reply);
+        const kind = items.next();
+        if (items.next() !== id) continue;
+        if (kind === kinds.failure) throw items.next<Error>();
+        return items.next();
+      }
+    }
+    this.#isUnresponsive = true;
+    throw silence(replyMsMax / 1000);
+  }
+
+  #post(message: readonly unknown[]): void {
+    if (this.#hasEnded) return;
+    if (this.#packer === undefined) {
+      this.#packer = new Packer();
+      this.#clock.defer(() => this.flush());
+    }
+    this.#packer.add(message);
+    if (this.#packer.size >= batchSizeMax) this.flush();
+  }
+
+  #handle(items: Unpacker): void {
+    const kind = items.next<number>();
+    if (kind === kinds.result) {
+      const call = this.#take(items.next());
+      const result = items.next<never>();
+      call?.resolve(result);
+    } else if (kind === kinds.call || kind === kinds.wait) this.#serveCall(kind, items);
+    else if (kind === kinds.failure) this.#onFailure(this.#take(items.next()), items.next());
+    else if (kind === kinds.note) this.#serveNote(items.next(), items.next<never>());
+    else if (kind === kinds.question) this.#serveQuestion(items);
+    else if (kind === kinds.abort) this.#servedSignals.abort(items.next());
+    else if (kind === kinds.ping) this.#post([kinds.pong]);
+  }
+
+  #serveCall(kind: number, items: Unpacker): void {
+    const id = items.next<number>();
+    const name = items.next<string>();
+    const args = items.next<never>();
+    const signalId = items.next<number>();
+    const signal = signalId === 0 ? undefined : this.#servedSignals.use(signalId);
+    if (kind === kinds.call) this.#servingCount += 1;
+    const answer = (outcome: number, value: unknown): void => {
+      if (kind === kinds.call) this.#servingCount -= 1;
+      if (signalId !== 0) this.#servedSignals.release(signalId);
+      try {
+        this.#post([outcome, id, value]);
+      } catch (error) {
+        this.#post([kinds.failure, id, asError(error)]);
+      }
+    };
+    const succeed = (result: unknown): void => answer(kinds.result, result);
+    const fail = (error: unknown): void => answer(kinds.failure, asError(error));
+    try {
+      const result = this.#handlerOf(name)(args, signal);
+      if (isPromiseLike(result)) result.then(succeed, fail);
+      else succeed(result);
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  /** If the handler throws, the error surfaces separately, so that the rest of the batch is handled. */
+  #serveNote(name: string, args: never): void {
+    try {
+      this.#handlerOf(name)(args, undefined);
+    } catch (error) {
+      this.#clock.defer(() => {
+        throw error;
+      });
+    }
+  }
+
+  #serveQuestion(items: Unpacker): void {
+    const [id, name, args] = [items.next(), items.next<string>(), items.next<never>()];
+    const packer = new Packer();
+    try {
+      packer.add([kinds.result, id, this.#handlerOf(name)(args, undefined)]);
+    } catch (error) {
+      packer.add([kinds.failure, id, asError(error)]);
+    }
+    this.#channel.reply?.(packer.finish());
+  }
+
+  #handlerOf(name: string): Handler {
+    const handler = this.#handlers.get(name);
+    if (handler !== undefined) return handler;
+    throw new RaftError("unknown_message", `the other side of the link does not serve ${name}`);
+  }
+
+  #onFailure(call: PendingCall | undefined, error: Error): void {
+    const signal = call?.signal?.signal;
+    if (signal?.aborted === true && hasCode(error, "aborted")) {
+      Object.defineProperty(error, "cause", {
+        value: signal.reason,
+        writable: true,
+        configurable: true,
+      });
+    }
+    call?.reject(error);
+  }
+
+  #take(id: number): PendingCall | undefined {
+    const call = this.#pending.get(id);
+    if (call === undefined) return undefined;
+    this.#pending.delete(id);
+    if (call.signal !== undefined) this.#sentSignals.release(call.signal);
+    if (call.isWatched) this.#watchdog.onSettled();
+    return call;
+  }
+
+  #onSilence(): void {
+    if (this.#warn === undefined) return;
+    const error = silence(silentSeconds);
+    for (const [id, { isWatched }] of this.#pending) if (isWatched) this.#take(id)?.reject(error);
+    this.#warn(error);
+  }
+}
+
+function silence(seconds: number): RaftError {
+  return new RaftError(
+    "deadline_exceeded",
+    `the thread of the store has not responded for ${seconds} s: see whether the process is short of ` +
+      "memory or of processor time",
+  );
+}

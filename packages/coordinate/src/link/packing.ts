@@ -1,0 +1,178 @@
+// A structured clone takes about a microsecond for each small object, which would be a fifth of a write.
+// A flat list of primitive values takes a tenth of that, and fits any channel. Packing also copies a
+// call's arguments at once, and unpacking creates objects of the receiver's realm, which Jest needs.
+import { isError, RaftError } from "@quorate/core";
+import { operationTotalMax, Writer } from "@quorate/store";
+import { errorOf, fieldsOf } from "./errors.ts";
+
+/** Packed values, followed by one array that has the contents of all their byte arrays. */
+export type Batch = readonly (string | number | bigint | boolean | undefined | null | Uint8Array)[];
+
+/**
+ * Every object is written as `null` and one of these tags. The tags from `firstShape` on stand for the
+ * lists of keys that the batch has defined with `newShape`, in their order.
+ */
+const tags = { null: 0, array: 1, bytes: 2, map: 3, error: 4, newShape: 5, firstShape: 6 } as const;
+
+/** How deep values may be nested, which finds circles. Each level of a transaction takes two. */
+const depthMax = 2 * operationTotalMax + 16;
+
+/** Collects values for one batch. */
+export class Packer {
+  readonly #items: Batch[number][] = [];
+  readonly #shapes: (readonly string[])[] = [];
+  #bytes: Writer | undefined;
+
+  /** Roughly how much work it is to unpack the batch, in items. */
+  get size(): number {
+    return this.#items.length + ((this.#bytes?.length ?? 0) >> 7);
+  }
+
+  /**
+   * Adds copies of `values`, or none of them if it throws. An instance of a class becomes a plain object
+   * with its own fields. A function or a symbol becomes an empty object, for the receiver's checks to
+   * refuse. Throws `invalid_argument` for a circle, and passes on what a getter throws.
+   */
+  add(values: readonly unknown[]): void {
+    const itemCount = this.#items.length;
+    const shapeCount = this.#shapes.length;
+    const byteCount = this.#bytes?.length ?? 0;
+    try {
+      for (const value of values) this.#add(value, 0);
+    } catch (error) {
+      this.#items.length = itemCount;
+      this.#shapes.length = shapeCount;
+      if (this.#bytes !== undefined) this.#bytes.length = byteCount;
+      throw error;
+    }
+  }
+
+  /** Returns the batch. The packer must not be used afterwards. */
+  finish(): Batch {
+    this.#items.push(this.#bytes?.take());
+    return this.#items;
+  }
+
+  #add(value: unknown, depth: number): void {
+    switch (typeof value) {
+      case "string":
+      case "number":
+      case "bigint":
+      case "boolean":
+      case "undefined":
+        return void this.#items.push(value);
+      case "object":
+        return value === null ? void this.#items.push(null, tags.null) : this.#object(value, depth);
+      default:
+        return this.#fields({}, depth);
+    }
+  }
+
+  #object(value: object, depth: number): void {
+    if (depth > depthMax) {
+      throw new RaftError("invalid_argument", "an argument contains itself, or is nested too deep");
+    }
+    const items = this.#items;
+    if (Array.isArray(value)) {
+      items.push(null, tags.array, value.length);
+      for (const item of value) this.#add(item, depth + 1);
+    } else if (value.constructor === Object) this.#fields(value, depth);
+    else if (value instanceof Uint8Array) {
+      items.push(null, tags.bytes, value.length);
+      (this.#bytes ??= new Writer()).raw(value);
+    } else if (value instanceof Map) {
+      items.push(null, tags.map);
+      this.#add([...value], depth + 1);
+    } else if (isError(value)) {
+      items.push(null, tags.error);
+      this.#fields(fieldsOf(value), depth);
+    } else this.#fields(value, depth);
+  }
+
+  #fields(value: object, depth: number): void {
+    const keys = Object.keys(value);
+    const shape = this.#shapeOf(keys);
+    if (shape >= 0) this.#items.push(null, tags.firstShape + shape);
+    else {
+      this.#shapes.push(keys);
+      this.#items.push(null, tags.newShape, keys.length);
+      for (const key of keys) this.#items.push(key);
+    }
+    for (const key of keys) this.#add(Reflect.get(value, key), depth + 1);
+  }
+
+  /** A batch has few shapes, so a search is faster than any index. */
+  #shapeOf(keys: readonly string[]): number {
+    return this.#shapes.findIndex((known) => {
+      if (known.length !== keys.length) return false;
+      for (let at = 0; at < keys.length; at++) if (known[at] !== keys[at]) return false;
+      return true;
+    });
+  }
+}
+
+/** Reads the values of a batch that a `Packer` has made. It trusts the batch. */
+export class Unpacker {
+  readonly #batch: Batch;
+  readonly #shapes: (readonly string[])[] = [];
+  #at = 0;
+  #byteAt = 0;
+
+  constructor(batch: Batch) {
+    this.#batch = batch;
+  }
+
+  get hasNext(): boolean {
+    return this.#at < this.#batch.length - 1;
+  }
+
+  /** Returns the next value. The protocol says what type it has. */
+  next<Value>(): Value {
+    const item = this.#batch[this.#at++];
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- both sides are of one program
+    return (item === null ? this.#object(this.next()) : item) as Value;
+  }
+
+  #object(tag: number): unknown {
+    if (tag >= tags.firstShape) return this.#fields(this.#shapes[tag - tags.firstShape] ?? []);
+    switch (tag) {
+      case tags.array:
+        return this.#list();
+      case tags.bytes: {
+        const bytes = this.#batch.at(-1);
+        const start = this.#byteAt;
+        this.#byteAt += this.next<number>();
+        return new Uint8Array(
+          typeof bytes === "object" ? (bytes?.subarray(start, this.#byteAt) ?? []) : [],
+        );
+      }
+      case tags.map:
+        return new Map(this.next<[unknown, unknown][]>());
+      case tags.error:
+        return errorOf(this.next());
+      case tags.newShape: {
+        const keys = this.#list<string>();
+        this.#shapes.push(keys);
+        return this.#fields(keys);
+      }
+      default:
+        return null;
+    }
+  }
+
+  #list<Item>(): Item[] {
+    const items: Item[] = [];
+    for (let left = this.next<number>(); left > 0; left--) items.push(this.next());
+    return items;
+  }
+
+  #fields(keys: readonly string[]): object {
+    const object: Record<string, unknown> = {};
+    for (const key of keys) {
+      const value = this.next();
+      // No protocol has such a field, and to assign it would set the prototype.
+      if (key !== "__proto__") object[key] = value;
+    }
+    return object;
+  }
+}

@@ -1,0 +1,261 @@
+import { expected, hasCode, none, RaftError } from "@quorate/core";
+import { type AbortSignalLike, Alerts, Events, InstanceLife, type Replica } from "@quorate/runtime";
+import {
+  Activities,
+  type Activity,
+  blankAdmin,
+  type KvAnswer,
+  type KvQuery,
+  type StoreMember,
+} from "@quorate/store";
+import type { Aborter, ExitStage, PlatformSignal, StorePlatform } from "../front/platform.ts";
+import type { Link, Remote } from "../link/link.ts";
+import { RemoteFacts } from "./facts.ts";
+import { RemoteMember } from "./member.ts";
+import type { ApplicationProtocol, LifeProtocol, Outline } from "./protocol.ts";
+import { RemoteReplica } from "./replica.ts";
+import type { RemoteStoreDeps } from "./store.ts";
+
+/** A member that runs, on this thread or on another. This is all that the `Store` over it depends on. */
+export interface RunningMember {
+  readonly member: StoreMember;
+  readonly replica: Replica<KvQuery, KvAnswer>;
+  /** Registers the application's work in progress, as `Activities.hold` does. */
+  readonly hold: Activities["hold"];
+  /** Aborts when the replica has ended for any reason, before its directory is released. */
+  readonly stopped: PlatformSignal;
+  /** Present if the member can still make calls while the process exits. */
+  readonly onExit?: StorePlatform["onExit"];
+}
+
+/** What the application's side of a link needs from its process. */
+export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbortController"> {
+  readonly warn: (warning: Error) => void;
+  /** Whether the process may end by itself while nothing is in progress and the group has one member. */
+  readonly mayEnd: boolean;
+  /** Ends the member's thread, and releases what this thread holds for it. Called once. Never rejects. */
+  readonly release: () => Promise<void>;
+  readonly onCollected?: RemoteStoreDeps["onCollected"];
+}
+
+/**
+ * The application's side of a link to its member. It is *opening* until the member runs, and *stopped*
+ * once the replica is. It has *ended* when the member has released everything, or its thread has died.
+ */
+export class MemberConnection<Request> {
+  readonly #link: Link;
+  readonly #remote: Remote<LifeProtocol<Request>>;
+  readonly #ports: ConnectionPorts;
+  readonly #activities: Activities;
+  readonly #stopping: Aborter;
+  readonly #events: Events;
+  readonly #life = new InstanceLife();
+  readonly #exitCalls: Record<ExitStage, Set<() => void>> = { work: new Set(), leases: new Set() };
+  #outline: Outline = { id: none, memberCount: 0, life: undefined };
+  #admin = blankAdmin;
+  /** Undefined while the connection is opening. */
+  #open: { readonly facts: RemoteFacts; readonly member: RemoteMember } | undefined;
+  #letProcessEnd: (() => void) | undefined;
+  #lastHandle = 0;
+  #workingCount = 0;
+  #ending: Promise<void> | undefined;
+
+  constructor(link: Link, ports: ConnectionPorts) {
+    const silences = new Alerts({ clearsAfterMs: 60_000 }, ports.clock);
+    this.#link = link;
+    this.#remote = link.remote();
+    this.#ports = ports;
+    this.#activities = new Activities(ports.clock);
+    this.#stopping = ports.newAbortController();
+    this.#events = new Events(ports.clock, () => false);
+    link.watch((error) => silences.note("silence") && ports.warn(error));
+    link.serve<ApplicationProtocol>({
+      onOutline: ([outline]) => this.#onOutline(outline),
+      onAdmin: ([admin]) => {
+        this.#admin = admin;
+        this.#open?.member.onAdminChanged();
+      },
+      onEvent: ([event]) => this.#events.emit(event),
+      onWarning: ([warning]) => ports.warn(warning),
+      onStopped: () => this.#stop(),
+      onEnded: ([error]) => void this.#end(error, this.#open !== undefined),
+      stopWork: () => this.#life.stopWork(),
+      closeSessions: ([timeoutMs]) => this.#life.closeSessions(timeoutMs),
+    });
+  }
+
+  /** Whether `open` has resolved. */
+  get isOpen(): boolean {
+    return this.#open !== undefined;
+  }
+
+  /** Starts the member. If that fails, the connection has ended by the time that the promise rejects. */
+  async open(request: Request, signal?: AbortSignalLike): Promise<RunningMember> {
+    const release = this.#activities.hold("waiting");
+    try {
+      const facts = await this.#remote.waitFor("open", [request], signal);
+      return this.#running(new RemoteFacts(this.#link, this.#ports.clock, facts));
+    } catch (error) {
+      await this.#end(new RaftError("closed", "the store could not be opened"), false);
+      throw error;
+    } finally {
+      release();
+    }
+  }
+
+  /** Calls a method of the member's instance, even while it is joining. Never rejects. */
+  async depart(how: "leave" | "finish" | "close"): Promise<void> {
+    await this.#remote.call("depart", [how]).catch(() => {});
+  }
+
+  /** Call this if the member's thread has died. It is reported as a failure of the replica. */
+  fail(error: RaftError): void {
+    if (this.#ending !== undefined) return this.#link.end(error);
+    const isOpen = this.#open !== undefined;
+    const refusal = new RaftError("closed", `the store has failed: ${error.reason}`, {
+      cause: error,
+    });
+    this.#link.end(isOpen ? refusal : error);
+    this.#open?.facts.settle((known) => ({
+      ...known,
+      replicaStatus: {
+        ...known.replicaStatus,
+        state: "failed",
+        failure: error.message,
+        role: "follower",
+        leader: none,
+      },
+    }));
+    void this.#end(refusal, false);
+    if (!isOpen) return;
+    this.#events.emit({ kind: "failed", error });
+    this.#ports.warn(error);
+  }
+
+  /**
+   * Makes the last calls of `stage`, and lets the member do its part. The
+   * process is exiting, so no promise or timer of this thread may follow: poll `hasExited` instead.
+   */
+  beginExit(stage: ExitStage): void {
+    for (const call of this.#exitCalls[stage]) call();
+    this.#remote.tell("exit", [stage]);
+    this.#link.flush();
+    // A program can survive its `exit` event, and must then not go on using leases that are revoked.
+    if (stage === "leases") this.#ports.clock.defer(() => this.#onSurvived());
+  }
+
+  /** Whether the member has done its part of the current stage, or cannot be asked. Blocks to ask it. */
+  hasExited(): boolean {
+    try {
+      const { isDone, warnings } = this.#remote.ask("exitProgress", []);
+      for (const warning of warnings) this.#ports.warn(warning);
+      return isDone;
+    } catch {
+      return true;
+    }
+  }
+
+  #running(facts: RemoteFacts): RunningMember {
+    const [link, { clock, onCollected }] = [this.#link, this.#ports];
+    const member = new RemoteMember({
+      clock,
+      remote: link.remote(),
+      facts,
+      admin: () => this.#admin,
+      close: () => this.#close("member"),
+      store: {
+        remote: link.remote(),
+        newHandle: () => ++this.#lastHandle,
+        hold: () => {
+          const release = this.#activities.hold("waiting");
+          return () => {
+            facts.forget();
+            release();
+          };
+        },
+        watchRevisions: () => facts.recent("watchRevisions"),
+        onCollected,
+      },
+    });
+    const replica = new RemoteReplica({
+      remote: link.remote(),
+      facts,
+      events: this.#events,
+      life: this.#outline.life && this.#life,
+      id: () => this.#outline.id,
+      close: () => this.#close("replica"),
+    });
+    this.#open = { facts, member };
+    const onExit: RunningMember["onExit"] = (stage, call) => {
+      this.#exitCalls[stage].add(call);
+      return () => void this.#exitCalls[stage].delete(call);
+    };
+    return { member, replica, hold: this.#hold, stopped: this.#stopping.signal, onExit };
+  }
+
+  /** Keeps the process alive, and lets the member tell others that want to close what goes on here. */
+  readonly #hold = (activity: Activity): (() => void) => {
+    const release = this.#activities.hold(activity);
+    if (activity === "waiting") return release;
+    const handle = ++this.#lastHandle;
+    this.#remote.tell("hold", [handle, activity]);
+    // The work may block this thread before the turn ends.
+    if (++this.#workingCount === 1) this.#link.flush();
+    let isHeld = true;
+    return () => {
+      if (!isHeld) return;
+      isHeld = false;
+      this.#workingCount -= 1;
+      this.#remote.tell("release", [handle]);
+      release();
+    };
+  };
+
+  #onOutline(outline: Outline): void {
+    this.#outline = outline;
+    Object.assign(this.#life, outline.life);
+    const letProcessEnd = this.#letProcessEnd;
+    const mayEnd = this.#ports.mayEnd && outline.memberCount <= 1;
+    this.#letProcessEnd = mayEnd ? undefined : this.#activities.hold("waiting");
+    letProcessEnd?.();
+  }
+
+  #onSurvived(): void {
+    this.fail(new RaftError("stopped", "the process went on after its exit event"));
+  }
+
+  #stop(): void {
+    this.#activities.end();
+    this.#stopping.abort(undefined);
+  }
+
+  async #close(what: "member" | "replica"): Promise<void> {
+    try {
+      await (this.#ending ?? this.#remote.call("close", [what]));
+    } catch (error) {
+      // A member says that it has ended before it answers, so this one is silent, and is ended from here.
+      if (this.#ending === undefined) this.fail(expected(error));
+      else if (!hasCode(error, "stopped")) throw error;
+    } finally {
+      await this.#ending;
+    }
+  }
+
+  /** Ends the connection, if it has not ended yet. New calls then fail with `refusal`. */
+  #end(refusal: RaftError, canPart: boolean): Promise<void> {
+    // The directory is released in a later turn, and so after the leases have ended.
+    this.#ending ??= this.#release(refusal, canPart);
+    this.#stop();
+    return this.#ending;
+  }
+
+  /** A member that `canPart` is asked for its last facts, and answers all earlier calls before that. */
+  async #release(refusal: RaftError, canPart: boolean): Promise<void> {
+    const parting = canPart ? this.#remote.call("part", []).catch(() => undefined) : undefined;
+    this.#link.refuse(refusal);
+    const facts = await parting;
+    if (facts !== undefined) this.#open?.facts.settle(() => facts);
+    this.#link.end(refusal);
+    await this.#ports.release();
+  }
+}

@@ -1,0 +1,218 @@
+// What an application and its member of the store say to each other over a `Link`. Each method stands for
+// the call of the same name in `GuardedStore`, `StoreMember` or `Replica`, unless its comment says otherwise.
+import type { LogIndex, NodeId, RaftError } from "@quorate/core";
+import type {
+  AbortSignalLike,
+  Answered,
+  Applied,
+  CallOptions,
+  ChangeOptions,
+  MemberPlan,
+  MembersView,
+  MemberWish,
+  ReplicaEvent,
+  ReplicaStatus,
+  SnapshotTaken,
+} from "@quorate/runtime";
+import type {
+  Activity,
+  Admin,
+  AdminChange,
+  Caller,
+  Glance,
+  GrantOptions,
+  GuardedStore,
+  HistoryLimits,
+  Increment,
+  KvAnswer,
+  KvQuery,
+  LeaseId,
+  Operation,
+  RangeRequest,
+  RawPage,
+  Revision,
+  ScanRequest,
+  StoreMachine,
+  StoreReadOptions,
+  StoreStatus,
+  WatchBatch,
+  WatchRequest,
+} from "@quorate/store";
+import type { ExitStage } from "../front/platform.ts";
+
+/** The options of any call. */
+export type AnyOptions = CallOptions &
+  StoreReadOptions &
+  GrantOptions &
+  ChangeOptions & { readonly granted?: Revision | undefined; readonly keys?: boolean | undefined };
+
+/** The options of a call without its signal, which the link carries. Undefined if there are none. */
+export type SentOptions = Omit<AnyOptions, "signal"> | undefined;
+
+/** Returns the options to send. The object of a `Store` may have others, such as a lease. */
+export function sentOptions(options: AnyOptions): SentOptions {
+  const { timeoutMs, consistency, stalenessMsMax, atLeast, idempotency } = options;
+  const { isHeld, granted, keys, ifIndex } = options;
+  const isUsual =
+    stalenessMsMax === undefined &&
+    atLeast === undefined &&
+    idempotency === undefined &&
+    isHeld === undefined &&
+    granted === undefined &&
+    keys === undefined &&
+    ifIndex === undefined;
+  if (isUsual) {
+    return timeoutMs === undefined && consistency === undefined
+      ? undefined
+      : { timeoutMs, consistency };
+  }
+  return {
+    timeoutMs,
+    consistency,
+    stalenessMsMax,
+    atLeast,
+    idempotency,
+    isHeld,
+    granted,
+    keys,
+    ifIndex,
+  };
+}
+
+const noOptions = {};
+
+/** Returns the options with which to serve a call. */
+export function servedOptions(sent: SentOptions, signal: AbortSignalLike | undefined): AnyOptions {
+  return signal === undefined ? (sent ?? noOptions) : { signal, ...sent };
+}
+
+/** The number by which the application refers to a watch, a scan or a view. The application chooses it. */
+export type Handle = number;
+
+/** The caller whose permissions apply. Undefined for the application itself, which may do anything. */
+type Who = Caller | undefined;
+
+type Result<Name extends Exclude<keyof GuardedStore, "scan">> = Awaited<
+  ReturnType<GuardedStore[Name]>
+>;
+
+/** The calls of a store. None of them is a question, so any channel can carry them. */
+export interface StoreProtocol {
+  range(who: Who, request: RangeRequest, options: SentOptions): Result<"range">;
+  read(who: Who, operation: Operation, options: SentOptions): Result<"read">;
+  write(who: Who, operation: Operation, options: SentOptions): Result<"write">;
+  increment(who: Who, increment: Increment, options: SentOptions): Result<"increment">;
+  compact(who: Who, revision: Revision, options: SentOptions): Result<"compact">;
+  limitHistory(who: Who, limits: HistoryLimits, options: SentOptions): Result<"limitHistory">;
+  administer(who: Who, change: AdminChange, options: SentOptions): Result<"administer">;
+  grant(who: Who, lease: { id: LeaseId; ttlMs: number }, options: SentOptions): Result<"grant">;
+  renew(who: Who, id: LeaseId, options: SentOptions): Result<"renew">;
+  revoke(who: Who, id: LeaseId, options: SentOptions): Result<"revoke">;
+  lease(who: Who, id: LeaseId, options: SentOptions): Result<"lease">;
+  leases(who: Who, page: { after: LeaseId; limit: number }, options: SentOptions): Result<"leases">;
+  /** Begins a watch, and answers with its revision. */
+  watch(who: Who, watch: { handle: Handle; request: WatchRequest }, options: SentOptions): Revision;
+  nextChanges(handle: Handle): WatchBatch | undefined;
+  /** Begins a scan, and answers with its first page. */
+  scan(
+    who: Who,
+    scan: { handle: Handle; request: ScanRequest },
+    options: SentOptions,
+  ): RawPage | undefined;
+  nextPage(handle: Handle): RawPage | undefined;
+  /** Ends a watch or a scan, even one that is still beginning. */
+  drop(handle: Handle): void;
+}
+
+/** The figures of a member's state machine. */
+export type MachineFigures = Pick<
+  StoreMachine,
+  "format" | "appliedIndex" | "isBlank" | "keyCount" | "objectBytes" | "sizeBytes"
+> & { readonly memoryBytes: number; readonly figures: ReturnType<StoreMachine["figures"]> };
+
+/** What a member can tell without waiting. These are the questions of an application. */
+export interface FactsProtocol {
+  storeFacts(): { status: StoreStatus; revision: Revision; sizeBytes: number };
+  machineFacts(): MachineFigures;
+  replicaStatus(): ReplicaStatus;
+  members(): MembersView;
+  flightRecord(): Uint8Array | undefined;
+  /** For each watch, how many batches it has answered with, and its revision. */
+  watchRevisions(): ReadonlyMap<Handle, readonly [batchCount: number, revision: Revision]>;
+}
+
+/** The last answers to all questions about facts. They stand in once the member cannot be asked. */
+export type Facts = { [Name in keyof FactsProtocol]: ReturnType<FactsProtocol[Name]> };
+
+/** What only the application in the member's own process can do. */
+export interface MemberProtocol {
+  readAdmin(options: SentOptions): void;
+  glance(lease: LeaseId, options: SentOptions): Glance;
+  untilBumped(options: SentOptions): void;
+  /** Takes a view, whose snapshot is then read with `nextChunk` until `dropView`. */
+  view(handle: Handle, options: SentOptions): void;
+  nextChunk(handle: Handle): Uint8Array | undefined;
+  dropView(handle: Handle): void;
+  /** A question for the snapshot of `machine.view`. */
+  machineSnapshot(): Uint8Array[] | undefined;
+  /** A question. */
+  query(query: KvQuery): KvAnswer;
+  /** A question. */
+  digest(): Uint8Array;
+}
+
+/**
+ * The calls of the member's replica. A session, a term, an index or a node id is valid in one group only,
+ * so each call has the `originCount` that the application knew when it made the call.
+ */
+export interface ReplicaProtocol {
+  propose(originCount: number, command: Uint8Array | string, options: SentOptions): Applied;
+  readKey(originCount: number, query: KvQuery, options: SentOptions): Answered<KvAnswer>;
+  snapshot(originCount: number, nothing: undefined, options: SentOptions): SnapshotTaken;
+  transferLeadership(originCount: number, to: NodeId | undefined, options: SentOptions): NodeId;
+  changeMembers(originCount: number, wish: MemberWish, options: SentOptions): MembersView;
+  /** A question. */
+  planMembers(wish: MemberWish, ifIndex: LogIndex | undefined): MemberPlan;
+  /** A question. */
+  forgetLeader(): NodeId;
+}
+
+/** The facts that change seldom and are read often. They arrive before any answer that reflects them. */
+export interface Outline {
+  readonly id: NodeId;
+  readonly memberCount: number;
+  /** The fields of the `InstanceLife`. Undefined for a fixed member. */
+  readonly life: { readonly originCount: number; readonly isRejoining: boolean } | undefined;
+}
+
+/** How an application starts and ends its member. `Request` says what member it is to be. */
+export interface LifeProtocol<Request = unknown> {
+  open(request: Request): Facts;
+  /** The application has begun an activity, which lasts until `release`. */
+  hold(handle: Handle, activity: Activity): void;
+  release(handle: Handle): void;
+  /** Calls a method of the instance, even before that has joined. Does nothing for a fixed member. */
+  depart(how: "leave" | "finish" | "close"): void;
+  close(what: "member" | "replica"): void;
+  /** The application's last call, after `onEnded`. */
+  part(): Facts;
+  /** The application's process is exiting, has made the last calls of `stage`, and answers no more. */
+  exit(stage: ExitStage): void;
+  /** A question: whether the process may go on exiting, and the warnings since the last time. */
+  exitProgress(): { isDone: boolean; warnings: readonly Error[] };
+}
+
+/** What a member tells its application. */
+export interface ApplicationProtocol {
+  onOutline(outline: Outline): void;
+  onAdmin(admin: Admin): void;
+  onEvent(event: ReplicaEvent): void;
+  onWarning(warning: Error): void;
+  /** The replica has stopped, and calls fail with `error` from now on. */
+  onStopped(): void;
+  /** The member has released all that it held. Calls to the store fail with `error`. */
+  onEnded(error: RaftError): void;
+  /** The two steps of `InstanceLife` before an instance finishes. */
+  stopWork(): void;
+  closeSessions(timeoutMs: number): void;
+}

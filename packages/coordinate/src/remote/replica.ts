@@ -1,0 +1,110 @@
+import type { NodeId } from "@quorate/core";
+import {
+  type Answered,
+  type Applied,
+  type CallOptions,
+  type Events,
+  type InstanceLife,
+  MembersCalls,
+  type ReadOptions,
+  type Replica,
+  type ReplicaEvent,
+  type ReplicaMembers,
+  type ReplicaStatus,
+  setLife,
+  type SnapshotTaken,
+} from "@quorate/runtime";
+import type { KvAnswer, KvQuery } from "@quorate/store";
+import type { Remote } from "../link/link.ts";
+import type { RemoteFacts } from "./facts.ts";
+import { checked } from "./member.ts";
+import type { ReplicaProtocol } from "./protocol.ts";
+
+/** What a replica on another thread is reached through. */
+export interface RemoteReplicaDeps {
+  readonly remote: Remote<ReplicaProtocol>;
+  readonly facts: RemoteFacts;
+  readonly events: Events;
+  /** This thread's copy of the state of the instance. Undefined for a fixed member. */
+  readonly life: InstanceLife | undefined;
+  readonly id: () => NodeId;
+  readonly close: () => Promise<void>;
+}
+
+/** The replica of a member on another thread, as the application sees it. */
+export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
+  readonly members: ReplicaMembers;
+  readonly #deps: RemoteReplicaDeps;
+
+  constructor(deps: RemoteReplicaDeps) {
+    const { remote, facts, life } = deps;
+    this.#deps = deps;
+    this.members = new MembersCalls({
+      list: () => facts.current("members"),
+      plan: (wish, ifIndex) => remote.ask("planMembers", [wish, ifIndex]),
+      change: async (wish, options) =>
+        remote.call("changeMembers", [this.#originCount, wish, checked(options)], options.signal),
+    });
+    if (life !== undefined) setLife(this, life);
+  }
+
+  get id(): NodeId {
+    return this.#deps.id();
+  }
+
+  async propose(command: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
+    return this.#deps.remote.call(
+      "propose",
+      [this.#originCount, command, checked(options)],
+      options.signal,
+    );
+  }
+
+  async read(query: KvQuery, options: ReadOptions = {}): Promise<Answered<KvAnswer>> {
+    return this.#deps.remote.call(
+      "readKey",
+      [this.#originCount, query, checked(options)],
+      options.signal,
+    );
+  }
+
+  async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
+    return this.#deps.remote.call(
+      "snapshot",
+      [this.#originCount, undefined, checked(options)],
+      options.signal,
+    );
+  }
+
+  async transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
+    return this.#deps.remote.call(
+      "transferLeadership",
+      [this.#originCount, to, checked(options)],
+      options.signal,
+    );
+  }
+
+  forgetLeader(): NodeId {
+    return this.#deps.remote.ask("forgetLeader", []);
+  }
+
+  status(): ReplicaStatus {
+    return { ...this.#deps.facts.current("replicaStatus") };
+  }
+
+  flightRecord(): Uint8Array | undefined {
+    return this.#deps.facts.current("flightRecord");
+  }
+
+  subscribe(listener: (event: ReplicaEvent) => void): () => void {
+    return this.#deps.events.subscribe(listener);
+  }
+
+  close(): Promise<void> {
+    return this.#deps.close();
+  }
+
+  get #originCount(): number {
+    return this.#deps.life?.originCount ?? 1;
+  }
+}

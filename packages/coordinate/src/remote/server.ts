@@ -1,0 +1,206 @@
+import { asError, expected, RaftError } from "@quorate/core";
+import {
+  type AbortSignalLike,
+  type Clock,
+  type InstanceLife,
+  lifeOf,
+  type ReplicaEvent,
+  Scope,
+  whenAborted,
+} from "@quorate/runtime";
+import { type Admin, blankAdmin } from "@quorate/store";
+import type { ExitStage } from "../front/platform.ts";
+import type { Link, Remote } from "../link/link.ts";
+import type { RunningMember } from "./connection.ts";
+import type { ApplicationProtocol, Facts, Handle, LifeProtocol, Outline } from "./protocol.ts";
+import { serveCalls } from "./serve-member.ts";
+
+/** The ways in which an instance ends. None of them rejects. */
+export type Departing = Record<"leave" | "finish" | "close", () => Promise<void>>;
+
+/** What a server offers to the function that starts its member. */
+export interface MemberStart {
+  /** Aborts if the application gives up the start. */
+  readonly signal: AbortSignalLike | undefined;
+  /** Passes a warning on to the application. */
+  readonly warn: (warning: unknown) => void;
+  /** Call this as soon as there is an instance, so that it can leave while it is still joining. */
+  readonly onInstance: (instance: Departing) => void;
+}
+
+/** How many events and warnings may wait for an application that is blocked. Further ones are dropped. */
+const unreadCountMax = 10_000;
+
+/** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
+const lastCallsMs = 500;
+const handOverMs = 500;
+
+/** The member's side of a link to its application. It starts one member, when the application asks. */
+export class MemberServer<Request> {
+  readonly #link: Link;
+  readonly #remote: Remote<ApplicationProtocol>;
+  readonly #clock: Clock;
+  readonly #holds = new Map<Handle, () => void>();
+  /** Resolves with the instance, or with undefined once it is clear that there will be none. */
+  readonly #instance: Promise<Departing | undefined>;
+  #running:
+    | (RunningMember & { readonly life: InstanceLife | undefined; readonly facts: () => Facts })
+    | undefined;
+  /** What the application was last told. */
+  #outline: Outline | undefined;
+  #admin: Admin = blankAdmin;
+  #memberCount = 0;
+  #ending: Promise<void> | undefined;
+  /** Undefined until the process exits. */
+  #exit: { stageCount: number; readonly warnings: Error[] } | undefined;
+
+  constructor(
+    link: Link,
+    clock: Clock,
+    start: (request: Request, offered: MemberStart) => Promise<RunningMember>,
+  ) {
+    let onInstance: (instance?: Departing) => void = () => {};
+    this.#link = link;
+    this.#remote = link.remote();
+    this.#clock = clock;
+    this.#instance = new Promise((resolve) => (onInstance = resolve));
+    link.beforeSend(() => this.#tellChanges());
+    link.serve<LifeProtocol<Request>>({
+      open: async ([request], signal) => {
+        const offered = {
+          signal,
+          warn: (warning: unknown) => this.#warn(asError(warning)),
+          onInstance,
+        };
+        return this.#serve(await start(request, offered).finally(() => onInstance()));
+      },
+      hold: ([handle, activity]) => {
+        if (this.#running !== undefined) this.#holds.set(handle, this.#running.hold(activity));
+      },
+      release: ([handle]) => {
+        this.#holds.get(handle)?.();
+        this.#holds.delete(handle);
+      },
+      depart: async ([how]) => (await this.#instance)?.[how](),
+      close: async ([what]) => {
+        try {
+          await this.#running?.[what].close();
+        } finally {
+          await this.#end();
+        }
+      },
+      // Calls that arrived with this one are refused within this turn.
+      part: () =>
+        new Promise((resolve) =>
+          clock.defer(() => this.#running && resolve(this.#running.facts())),
+        ),
+      exit: ([stage]) => void this.#onExit(stage),
+      exitProgress: () => ({
+        isDone: (this.#exit?.stageCount ?? 0) === 0,
+        warnings: this.#exit?.warnings.splice(0) ?? [],
+      }),
+    });
+  }
+
+  #serve(running: RunningMember): Facts {
+    const { member, replica, stopped } = running;
+    const life = lifeOf(replica);
+    const facts = serveCalls(this.#link, member, replica);
+    this.#running = { ...running, life, facts };
+    this.#memberCount = replica.members.list().members.length;
+    member.onAdmin(() => this.#tellChanges());
+    replica.subscribe((event) => this.#onEvent(event));
+    life?.onEnding(() =>
+      this.#exit === undefined ? this.#remote.call("stopWork", []) : this.#untilIdle(),
+    );
+    life?.sessions.add({
+      close: async ({ timeoutMs }) => {
+        const closing = this.#remote.call("closeSessions", [timeoutMs]);
+        await new Scope(this.#clock).within(2 * timeoutMs, closing);
+      },
+    });
+    // The application must have heard that the member is open before it hears that it has stopped.
+    this.#clock.defer(() =>
+      stopped.aborted ? this.#onStopped() : whenAborted(stopped, () => this.#onStopped()),
+    );
+    this.#tellChanges();
+    return facts();
+  }
+
+  #onEvent(event: ReplicaEvent): void {
+    if (event.kind === "members-changed") {
+      this.#memberCount = this.#running?.replica.members.list().members.length ?? 0;
+    }
+    this.#tellChanges();
+    const isFinal = event.kind === "failed" || event.kind === "removed";
+    if (isFinal || this.#link.pendingCount < unreadCountMax) {
+      this.#remote.call("onEvent", [event]).catch(expected);
+    }
+  }
+
+  #warn(warning: Error): void {
+    if (this.#exit !== undefined) this.#exit.warnings.push(warning);
+    else if (this.#link.pendingCount < unreadCountMax) {
+      this.#remote.call("onWarning", [warning]).catch(expected);
+    }
+  }
+
+  /** Tells the application what has changed among the facts that it keeps. */
+  #tellChanges(): void {
+    if (this.#running === undefined) return;
+    const { member, replica, life } = this.#running;
+    const told = this.#outline;
+    const isSame =
+      told?.id === replica.id &&
+      told.memberCount === this.#memberCount &&
+      told.life?.originCount === life?.originCount &&
+      told.life?.isRejoining === life?.isRejoining;
+    if (!isSame) {
+      const state = life && { originCount: life.originCount, isRejoining: life.isRejoining };
+      this.#outline = { id: replica.id, memberCount: this.#memberCount, life: state };
+      this.#remote.tell("onOutline", [this.#outline]);
+    }
+    if (member.admin !== this.#admin) this.#remote.tell("onAdmin", [(this.#admin = member.admin)]);
+  }
+
+  #onStopped(): void {
+    this.#remote.tell("onStopped", []);
+    // An instance releases everything by itself. A fixed member keeps its directory until it is closed.
+    if (this.#running?.life !== undefined) void this.#end();
+  }
+
+  #end(): Promise<void> {
+    const end = async (): Promise<void> => {
+      await this.#running?.replica.close().catch(() => {});
+      const refusal = await this.#running?.member.range({ key: "\0" }).catch(expected);
+      const error =
+        refusal instanceof RaftError ? refusal : new RaftError("closed", "the store is closed");
+      this.#remote.tell("onEnded", [error]);
+    };
+    return (this.#ending ??= end());
+  }
+
+  async #onExit(stage: ExitStage): Promise<void> {
+    const exit = (this.#exit ??= { stageCount: 0, warnings: [] });
+    exit.stageCount += 1;
+    this.#link.abandon(new RaftError("closed", "the application is exiting"));
+    await Promise.all([this.#untilIdle(), stage === "work" && this.#handOver()]);
+    exit.stageCount -= 1;
+  }
+
+  /** Lets an instance leave its group, and a fixed member hand over its leadership. Never rejects. */
+  async #handOver(): Promise<void> {
+    const instance = await new Scope(this.#clock).within(handOverMs, this.#instance);
+    if (instance !== undefined) return instance.finish();
+    const replica = this.#running?.replica;
+    const status = replica?.status();
+    if (status?.role !== "leader" || status.voters.length < 2) return;
+    await replica?.transferLeadership(undefined, { timeoutMs: handOverMs }).catch(expected);
+  }
+
+  /** Waits for a moment until the application's calls have been carried out. */
+  async #untilIdle(): Promise<void> {
+    const scope = new Scope(this.#clock, undefined, lastCallsMs);
+    while (!this.#link.isIdle && !scope.isOverdue()) await scope.sleep(1);
+  }
+}

@@ -1,0 +1,174 @@
+import { asError, RaftError } from "@quorate/core";
+import { checkCallOptions } from "@quorate/runtime";
+import type {
+  Caller,
+  GuardedStore,
+  RawPage,
+  RawWatch,
+  Revision,
+  ScanRequest,
+  StoreReadOptions,
+  WatchBatch,
+  WatchRequest,
+} from "@quorate/store";
+import type { Remote } from "../link/link.ts";
+import {
+  type AnyOptions,
+  type Facts,
+  type Handle,
+  sentOptions,
+  type StoreProtocol,
+} from "./protocol.ts";
+
+/** What the calls to a store on the other side of a link need. */
+export interface RemoteStoreDeps {
+  readonly remote: Remote<StoreProtocol>;
+  newHandle(): Handle;
+  /** Keeps the process alive until the returned function is called. */
+  hold(): () => void;
+  /** Asks how far the watches have come while only other keys changed. */
+  watchRevisions(): Facts["watchRevisions"];
+  /** Calls `drop` once `owner` is garbage, if the platform can tell. */
+  readonly onCollected: ((owner: object, drop: () => void) => void) | undefined;
+}
+
+type Methods = Exclude<keyof StoreProtocol, "nextChanges" | "nextPage" | "drop">;
+
+const noOptions = {};
+
+/** Returns the calls of a store on the other side of a link, with the permissions of `who`. */
+export function remoteCalls(
+  deps: RemoteStoreDeps,
+  who: Caller | undefined,
+): Omit<GuardedStore, "close"> {
+  const call = <Name extends Methods>(
+    name: Name,
+    subject: Parameters<StoreProtocol[Name]>[1],
+    options: AnyOptions = noOptions,
+  ): Promise<ReturnType<StoreProtocol[Name]>> => {
+    const refusal = checkCallOptions(options);
+    if (refusal !== undefined) return Promise.reject(refusal);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all these methods have this form
+    const args = [who, subject, sentOptions(options)] as Parameters<StoreProtocol[Name]>;
+    return deps.remote.call(name, args, options.signal);
+  };
+
+  async function* pages(
+    handle: Handle,
+    request: ScanRequest,
+    options: StoreReadOptions = noOptions,
+  ): AsyncGenerator<RawPage, undefined> {
+    try {
+      let page = await call("scan", { handle, request }, options);
+      while (page !== undefined) {
+        const { more } = page;
+        yield page;
+        if (!more) return;
+        const refusal = checkCallOptions(options);
+        if (refusal !== undefined) throw refusal;
+        page = await deps.remote.call("nextPage", [handle], options.signal);
+      }
+    } finally {
+      deps.remote.tell("drop", [handle]);
+    }
+  }
+
+  return {
+    range: (request, options) => call("range", request, options),
+    read: (operation, options) => call("read", operation, options),
+    write: (operation, options) => call("write", operation, options),
+    increment: (increment, options) => call("increment", increment, options),
+    compact: (revision, options) => call("compact", revision, options),
+    limitHistory: (limits, options) => call("limitHistory", limits, options),
+    administer: (change, options) => call("administer", change, options),
+    grant: (id, ttlMs, options) => call("grant", { id, ttlMs }, options),
+    renew: (id, options) => call("renew", id, options),
+    revoke: (id, options) => call("revoke", id, options),
+    lease: (id, options) => call("lease", id, options),
+    leases: (after, limit, options) => call("leases", { after, limit }, options),
+    scan(request, options) {
+      const handle = deps.newHandle();
+      const scan = pages(handle, request, options);
+      // A scan that its reader abandons would otherwise keep an old state in the member's memory.
+      deps.onCollected?.(scan, dropper(deps.remote, handle));
+      return scan;
+    },
+    async watch(request, options) {
+      const handle = deps.newHandle();
+      try {
+        const revision = await call("watch", { handle, request }, options);
+        return new RemoteWatch(deps, handle, request, revision);
+      } catch (error) {
+        deps.remote.tell("drop", [handle]);
+        throw error;
+      }
+    },
+  };
+}
+
+/** A closure beside the scan would share its scope, and so keep it from being collected. */
+function dropper(remote: Remote<StoreProtocol>, handle: Handle): () => void {
+  return () => remote.tell("drop", [handle]);
+}
+
+/** A watch that asks for one batch at a time, so that a slow or blocked reader queues nothing. */
+class RemoteWatch implements RawWatch {
+  readonly #deps: RemoteStoreDeps;
+  readonly #handle: Handle;
+  readonly #release: (() => void) | undefined;
+  #revision: Revision;
+  #batchCount = 0;
+  /** Resolves the pending `next`, if there is one. */
+  #resolve: ((batch: undefined) => void) | undefined;
+  #end: { readonly error: Error | undefined } | undefined;
+
+  constructor(deps: RemoteStoreDeps, handle: Handle, request: WatchRequest, revision: Revision) {
+    this.#deps = deps;
+    this.#handle = handle;
+    this.#revision = revision;
+    this.#release = request.isBackground === true ? undefined : deps.hold();
+  }
+
+  get revision(): Revision {
+    if (this.#resolve === undefined) return this.#revision;
+    const [batchCount, revision = 0] = this.#deps.watchRevisions().get(this.#handle) ?? [];
+    // With another count, a batch is on its way, whose changes the member's revision includes.
+    if (batchCount === this.#batchCount) this.#revision = Math.max(this.#revision, revision);
+    return this.#revision;
+  }
+
+  next(): Promise<WatchBatch | undefined> {
+    return new Promise((resolve, reject) => {
+      if (this.#end?.error !== undefined) throw this.#end.error;
+      if (this.#end !== undefined) return resolve(undefined);
+      if (this.#resolve !== undefined) {
+        throw new RaftError("invalid_argument", "a watch has one reader at a time");
+      }
+      this.#resolve = resolve;
+      const onBatch = (batch: WatchBatch | undefined): void => {
+        if (this.#end !== undefined || batch === undefined) return this.close();
+        this.#resolve = undefined;
+        this.#batchCount += 1;
+        this.#revision = batch.revision;
+        resolve(batch);
+      };
+      this.#deps.remote.waitFor("nextChanges", [this.#handle]).then(onBatch, (error: unknown) => {
+        reject(asError(error));
+        this.#finish(asError(error));
+      });
+    });
+  }
+
+  close(): void {
+    this.#finish(undefined);
+  }
+
+  #finish(error: Error | undefined): void {
+    if (this.#end !== undefined) return;
+    this.#end = { error };
+    this.#resolve?.(undefined);
+    this.#resolve = undefined;
+    this.#release?.();
+    this.#deps.remote.tell("drop", [this.#handle]);
+  }
+}

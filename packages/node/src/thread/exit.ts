@@ -1,0 +1,71 @@
+// No promise or timer runs once a process exits. But other threads do, while the `exit` event blocks.
+import { performance } from "node:perf_hooks";
+import type { ExitStage, MemberConnection } from "@quorate/coordinate";
+import { processWide } from "@quorate/core";
+import { formingTimes } from "@quorate/forming";
+
+/** The connection to a member on another thread. Copies of other versions call these methods too. */
+type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited">;
+
+/** How long each stage of an exit takes at most, in milliseconds: a little longer than a member's limits. */
+const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 1000 };
+
+/** How often an exiting process asks how far its members are, in milliseconds. */
+const pollMs = 2;
+
+/** All copies of the library share two listeners, of which one stays the last of all. */
+const shared = processWide("exiting", () => ({
+  members: new Set<Exiting>(),
+  onExit,
+  atLast,
+  onNewListener,
+}));
+
+/**
+ * Makes the process wait for `member` when it exits: by `process.exit`, an uncaught exception, an unhandled
+ * rejection, or for want of work. The returned object undoes that, or does the last stage at once.
+ */
+export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void } {
+  if (shared.members.size === 0) {
+    process.prependListener("exit", shared.onExit);
+    process.on("exit", shared.atLast);
+    process.on("newListener", shared.onNewListener);
+  }
+  shared.members.add(member);
+  return {
+    unlisten() {
+      if (!shared.members.delete(member) || shared.members.size > 0) return;
+      process.off("newListener", shared.onNewListener);
+      process.off("exit", shared.onExit);
+      process.off("exit", shared.atLast);
+    },
+    giveUp: () => runStage("leases", [member]),
+  };
+}
+
+/** This listener comes first, since any other may end the process at once. */
+function onExit(): void {
+  runStage("work", [...shared.members]);
+}
+
+/** A later listener of the application could still rely on a lock. The leases then expire instead. */
+function atLast(): void {
+  if (process.listeners("exit").at(-1) === shared.atLast) runStage("leases", [...shared.members]);
+}
+
+function onNewListener(event: string | symbol, listener: unknown): void {
+  if (event !== "exit" || listener === shared.atLast) return;
+  // The new listener has not been added yet.
+  void Promise.resolve().then(() => {
+    if (shared.members.size > 0) process.off("exit", shared.atLast).on("exit", shared.atLast);
+  });
+}
+
+function runStage(stage: ExitStage, members: readonly Exiting[]): void {
+  const endMs = performance.now() + stageMsMax[stage];
+  const sleeper = new Int32Array(new SharedArrayBuffer(4));
+  for (const member of members) member.beginExit(stage);
+  for (const member of members) {
+    while (!member.hasExited() && performance.now() < endMs) Atomics.wait(sleeper, 0, 0, pollMs);
+  }
+}

@@ -1,0 +1,91 @@
+import { MessageChannel, Worker } from "node:worker_threads";
+import { type Batch, Link } from "@quorate/coordinate";
+import { asError, messageOf, RaftError } from "@quorate/core";
+import { type AbortSignalLike, Scope } from "@quorate/runtime";
+import { GuestClock } from "../system/clock.ts";
+import { systemCode } from "../system/system-code.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
+import { awaitReply, type ReplyWay } from "./replies.ts";
+import { threadSettings } from "./settings.ts";
+
+/** How long a thread may take to start, in milliseconds. It usually takes less than a hundred. */
+const startMsMax = 30_000;
+
+/** A worker thread whose program has called `linkToParent`. It keeps no process alive. */
+export class LinkedThread {
+  readonly link: Link;
+  /** Resolves when the thread has ended, for whatever reason, with an error that names the reason. */
+  readonly ended: Promise<RaftError>;
+  readonly #worker: Worker;
+  readonly #started: Promise<void>;
+
+  private constructor(program: string) {
+    const count = new Int32Array(new SharedArrayBuffer(4));
+    const { port1, port2 } = new MessageChannel();
+    const replies: ReplyWay = { port: port1, count };
+    const workerData: ReplyWay = { port: port2, count };
+    const worker = new Worker(program, {
+      ...threadSettings(),
+      eval: true,
+      workerData,
+      transferList: [port2],
+    });
+    this.#worker = worker;
+    this.link = new Link(
+      {
+        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+        send: (batch) => worker.postMessage(batch),
+        awaitReply: (timeoutMs) => awaitReply(replies, timeoutMs),
+      },
+      new GuestClock(),
+    );
+    worker.on("message", (batch: Batch) => this.link.receive(batch));
+    this.#started = new Promise((resolve) => worker.once("message", () => resolve()));
+    this.ended = new Promise((resolve) => {
+      let cause: unknown;
+      worker.on("error", (error) => (cause ??= error));
+      worker.on("exit", (status) => {
+        port1.close();
+        resolve(deathOf(cause, status));
+      });
+    });
+  }
+
+  /** Starts a thread that evaluates `program`. Rejects with the reason if none can run here. */
+  static async start(program: string, signal: AbortSignalLike | undefined): Promise<LinkedThread> {
+    const thread = new LinkedThread(program);
+    try {
+      const scope = new Scope(new UnfakedClock(), signal, startMsMax);
+      const death = await scope.wait(
+        "a thread to start",
+        Promise.race([thread.#started, thread.ended]),
+      );
+      if (death !== undefined) throw asError(death.cause ?? death);
+    } catch (error) {
+      await thread.stop();
+      throw error;
+    }
+    thread.#worker.unref();
+    return thread;
+  }
+
+  /** Ends the thread. Resolves once it has ended, and its files and sockets are closed. */
+  async stop(): Promise<void> {
+    this.#worker.ref();
+    void this.#worker.terminate();
+    await this.ended;
+  }
+}
+
+function deathOf(cause: unknown, status: number): RaftError {
+  if (systemCode(cause) === "ERR_WORKER_OUT_OF_MEMORY") {
+    const remedy =
+      "keep less in the store, or raise --max-old-space-size, which also sets its limit";
+    return new RaftError("stopped", `the thread of the store has run out of memory: ${remedy}`, {
+      cause,
+    });
+  }
+  const reason = cause === undefined ? `it exited with status ${status}` : messageOf(cause);
+  const message = `the thread of the store has ended, because ${reason}: restart the process`;
+  return new RaftError("stopped", message, cause === undefined ? {} : { cause });
+}
