@@ -4,6 +4,7 @@ import { RaftError } from "@quorate/core";
 import { freePorts, storePlatform } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { openLinked } from "../../coordinate/test/linked-stores.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 import { startAlone } from "../src/start/alone.ts";
@@ -12,6 +13,14 @@ import { taken } from "./store-suite/check.ts";
 import { storeSuite } from "./store-suite/suite.ts";
 
 storeSuite("openStore", () => openStore({ inMemory: true }));
+
+storeSuite("a member behind a link", async () => {
+  const platform = storePlatform({ warn: () => {} });
+  const { store } = await openLinked(platform, (program) =>
+    startAlone(undefined, { ...program, id: 1 }),
+  );
+  return store;
+});
 
 async function open(options: OpenStoreOptions): Promise<MemberStore> {
   const store = await openStore({

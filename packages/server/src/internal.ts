@@ -26,3 +26,4 @@ export {
   encodeReportQuestion,
 } from "./overview/report.ts";
 export type { GroupView } from "./overview/group-view.ts";
+export { type SentView, ViewReceiver, ViewSender } from "./overview/sent-views.ts";

@@ -1,46 +1,78 @@
 import type { Link, Remote } from "@quorate/coordinate";
 import type { Replica } from "@quorate/runtime";
-import { GroupOverview, type GroupView } from "@quorate/server/internal";
+import {
+  GroupOverview,
+  type GroupView,
+  type SentView,
+  ViewReceiver,
+  ViewSender,
+} from "@quorate/server/internal";
 import type { OverviewProtocol } from "./protocol.ts";
 
 type Viewer = (view: GroupView) => void;
 
-/** Serves `overview` on the member's thread. Only the latest view waits for the application. */
+/** Serves `overview` on the member's thread. */
 export function serveOverview(
   link: Link,
   overview: GroupOverview,
   replica: Pick<Replica<never, unknown>, "status">,
 ): void {
   const addViewer = overview.serve(() => replica.status());
-  let removeViewer: (() => void) | undefined;
-  let unread: GroupView | undefined;
-  let answer: Viewer | ((view?: GroupView) => void) | undefined;
-  let giveUp: (() => void) | undefined;
-  const onView: Viewer = (view) => {
-    unread = answer === undefined ? view : undefined;
-    answer?.(view);
-    answer = undefined;
-  };
+  let viewing: Viewing | undefined;
   link.serve<OverviewProtocol>({
-    nextGroupView: () =>
-      new Promise((resolve) => {
-        [answer, giveUp] = [resolve, () => resolve(undefined)];
-        if (unread !== undefined) onView(unread);
-        removeViewer ??= addViewer(onView);
-      }),
+    nextGroupView: () => (viewing ??= new Viewing(addViewer)).next(),
     stopViewing: () => {
-      removeViewer?.();
-      giveUp?.();
-      [removeViewer, unread, answer, giveUp] = [undefined, undefined, undefined, undefined];
+      viewing?.stop();
+      viewing = undefined;
     },
   });
+}
+
+/** The views for an application that has viewers. Only the latest one waits until it is asked for. */
+class Viewing {
+  readonly #sender = new ViewSender();
+  readonly #removeViewer: () => void;
+  #unread: GroupView | undefined;
+  #answer: ((view: SentView | undefined) => void) | undefined;
+
+  constructor(addViewer: (viewer: Viewer) => () => void) {
+    this.#removeViewer = addViewer((view) => {
+      this.#unread = view;
+      this.#pass();
+    });
+  }
+
+  next(): Promise<SentView | undefined> {
+    return new Promise((resolve) => {
+      this.#answer = resolve;
+      this.#pass();
+    });
+  }
+
+  stop(): void {
+    this.#removeViewer();
+    this.#answer?.(undefined);
+  }
+
+  #pass(): void {
+    if (this.#answer === undefined || this.#unread === undefined) return;
+    this.#answer(this.#sender.send(this.#unread));
+    this.#answer = undefined;
+    this.#unread = undefined;
+  }
+}
+
+/** The viewers on the application's thread, and what they were last shown. */
+interface Audience {
+  readonly viewers: Set<Viewer>;
+  latest?: GroupView;
 }
 
 /** The overview of a member on another thread. It can be served, but starts no replica. */
 export class RemoteOverview extends GroupOverview {
   readonly #remote: Remote<OverviewProtocol>;
-  /** The viewers, and what they were last shown. Undefined while there are none. */
-  #audience: { readonly viewers: Set<Viewer>; latest?: GroupView } | undefined;
+  /** Undefined while there are no viewers. */
+  #audience: Audience | undefined;
 
   constructor(link: Link) {
     super();
@@ -61,11 +93,12 @@ export class RemoteOverview extends GroupOverview {
     };
   }
 
-  async #show(audience: { readonly viewers: Set<Viewer>; latest?: GroupView }): Promise<void> {
+  async #show(audience: Audience): Promise<void> {
+    const receiver = new ViewReceiver();
     while (audience.viewers.size > 0) {
-      const view = await this.#remote.waitFor("nextGroupView", []).catch(() => undefined);
-      if (view === undefined) return;
-      audience.latest = view;
+      const sent = await this.#remote.waitFor("nextGroupView", []).catch(() => undefined);
+      if (sent === undefined) return;
+      const view = (audience.latest = receiver.receive(sent));
       for (const viewer of audience.viewers) viewer(view);
     }
   }

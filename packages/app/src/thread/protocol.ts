@@ -1,6 +1,6 @@
 // What `openStore` adds to the protocol between an application and its member.
 import type { ReplicaObserver } from "@quorate/runtime";
-import type { GroupView } from "@quorate/server/internal";
+import type { SentView } from "@quorate/server/internal";
 
 /** The options that are functions, and that the member's thread can call on the application's. */
 export const hookNames = [
@@ -44,6 +44,6 @@ export interface HooksProtocol {
 /** How the application's thread shows the group to the viewers of a dashboard. */
 export interface OverviewProtocol {
   /** Answers with the latest view, once there is a new one. The member gathers views until `stopViewing`. */
-  nextGroupView(): GroupView | undefined;
+  nextGroupView(): SentView | undefined;
   stopViewing(): void;
 }

@@ -102,7 +102,7 @@ export class RemoteMember extends StoreMember implements HookedRawStore {
 
   override async readAdmin(options: StoreReadOptions = {}): Promise<Admin> {
     await this.#deps.remote.call("readAdmin", [checked(options)], options.signal);
-    return this.admin;
+    return this.#deps.admin();
   }
 
   override onAdmin(listener: (admin: Admin) => void): () => void {
