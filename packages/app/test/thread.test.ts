@@ -1,9 +1,9 @@
 // A member on a real thread. packages/coordinate/test/remote.test.ts has the cases that need to stop time.
-import { createEtcdServer } from "@quorate/etcd";
 import { freePorts, lockDirectory, newSecret } from "@quorate/node";
 import type { GroupUpdate } from "@quorate/runtime";
 import { createDashboard, createHttpServer } from "@quorate/server";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { createEtcdServer } from "../../etcd/src/server.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 import { type MemberStore, openStore } from "../src/open-store.ts";
@@ -119,8 +119,9 @@ test("servers and the dashboard work over a member on a thread", async () => {
   const reading = new AbortController();
   const decoder = new TextDecoder();
   const write = (chunk: Uint8Array): void => {
-    for (const [, data = ""] of decoder.decode(chunk).matchAll(/^data: (.*)$/gm))
-      updates.push(JSON.parse(data));
+    for (const [, data = ""] of decoder.decode(chunk).matchAll(/^data: (.*)$/gm)) {
+      updates.push(JSON.parse(data) as GroupUpdate);
+    }
   };
   stream.body?.pipeTo(new WritableStream({ write }), { signal: reading.signal }).catch(() => {});
   const times = (): number[] =>

@@ -22,8 +22,9 @@ class Way {
   };
 
   deliver(): void {
-    while (!this.#isStalled && this.batches.length > 0)
+    while (!this.#isStalled && this.batches.length > 0) {
       this.#receiver().receive(this.batches.shift() ?? []);
+    }
   }
 
   /** Holds back all batches until the returned function is called. */

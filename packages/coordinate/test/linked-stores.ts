@@ -1,5 +1,5 @@
 import type { RaftError } from "@quorate/core";
-import { type Clock, type Random, type Replica } from "@quorate/runtime";
+import type { Clock, Random, Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import { runMember, type StoreProgram, storeOverMember } from "../src/assembly/store.ts";
 import type { Store } from "../src/facade/store.ts";

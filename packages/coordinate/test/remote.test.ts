@@ -45,6 +45,8 @@ class Group extends MemoryGroup<LinkedStore> {
   /** Does what the `exit` event does. From then on, nothing reaches the application. */
   async exit({ pair, connection }: LinkedStore, stage: ExitStage): Promise<void> {
     pair.toApplication.stall();
+    // Only a program that survives its exit event would see the next turn.
+    connection.fail = () => {};
     connection.beginExit(stage);
     await this.until(() => connection.hasExited());
   }
@@ -154,6 +156,34 @@ test("a watch's revision follows other keys, but never passes a batch that is on
   watch.close();
   expect(member.status().watchCount).toBe(0);
 });
+
+test("a watch's revision does not pass the changes that a call beside the question takes", async () => {
+  const [group, { member }] = await Group.of(1);
+  const watch = await group.done(member.watch({ key: "a" }));
+  await group.done(watch.next());
+  const { revision } = await group.done(member.write({ kind: "put", key: "a", value: "" }));
+  const next = watch.next();
+  expect(watch.revision).toBe(revision - 1);
+  expect((await group.done(next))?.revision).toBe(revision);
+});
+
+test.for([100, undefined])(
+  "a write with the timeout %s is not applied after it has waited longer",
+  async (timeoutMs) => {
+    const [group, { store, pair }] = await Group.of(1);
+    const resume = pair.toMember.stall();
+    const calls = Promise.allSettled([
+      store.put("a", 1, { timeoutMs }),
+      store.get("a", { timeoutMs }),
+    ]);
+    await group.run(timeoutMs ?? 5000);
+    resume();
+    expect(await group.done(calls)).toMatchObject([
+      { reason: { code: "unavailable", outcome: "not-applied" } },
+      { status: "fulfilled", value: undefined },
+    ]);
+  },
+);
 
 test("a scan keeps its revision through a compaction, and ends at its signal", async () => {
   const [group, { store, member }] = await Group.of(1);
@@ -274,8 +304,6 @@ describe("an application", () => {
       (await group.done(other.store.locks())).items.length;
     await group.exit(leaver, "work");
     expect([leaver.far.replica.status().role, await holders()]).toEqual(["follower", 1]);
-    // Only a program that survives its exit event would see the next turn.
-    leaver.connection.fail = () => {};
     await group.exit(leaver, "leases");
     expect(await holders()).toBe(0);
     expect(await group.done(other.member.lease(lease.id))).toBeDefined();
@@ -288,6 +316,14 @@ describe("an application", () => {
     expect(signal.aborted).toBe(false);
     await group.settle();
     expect(signal.aborted).toBe(true);
+  });
+
+  test("that exits waits for a member that is slow, but not for one that stays silent", async () => {
+    const [group, leaver] = await Group.of(1);
+    leaver.pair.toMember.stall();
+    const beganAt = group.clock.now();
+    await group.exit(leaver, "work");
+    expect(group.clock.now() - beganAt).toBe(10_010);
   });
 
   test.for([
@@ -309,11 +345,14 @@ describe("an application", () => {
     schedule(leaver, "leaver");
     await group.run(8900);
     const before = await stateOf();
-    if (!hasBegun) leaver.pair.toApplication.stall();
+    const resume = hasBegun ? undefined : leaver.pair.toApplication.stall();
     await group.run(500);
     expect(await isClaimed()).toBe(true);
     await group.exit(leaver, "work");
     expect((await stateOf()) === before).toBe(!hasBegun);
+    // A program that survives its exit event learns of the claim only now.
+    resume?.();
+    await group.settle();
     await group.exit(leaver, "leases");
     schedule(other, "other");
     await group.run(3000);

@@ -7,9 +7,6 @@ import { forwardingObserver } from "./observations.ts";
 import { serveOverview } from "./overview.ts";
 import type { HookName, HooksProtocol, ThreadRequest } from "./protocol.ts";
 
-/** How many calls may wait for an application that is blocked, before further notices are dropped. */
-const unreadCountMax = 10_000;
-
 const clock = new GuestClock();
 const link = linkToParent();
 void new MemberServer(link, clock, start);
@@ -48,7 +45,5 @@ function hookOf(to: Link, name: HookName): (...args: unknown[]) => unknown {
   if (name === "discover" || name === "mayFound") {
     return (...args) => remote.waitFor("callHook", [name, args]);
   }
-  return (...args) => {
-    if (to.pendingCount < unreadCountMax) remote.waitFor("callHook", [name, args]).catch(() => {});
-  };
+  return (...args) => remote.notify("callHook", [name, args]);
 }

@@ -98,7 +98,9 @@ export async function runMember(
       await member.range({ key: "\0" }, { consistency, signal }).catch(() => {});
       checkWanted(signal);
     }
-    return { member, replica, activities, hold: activities.hold, stopped, abort, processes };
+    const { callTimeoutMs } = ports;
+    const { hold } = activities;
+    return { member, replica, activities, hold, stopped, abort, processes, callTimeoutMs };
   } catch (error) {
     await member.close();
     throw error;

@@ -25,7 +25,7 @@ import { isAsked } from "./roll-call.ts";
 import { LocalRuns } from "./runs.ts";
 import type { JobSettings } from "./settings.ts";
 import { WriteCycle } from "./write-cycle.ts";
-import { type JobWrite, retractionOf, type SentClaim, type WriteExtent } from "./writes.ts";
+import { type JobWrite, retractionOf, type WriteExtent } from "./writes.ts";
 
 /** How long `stop` tries to record the last runs, in milliseconds, unless the lease is shorter. */
 const recordMsMax = 10_000;
@@ -114,8 +114,6 @@ export class JobParticipant {
   #decider: Decider | undefined;
   /** While a claim may still be applied, the revision of the state that it would replace. */
   #claimedOn: Revision | undefined;
-  /** The claims that were sent since the work was last called, each with the state that it replaces. */
-  #unstarted: { readonly startCount: number; readonly claims: readonly SentClaim[] } | undefined;
   #isEndChecked = false;
   /** The trouble last reported for a write whose outcome is unknown. */
   #unsure: Trouble | undefined;
@@ -152,11 +150,10 @@ export class JobParticipant {
 
   /**
    * Returns the writes that take back the claims whose work has not been called, so that another process
-   * runs their slots. They are for a process that is exiting, and will call no work any more.
+   * runs their slots. This is for a process that is exiting: it claims and runs nothing from now on.
    */
   retractions(): readonly Operation[] {
-    if (this.#unstarted?.startCount !== this.#runs.startCount) return [];
-    return this.#unstarted.claims.map((claim) => retractionOf(this.key, claim));
+    return this.#runs.retract().map((claim) => retractionOf(this.key, claim));
   }
 
   /** Lets `stop` resolve, even if runs are unrecorded or the heartbeat remains. */
@@ -190,7 +187,7 @@ export class JobParticipant {
     const now = this.#deps.platform.clock.now();
     [this.wakeAt, this.wakeTime] = [Infinity, Infinity];
     const records = cache.recordsOf(this.key);
-    if (records === undefined) return undefined;
+    if (records === undefined || this.#runs.isRetracted) return undefined;
     const { problem } = records;
     let plan: Plan | undefined;
     if (problem === undefined) {
@@ -341,20 +338,9 @@ export class JobParticipant {
     };
     if (move?.state.open.some((one) => isClaimedBy(one, lease))) {
       this.#claimedOn = revision;
-      if (state !== undefined) this.#noteClaim({ before: state, after: move.state }, lease);
+      if (state !== undefined) this.#runs.onMove({ before: state, after: move.state }, lease.id);
     }
     return isDue || plan.state !== undefined ? plan : undefined;
-  }
-
-  /** Remembers a move for `retractions`, if it claims an attempt. */
-  #noteClaim(claim: SentClaim, lease: Lease): void {
-    const known = new Set(claim.before.open.map(idOf));
-    if (!claim.after.open.some((one) => isClaimedBy(one, lease) && !known.has(idOf(one)))) return;
-    const { startCount } = this.#runs;
-    // Of the earlier claims, only one whose outcome is unknown can still be applied.
-    const earlier =
-      this.#unstarted?.startCount === startCount ? this.#unstarted.claims.slice(-1) : [];
-    this.#unstarted = { startCount, claims: [...earlier, claim] };
   }
 
   /**

@@ -20,12 +20,12 @@ export class LocalRun {
    */
   isOvertaken = false;
   readonly aborter: Aborter;
-  readonly #claim: SlotClaim;
+  readonly claim: SlotClaim;
   readonly #platform: StorePlatform;
   readonly #lease: Lease;
 
   constructor(platform: StorePlatform, lease: Lease, claim: SlotClaim) {
-    this.#claim = claim;
+    this.claim = claim;
     this.#platform = platform;
     this.#lease = lease;
     // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
@@ -38,7 +38,7 @@ export class LocalRun {
     { work, timeoutMs }: JobSettings,
     report: (trouble: Trouble) => void,
   ): Promise<void> {
-    const claim = this.#claim;
+    const { claim } = this;
     const { clock } = this.#platform;
     const { slot, attempt } = claim;
     const held = this.#lease.signal;

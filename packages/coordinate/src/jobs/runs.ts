@@ -1,3 +1,4 @@
+import type { LeaseId } from "@quorate/store";
 import type { SharedLease } from "../front/lease-pool.ts";
 import type { StorePlatform } from "../front/platform.ts";
 import { ending, idOf } from "./moves.ts";
@@ -5,6 +6,10 @@ import type { SlotClaim, JobState } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import { LocalRun } from "./run.ts";
 import type { JobSettings } from "./settings.ts";
+import type { SentClaim } from "./writes.ts";
+
+/** How many claims are remembered. Most of them lose to those of other processes, and are never started. */
+const unstartedCountMax = 3;
 
 /** The runs of a job in this process, from their claim until their end is known to be recorded. */
 export class LocalRuns {
@@ -13,7 +18,9 @@ export class LocalRuns {
   readonly #runs = new Map<string, { readonly run: LocalRun; readonly release: () => void }>();
   readonly #claimed: LocalRun[] = [];
   #onClaimed: (() => void) | undefined;
-  #startCount = 0;
+  /** The latest claims that were sent, and none of whose attempts has been started. */
+  #unstarted: readonly SentClaim[] = [];
+  #isRetracted = false;
 
   constructor(
     platform: StorePlatform,
@@ -30,9 +37,9 @@ export class LocalRuns {
     return this.#runs.size;
   }
 
-  /** How many times the work has been called. */
-  get startCount(): number {
-    return this.#startCount;
+  /** Whether `retract` was called. */
+  get isRetracted(): boolean {
+    return this.#isRetracted;
   }
 
   get all(): readonly LocalRun[] {
@@ -54,6 +61,24 @@ export class LocalRuns {
       this.#claimed.push(run);
       this.#onClaimed?.();
     }
+  }
+
+  /** Remembers a move for `retract`, if it claims an attempt under `lease`. */
+  onMove(move: Pick<SentClaim, "before" | "after">, lease: LeaseId): void {
+    const known = new Set(move.before.open.map(idOf));
+    const ids = move.after.open
+      .filter((one) => one.lease === lease)
+      .map(idOf)
+      .filter((id) => !known.has(id));
+    if (ids.length > 0) {
+      this.#unstarted = [{ ...move, ids }, ...this.#unstarted.slice(0, unstartedCountMax - 1)];
+    }
+  }
+
+  /** Starts no run from now on, and returns the claims that may therefore be taken back, the latest first. */
+  retract(): readonly SentClaim[] {
+    this.#isRetracted = true;
+    return this.#unstarted;
   }
 
   /** Forgets the ended runs that `state` no longer needs to record, and releases their leases. */
@@ -80,7 +105,9 @@ export class LocalRuns {
     for (;;) {
       await new Promise<void>((resolve) => void (this.#onClaimed = resolve));
       for (const run of this.#claimed.splice(0)) {
-        this.#startCount += 1;
+        if (this.#isRetracted) break;
+        const id = idOf(run.claim);
+        this.#unstarted = this.#unstarted.filter(({ ids }) => !ids.includes(id));
         void run.perform(this.#job, report).then(onEnded);
       }
     }

@@ -62,6 +62,8 @@ export function operationOf(write: JobWrite): { operation: Operation; bytes: num
 export interface SentClaim {
   readonly before: JobState;
   readonly after: JobState;
+  /** The ids of the attempts that it claims. */
+  readonly ids: readonly string[];
 }
 
 /**

@@ -23,7 +23,7 @@ function setUp() {
       served.push(value);
       return value;
     },
-    sleep: async ([ms], signal) => {
+    sleep: async ([ms], { signal }) => {
       signals.push(signal);
       await new Scope(time.clock, signal, 2 ** 30).pause("the time to pass", ms);
       return "slept";
@@ -65,8 +65,9 @@ test("a question follows the calls before it, and throws what its handler throws
 test("questions block once for a side that is silent, and take no late reply for theirs", async () => {
   const { time, pair, remote } = setUp();
   const resume = pair.toMember.stall();
-  for (const value of [1, 2])
+  for (const value of [1, 2]) {
     expect(() => remote.ask("echo", [value])).toThrow("has not responded");
+  }
   expect(pair.timeoutCount).toBe(1);
   resume();
   await time.settle();
@@ -90,12 +91,12 @@ test("calls with one signal share one on the other side, and are aborted with it
 });
 
 test("a call that cannot be packed rejects, and spares the others", async () => {
-  const { time, pair, remote } = setUp();
+  const { time, remote } = setUp();
   const circle: unknown[] = [];
   circle.push(circle);
   const other = remote.call("echo", [1]);
   await expect(remote.call("echo", [circle])).rejects.toThrow("invalid_argument");
-  expect([await time.done(other), pair.application.pendingCount]).toEqual([1, 0]);
+  expect(await time.done(other)).toBe(1);
 });
 
 test("a long call is left to the side that serves it, as long as that side responds", async () => {
@@ -103,7 +104,7 @@ test("a long call is left to the side that serves it, as long as that side respo
   expect([await time.done(remote.call("sleep", [60_000])), warnings]).toEqual(["slept", []]);
 });
 
-test("calls to a silent side are given up with a warning, except those that may take any time", async () => {
+test("calls to a silent side are given up with a warning, unless they may take any time", async () => {
   const { time, pair, remote, warnings } = setUp();
   const resume = pair.toMember.stall();
   const waiting = remote.waitFor("echo", [1]);
@@ -127,7 +128,7 @@ test("the time in which this side is blocked does not count as silence of the ot
   expect(await time.done(call)).toBe(1);
 });
 
-test("at the end of a link, calls under way have an unknown outcome, and later ones are refused", async () => {
+test("at the end of a link, pending calls have an unknown outcome, and later ones are refused", async () => {
   const { time, pair, remote } = setUp();
   const calls = [remote.call("sleep", [1000]), remote.waitFor("sleep", [1000])];
   await time.settle();
@@ -138,4 +139,26 @@ test("at the end of a link, calls under way have an unknown outcome, and later o
     { reason: { code: "closed" } },
     { reason: { code: "closed", outcome: "not-applied" } },
   ]);
+});
+
+test("a getter of an argument may use the link", async () => {
+  const { time, remote } = setUp();
+  const calls = [remote.call("echo", [1])];
+  const argument = {
+    get asked(): unknown {
+      calls.push(remote.call("echo", [2]));
+      return remote.ask("echo", [3]);
+    },
+  };
+  calls.push(remote.call("echo", [argument]));
+  expect(await time.done(Promise.all(calls))).toEqual([1, 2, { asked: 3 }]);
+});
+
+test("notices for a side that is blocked are dropped beyond a limit", async () => {
+  const { time, pair, remote, served } = setUp();
+  for (let count = 0; count < 10_100; count++) remote.notify("echo", [count]);
+  await time.settle();
+  remote.notify("echo", ["later"]);
+  await time.settle();
+  expect([served.length, served.at(-1), pair.member.isIdle]).toEqual([10_001, "later", true]);
 });

@@ -19,11 +19,19 @@ export interface Channel {
 /** A protocol is an interface whose methods take and return plain data or errors. */
 type Protocol<Api> = Record<keyof Api, (...args: never[]) => unknown>;
 
-/** The functions that serve the protocol `Api`. `signal` follows the caller's. */
+/** What a handler knows of its call, besides the arguments. */
+export interface ServedCall {
+  /** Follows the caller's signal. */
+  readonly signal: AbortSignalLike | undefined;
+  /** For how many milliseconds the call has waited, in a batch or for this side. It is never too high. */
+  readonly ageMs: number;
+}
+
+/** The functions that serve the protocol `Api`. */
 export type Handlers<Api extends Protocol<Api>> = {
   readonly [Name in keyof Api]: (
     args: Parameters<Api[Name]>,
-    signal: AbortSignalLike | undefined,
+    call: ServedCall,
   ) => ReturnType<Api[Name]> | Promise<ReturnType<Api[Name]>>;
 };
 
@@ -41,6 +49,8 @@ export interface Remote<Api extends Protocol<Api>> {
   ): Promise<ReturnType<Api[Name]>>;
   /** Calls a method that may take any time. Such a call keeps no process alive, and ignores silence. */
   readonly waitFor: Remote<Api>["call"];
+  /** Calls a method as `tell` does, unless the other side has left too many calls unanswered. */
+  notify<Name extends keyof Api & string>(name: Name, args: Parameters<Api[Name]>): void;
   /** Calls a method without expecting an answer. Does nothing once the link has ended. */
   tell<Name extends keyof Api & string>(name: Name, args: Parameters<Api[Name]>): void;
   /**
@@ -55,7 +65,7 @@ export interface Remote<Api extends Protocol<Api>> {
 
 /** The first item of each message. The comments name the items that follow. */
 const kinds = {
-  /** The call's id, the method, its arguments, and the id of its signal or 0. */
+  /** The call's id, the method, its arguments, the id of its signal or 0, and the caller's time. */
   call: 0,
   /** The same, for a call that may take any time. */
   wait: 1,
@@ -78,10 +88,15 @@ const batchSizeMax = 8192;
 /** How many calls may be under way. */
 const callCountMax = 1 << 20;
 
+/** How many notices may wait for a side that is blocked. Further ones are dropped. */
+const unreadCountMax = 10_000;
+
 /** How long a question blocks its thread at most, in milliseconds. */
 const replyMsMax = 3000;
 
-type Handler = (args: never, signal: AbortSignalLike | undefined) => unknown;
+type Handler = (args: never, call: ServedCall) => unknown;
+
+const plainCall: ServedCall = { signal: undefined, ageMs: 0 };
 
 interface PendingCall {
   readonly resolve: (result: never) => void;
@@ -109,11 +124,15 @@ export class Link {
   #lastId = 0;
   #servingCount = 0;
   #receivedCount = 0;
+  #receivedAt = 0;
+  /** The clocks of both sides have different origins. The fastest call so far shows how different. */
+  #delayMsMin = Infinity;
   /** Whether a question has timed out, and nothing has arrived since. Others then do not block again. */
   #isUnresponsive = false;
   /** The error for new calls, once this side makes none any more. */
   #refusal: RaftError | undefined;
   #isSending = false;
+  #isPacking = false;
   #hasEnded = false;
 
   constructor(channel: Channel, clock: Clock) {
@@ -123,11 +142,6 @@ export class Link {
       ping: () => this.#post([kinds.ping]),
       onSilence: () => this.#onSilence(),
     });
-  }
-
-  /** How many calls of this side have not been answered. */
-  get pendingCount(): number {
-    return this.#pending.size;
   }
 
   /** Whether all calls of the other side are answered, except for those that may take any time. */
@@ -154,6 +168,9 @@ export class Link {
       call: (name, args, signal) => this.#call(kinds.call, name, args, signal),
       waitFor: (name, args, signal) => this.#call(kinds.wait, name, args, signal),
       tell: (name, args) => this.#post([kinds.note, name, args]),
+      notify: (name, args) => {
+        if (this.#pending.size < unreadCountMax) this.#call(kinds.wait, name, args).catch(() => {});
+      },
       ask: (name, args) => this.#ask(name, args),
     };
   }
@@ -171,6 +188,7 @@ export class Link {
   /** Handles a batch from the other side. */
   receive(batch: Batch): void {
     this.#receivedCount += 1;
+    this.#receivedAt = this.#clock.now();
     this.#isUnresponsive = false;
     this.#watchdog.onHeard();
     for (const items = new Unpacker(batch); items.hasNext && !this.#hasEnded;) this.#handle(items);
@@ -178,7 +196,7 @@ export class Link {
 
   /** Sends the messages of this turn now. */
   flush(): void {
-    if (this.#packer === undefined || this.#isSending) return;
+    if (this.#packer === undefined || this.#isSending || this.#isPacking) return;
     this.#isSending = true;
     for (const hook of this.#beforeSend) hook();
     this.#isSending = false;
@@ -229,7 +247,7 @@ export class Link {
       this.#pending.set(id, { resolve, reject, signal, isWatched });
       if (isWatched) this.#watchdog.onCall();
       try {
-        this.#post([kind, id, name, args, signal?.id ?? 0]);
+        this.#post([kind, id, name, args, signal?.id ?? 0, this.#clock.now()]);
       } catch (error) {
         this.#take(id)?.reject(asError(error));
       }
@@ -258,12 +276,21 @@ export class Link {
 
   #post(message: readonly unknown[]): void {
     if (this.#hasEnded) return;
-    if (this.#packer === undefined) {
-      this.#packer = new Packer();
-      this.#clock.defer(() => this.flush());
+    if (this.#isPacking) {
+      // A getter of an argument is using the store, while the batch ends in half a message.
+      const alone = new Packer();
+      alone.add(message);
+      return this.#channel.send(alone.finish());
     }
-    this.#packer.add(message);
-    if (this.#packer.size >= batchSizeMax) this.flush();
+    if (this.#packer === undefined) this.#clock.defer(() => this.flush());
+    const packer = (this.#packer ??= new Packer());
+    this.#isPacking = true;
+    try {
+      packer.add(message);
+    } finally {
+      this.#isPacking = false;
+    }
+    if (packer.size >= batchSizeMax) this.flush();
   }
 
   #handle(items: Unpacker): void {
@@ -285,6 +312,8 @@ export class Link {
     const name = items.next<string>();
     const args = items.next<never>();
     const signalId = items.next<number>();
+    const delayMs = this.#receivedAt - items.next<number>();
+    this.#delayMsMin = Math.min(this.#delayMsMin, delayMs);
     const signal = signalId === 0 ? undefined : this.#servedSignals.use(signalId);
     if (kind === kinds.call) this.#servingCount += 1;
     const answer = (outcome: number, value: unknown): void => {
@@ -299,7 +328,7 @@ export class Link {
     const succeed = (result: unknown): void => answer(kinds.result, result);
     const fail = (error: unknown): void => answer(kinds.failure, asError(error));
     try {
-      const result = this.#handlerOf(name)(args, signal);
+      const result = this.#handlerOf(name)(args, { signal, ageMs: delayMs - this.#delayMsMin });
       if (isPromiseLike(result)) result.then(succeed, fail);
       else succeed(result);
     } catch (error) {
@@ -310,7 +339,7 @@ export class Link {
   /** If the handler throws, the error surfaces separately, so that the rest of the batch is handled. */
   #serveNote(name: string, args: never): void {
     try {
-      this.#handlerOf(name)(args, undefined);
+      this.#handlerOf(name)(args, plainCall);
     } catch (error) {
       this.#clock.defer(() => {
         throw error;
@@ -322,7 +351,7 @@ export class Link {
     const [id, name, args] = [items.next(), items.next<string>(), items.next<never>()];
     const packer = new Packer();
     try {
-      packer.add([kinds.result, id, this.#handlerOf(name)(args, undefined)]);
+      packer.add([kinds.result, id, this.#handlerOf(name)(args, plainCall)]);
     } catch (error) {
       packer.add([kinds.failure, id, asError(error)]);
     }

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { AccessError, CompactedError, operationTotalMax } from "@quorate/store";
+import { AccessError, CompactedError, operationCountMax } from "@quorate/store";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Packer, Unpacker } from "./packing.ts";
@@ -32,7 +32,9 @@ const { data } = fc.letrec((tie) => ({
 
 test("plain data arrives as it was sent", () => {
   fc.assert(
-    fc.property(fc.array(data), (values) => void expect(crossed(...values)).toEqual(values)),
+    fc.property(fc.array(data), (values) => {
+      expect(crossed(...values)).toEqual(values);
+    }),
   );
 });
 
@@ -62,7 +64,7 @@ test("values that cannot be packed leave nothing in the batch", () => {
 
 test("the deepest transaction that the store takes can be packed", () => {
   let operation: object = { kind: "put", key: "a", value: "" };
-  for (let count = 1; count < operationTotalMax; count++) operation = { success: [operation] };
+  for (let count = 1; count <= operationCountMax; count++) operation = { success: [operation] };
   expect(JSON.stringify(crossed([undefined, operation]))).toBe(
     JSON.stringify([[undefined, operation]]),
   );
@@ -81,7 +83,7 @@ test.for([
 ])("%s keeps its class and its fields", (error) => {
   const [copy] = crossed(error) as Error[];
   expect(copy).toStrictEqual(error);
-  expect([{ ...copy }, copy?.cause]).toEqual([{ ...error }, error.cause]);
+  expect([Object.entries(copy ?? {}), copy?.cause]).toEqual([Object.entries(error), error.cause]);
 });
 
 test("the cause of an error keeps its name, its code and its stack, even in a circle", () => {
@@ -91,4 +93,21 @@ test("the cause of an error keeps its name, its code and its stack, even in a ci
   const { name, message, stack } = cause;
   expect(copy?.cause).toMatchObject({ name, message, stack, code: "ENOSPC" });
   expect(copy?.cause).not.toHaveProperty("socket");
+});
+
+test("inherited fields and the getters of a class arrive as fields", () => {
+  class Range {
+    readonly key = "a";
+    get end(): string {
+      return this.next();
+    }
+    next(): string {
+      return `${this.key}z`;
+    }
+  }
+  const put: unknown = Object.assign(Object.create({ lease: "1", key: "hidden" }), { key: "b" });
+  expect(crossed(new Range(), put)).toStrictEqual([
+    { key: "a", end: "az" },
+    { key: "b", lease: "1" },
+  ]);
 });

@@ -2,7 +2,7 @@
 // A flat list of primitive values takes a tenth of that, and fits any channel. Packing also copies a
 // call's arguments at once, and unpacking creates objects of the receiver's realm, which Jest needs.
 import { isError, RaftError } from "@quorate/core";
-import { operationTotalMax, Writer } from "@quorate/store";
+import { operationCountMax, Writer } from "@quorate/store";
 import { errorOf, fieldsOf } from "./errors.ts";
 
 /** Packed values, followed by one array that has the contents of all their byte arrays. */
@@ -15,7 +15,25 @@ export type Batch = readonly (string | number | bigint | boolean | undefined | n
 const tags = { null: 0, array: 1, bytes: 2, map: 3, error: 4, newShape: 5, firstShape: 6 } as const;
 
 /** How deep values may be nested, which finds circles. Each level of a transaction takes two. */
-const depthMax = 2 * operationTotalMax + 16;
+const depthMax = 4 * operationCountMax;
+
+/** Returns the names of the fields of `value`, with those that it inherits and the getters of its class. */
+export function keysOf(value: object): string[] {
+  const keys = Object.keys(value);
+  let holder = Reflect.getPrototypeOf(value);
+  // The last prototype is that of all objects, in whichever realm.
+  while (
+    holder !== null &&
+    holder !== Object.prototype &&
+    Reflect.getPrototypeOf(holder) !== null
+  ) {
+    for (const [key, field] of Object.entries(Object.getOwnPropertyDescriptors(holder))) {
+      if ((field.enumerable === true || "get" in field) && !keys.includes(key)) keys.push(key);
+    }
+    holder = Reflect.getPrototypeOf(holder);
+  }
+  return keys;
+}
 
 /** Collects values for one batch. */
 export class Packer {
@@ -30,7 +48,7 @@ export class Packer {
 
   /**
    * Adds copies of `values`, or none of them if it throws. An instance of a class becomes a plain object
-   * with its own fields. A function or a symbol becomes an empty object, for the receiver's checks to
+   * with the fields of `keysOf`. A function or a symbol becomes an empty object, for the receiver's checks to
    * refuse. Throws `invalid_argument` for a circle, and passes on what a getter throws.
    */
   add(values: readonly unknown[]): void {
@@ -76,7 +94,7 @@ export class Packer {
     if (Array.isArray(value)) {
       items.push(null, tags.array, value.length);
       for (const item of value) this.#add(item, depth + 1);
-    } else if (value.constructor === Object) this.#fields(value, depth);
+    } else if (Reflect.getPrototypeOf(value) === Object.prototype) this.#fields(value, depth);
     else if (value instanceof Uint8Array) {
       items.push(null, tags.bytes, value.length);
       (this.#bytes ??= new Writer()).raw(value);
@@ -90,7 +108,7 @@ export class Packer {
   }
 
   #fields(value: object, depth: number): void {
-    const keys = Object.keys(value);
+    const keys = keysOf(value);
     const shape = this.#shapeOf(keys);
     if (shape >= 0) this.#items.push(null, tags.firstShape + shape);
     else {

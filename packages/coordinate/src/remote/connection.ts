@@ -10,6 +10,7 @@ import {
 } from "@quorate/store";
 import type { Aborter, ExitStage, PlatformSignal, StorePlatform } from "../front/platform.ts";
 import type { Link, Remote } from "../link/link.ts";
+import { silentSeconds } from "../link/watchdog.ts";
 import { RemoteFacts } from "./facts.ts";
 import { RemoteMember } from "./member.ts";
 import type { ApplicationProtocol, LifeProtocol, Outline } from "./protocol.ts";
@@ -26,6 +27,8 @@ export interface RunningMember {
   readonly stopped: PlatformSignal;
   /** Present if the member can still make calls while the process exits. */
   readonly onExit?: StorePlatform["onExit"];
+  /** The timeout of a call that names none, if the member's options set it. */
+  readonly callTimeoutMs?: number | undefined;
 }
 
 /** What the application's side of a link needs from its process. */
@@ -58,6 +61,8 @@ export class MemberConnection<Request> {
   #letProcessEnd: (() => void) | undefined;
   #lastHandle = 0;
   #workingCount = 0;
+  /** When the member last answered an exiting process. */
+  #heardAt = 0;
   #ending: Promise<void> | undefined;
 
   constructor(link: Link, ports: ConnectionPorts) {
@@ -140,18 +145,23 @@ export class MemberConnection<Request> {
     for (const call of this.#exitCalls[stage]) call();
     this.#remote.tell("exit", [stage]);
     this.#link.flush();
-    // A program can survive its `exit` event, and must then not go on using leases that are revoked.
-    if (stage === "leases") this.#ports.clock.defer(() => this.#onSurvived());
+    this.#heardAt = this.#ports.clock.now();
+    // A program can survive its `exit` event, and must then not use a member that has left.
+    this.#ports.clock.defer(() => this.#onSurvived());
   }
 
-  /** Whether the member has done its part of the current stage, or cannot be asked. Blocks to ask it. */
+  /** Whether the member has done its part of the current stage, has ended, or stays silent. Blocks to ask. */
   hasExited(): boolean {
+    const { clock, warn } = this.#ports;
     try {
       const { isDone, warnings } = this.#remote.ask("exitProgress", []);
-      for (const warning of warnings) this.#ports.warn(warning);
+      for (const warning of warnings) warn(warning);
+      this.#heardAt = clock.now();
       return isDone;
-    } catch {
-      return true;
+    } catch (error) {
+      return (
+        !hasCode(error, "deadline_exceeded") || clock.now() - this.#heardAt > 1000 * silentSeconds
+      );
     }
   }
 
@@ -169,6 +179,7 @@ export class MemberConnection<Request> {
         hold: () => {
           const release = this.#activities.hold("waiting");
           return () => {
+            // The status counts the watches.
             facts.forget();
             release();
           };
@@ -233,7 +244,7 @@ export class MemberConnection<Request> {
     try {
       await (this.#ending ?? this.#remote.call("close", [what]));
     } catch (error) {
-      // A member says that it has ended before it answers, so this one is silent, and is ended from here.
+      // A member sends `onEnded` before it answers. Without that, the call has failed by its silence.
       if (this.#ending === undefined) this.fail(expected(error));
       else if (!hasCode(error, "stopped")) throw error;
     } finally {
@@ -249,7 +260,10 @@ export class MemberConnection<Request> {
     return this.#ending;
   }
 
-  /** A member that `canPart` is asked for its last facts, and answers all earlier calls before that. */
+  /**
+   * Ends the link, and releases the member. With `canPart`, the member's thread still runs, and gets a last
+   * call first. Its answer has the final facts, and follows the answers to all calls that are under way.
+   */
   async #release(refusal: RaftError, canPart: boolean): Promise<void> {
     const parting = canPart ? this.#remote.call("part", []).catch(() => undefined) : undefined;
     this.#link.refuse(refusal);

@@ -1,8 +1,7 @@
 // What an application and its member of the store say to each other over a `Link`. Each method stands for
 // the call of the same name in `GuardedStore`, `StoreMember` or `Replica`, unless its comment says otherwise.
-import type { LogIndex, NodeId, RaftError } from "@quorate/core";
+import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import type {
-  AbortSignalLike,
   Answered,
   Applied,
   CallOptions,
@@ -39,6 +38,8 @@ import type {
   WatchRequest,
 } from "@quorate/store";
 import type { ExitStage } from "../front/platform.ts";
+import type { ServedCall } from "../link/link.ts";
+import { keysOf } from "../link/packing.ts";
 
 /** The options of any call. */
 export type AnyOptions = CallOptions &
@@ -49,41 +50,49 @@ export type AnyOptions = CallOptions &
 /** The options of a call without its signal, which the link carries. Undefined if there are none. */
 export type SentOptions = Omit<AnyOptions, "signal"> | undefined;
 
+/** The options that cross. It is a record, so that a new option does not compile until it is here. */
+const isSent: Readonly<Record<string, boolean>> = {
+  signal: false,
+  timeoutMs: true,
+  consistency: true,
+  stalenessMsMax: true,
+  atLeast: true,
+  idempotency: true,
+  isHeld: true,
+  granted: true,
+  keys: true,
+  ifIndex: true,
+} satisfies Record<keyof AnyOptions, boolean>;
+
 /** Returns the options to send. The object of a `Store` may have others, such as a lease. */
 export function sentOptions(options: AnyOptions): SentOptions {
-  const { timeoutMs, consistency, stalenessMsMax, atLeast, idempotency } = options;
-  const { isHeld, granted, keys, ifIndex } = options;
-  const isUsual =
-    stalenessMsMax === undefined &&
-    atLeast === undefined &&
-    idempotency === undefined &&
-    isHeld === undefined &&
-    granted === undefined &&
-    keys === undefined &&
-    ifIndex === undefined;
-  if (isUsual) {
-    return timeoutMs === undefined && consistency === undefined
-      ? undefined
-      : { timeoutMs, consistency };
+  let sent: Record<string, unknown> | undefined;
+  for (const name of keysOf(options)) {
+    const value: unknown = isSent[name] === true ? Reflect.get(options, name) : undefined;
+    if (value !== undefined) (sent ??= {})[name] = value;
   }
-  return {
-    timeoutMs,
-    consistency,
-    stalenessMsMax,
-    atLeast,
-    idempotency,
-    isHeld,
-    granted,
-    keys,
-    ifIndex,
-  };
+  return sent;
 }
 
 const noOptions = {};
 
 /** Returns the options with which to serve a call. */
-export function servedOptions(sent: SentOptions, signal: AbortSignalLike | undefined): AnyOptions {
+export function servedOptions(sent: SentOptions, { signal }: ServedCall): AnyOptions {
   return signal === undefined ? (sent ?? noOptions) : { signal, ...sent };
+}
+
+/**
+ * Returns the options with which to serve a write, whose time has run since the application made it.
+ * Throws `unavailable` if none is left: its caller may rely on a lease that lasts only so long.
+ */
+export function writeOptions(sent: SentOptions, call: ServedCall, defaultMs = 5000): AnyOptions {
+  const { timeoutMs = defaultMs } = sent ?? {};
+  // Writes share an entry, and its deadline, if their timeouts differ by no more than this.
+  if (call.ageMs <= timeoutMs / 100) return servedOptions(sent, call);
+  if (call.ageMs < timeoutMs) {
+    return servedOptions({ ...sent, timeoutMs: timeoutMs - call.ageMs }, call);
+  }
+  throw new RaftError("unavailable", `${timeoutMs} ms passed before the call could be handed over`);
 }
 
 /** The number by which the application refers to a watch, a scan or a view. The application chooses it. */
@@ -168,7 +177,7 @@ export interface MemberProtocol {
 export interface ReplicaProtocol {
   propose(originCount: number, command: Uint8Array | string, options: SentOptions): Applied;
   readKey(originCount: number, query: KvQuery, options: SentOptions): Answered<KvAnswer>;
-  snapshot(originCount: number, nothing: undefined, options: SentOptions): SnapshotTaken;
+  snapshot(originCount: number, options: SentOptions): SnapshotTaken;
   transferLeadership(originCount: number, to: NodeId | undefined, options: SentOptions): NodeId;
   changeMembers(originCount: number, wish: MemberWish, options: SentOptions): MembersView;
   /** A question. */
@@ -208,7 +217,7 @@ export interface ApplicationProtocol {
   onAdmin(admin: Admin): void;
   onEvent(event: ReplicaEvent): void;
   onWarning(warning: Error): void;
-  /** The replica has stopped, and calls fail with `error` from now on. */
+  /** The replica has stopped, so the application must end its leases. */
   onStopped(): void;
   /** The member has released all that it held. Calls to the store fail with `error`. */
   onEnded(error: RaftError): void;

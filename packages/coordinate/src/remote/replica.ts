@@ -71,7 +71,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     return this.#deps.remote.call(
       "snapshot",
-      [this.#originCount, undefined, checked(options)],
+      [this.#originCount, checked(options)],
       options.signal,
     );
   }

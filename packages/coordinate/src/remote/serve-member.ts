@@ -1,34 +1,28 @@
 import { none, RaftError } from "@quorate/core";
-import { type AbortSignalLike, lifeOf, type Replica } from "@quorate/runtime";
-import {
-  encodeStoreSnapshot,
-  glanceAt,
-  type KvAnswer,
-  type KvQuery,
-  type StoreMember,
-  untilBumped,
-} from "@quorate/store";
+import { lifeOf } from "@quorate/runtime";
+import { encodeStoreSnapshot, glanceAt, type StoreMember, untilBumped } from "@quorate/store";
 import type { Link } from "../link/link.ts";
+import type { RunningMember } from "./connection.ts";
 import {
-  type AnyOptions,
   type Facts,
   type FactsProtocol,
   type Handle,
   type MemberProtocol,
   type ReplicaProtocol,
-  type SentOptions,
   servedOptions,
+  writeOptions,
 } from "./protocol.ts";
 import { StoreServer } from "./serve-store.ts";
 
 /** Serves the calls and questions of a member's own application. Returns a function that gives all facts. */
-export function serveCalls(
-  link: Link,
-  member: StoreMember,
-  replica: Replica<KvQuery, KvAnswer>,
-): () => Facts {
+export function serveCalls(link: Link, running: RunningMember): () => Facts {
+  const { member, replica, callTimeoutMs } = running;
   const { machine } = member;
-  const store = new StoreServer(link, (who) => (who === undefined ? member : member.as(who)));
+  const store = new StoreServer(
+    link,
+    (who) => (who === undefined ? member : member.as(who)),
+    callTimeoutMs,
+  );
   const facts: FactsProtocol = {
     storeFacts: () => ({
       status: member.status(),
@@ -56,7 +50,7 @@ export function serveCalls(
   };
   link.serve<FactsProtocol>(facts);
   serveState(link, member);
-  serveReplica(link, replica);
+  serveReplica(link, running);
   return () => ({
     storeFacts: facts.storeFacts(),
     machineFacts: facts.machineFacts(),
@@ -73,12 +67,12 @@ function serveState(link: Link, member: StoreMember): void {
   /** The snapshots of views that are being copied. A view that is still awaited has none yet. */
   const views = new Map<Handle, Iterator<Uint8Array, undefined> | undefined>();
   link.serve<MemberProtocol>({
-    readAdmin: async ([sent], signal) => void (await member.readAdmin(servedOptions(sent, signal))),
-    glance: ([lease, sent], signal) => glanceAt(member, servedOptions(sent, signal), lease),
-    untilBumped: ([sent], signal) => untilBumped(member, servedOptions(sent, signal)),
-    view: async ([handle, sent], signal) => {
+    readAdmin: async ([sent], call) => void (await member.readAdmin(servedOptions(sent, call))),
+    glance: ([lease, sent], call) => glanceAt(member, servedOptions(sent, call), lease),
+    untilBumped: ([sent], call) => untilBumped(member, servedOptions(sent, call)),
+    view: async ([handle, sent], call) => {
       views.set(handle, undefined);
-      const view = await member.view(servedOptions(sent, signal));
+      const view = await member.view(servedOptions(sent, call));
       if (views.has(handle)) views.set(handle, encodeStoreSnapshot(view));
     },
     nextChunk: ([handle]) => views.get(handle)?.next().value,
@@ -89,31 +83,24 @@ function serveState(link: Link, member: StoreMember): void {
   });
 }
 
-function serveReplica(link: Link, replica: Replica<KvQuery, KvAnswer>): void {
+function serveReplica(link: Link, { replica, callTimeoutMs }: RunningMember): void {
   const life = lifeOf(replica);
-  const inGroup = (
-    originCount: number,
-    sent: SentOptions,
-    signal: AbortSignalLike | undefined,
-  ): AnyOptions => {
-    if (originCount === (life?.originCount ?? 1)) return servedOptions(sent, signal);
+  const inGroup = (originCount: number): RunningMember["replica"] => {
+    if (originCount === (life?.originCount ?? 1)) return replica;
     throw new RaftError("unavailable", "this instance has joined another group meanwhile");
   };
   link.serve<ReplicaProtocol>({
-    propose: ([count, command, sent], signal) =>
-      replica.propose(command, inGroup(count, sent, signal)),
-    readKey: ([count, query, sent], signal) => {
+    propose: ([count, command, sent], call) =>
+      inGroup(count).propose(command, writeOptions(sent, call, callTimeoutMs)),
+    readKey: ([count, query, sent], call) => {
       const fitsAnyGroup = (sent?.atLeast ?? none) === none;
-      return replica.read(
-        query,
-        fitsAnyGroup ? servedOptions(sent, signal) : inGroup(count, sent, signal),
-      );
+      return (fitsAnyGroup ? replica : inGroup(count)).read(query, servedOptions(sent, call));
     },
-    snapshot: ([count, , sent], signal) => replica.snapshot(inGroup(count, sent, signal)),
-    transferLeadership: ([count, to, sent], signal) =>
-      replica.transferLeadership(to, inGroup(count, sent, signal)),
-    changeMembers: ([count, wish, sent], signal) =>
-      replica.members.change(wish, inGroup(count, sent, signal)),
+    snapshot: ([count, sent], call) => inGroup(count).snapshot(servedOptions(sent, call)),
+    transferLeadership: ([count, to, sent], call) =>
+      inGroup(count).transferLeadership(to, servedOptions(sent, call)),
+    changeMembers: ([count, wish, sent], call) =>
+      inGroup(count).members.change(wish, servedOptions(sent, call)),
     planMembers: ([wish, ifIndex]) => replica.members.plan(wish, { ifIndex }),
     forgetLeader: () => replica.forgetLeader(),
   });

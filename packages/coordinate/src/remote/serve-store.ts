@@ -1,13 +1,21 @@
 import { RaftError } from "@quorate/core";
 import { type AbortSignalLike, StopSignal, whenAborted } from "@quorate/runtime";
-import type { Caller, GuardedStore, RawPage, RawWatch } from "@quorate/store";
+import type { Caller, GuardedStore, RawPage, RawWatch, Revision } from "@quorate/store";
 import type { Link } from "../link/link.ts";
-import { type Facts, type Handle, servedOptions, type StoreProtocol } from "./protocol.ts";
+import {
+  type Facts,
+  type Handle,
+  servedOptions,
+  type StoreProtocol,
+  writeOptions,
+} from "./protocol.ts";
 
 interface OpenWatch {
   /** Undefined while the watch is beginning. */
   watch: RawWatch | undefined;
   batchCount: number;
+  /** The `receivedCount` of the link when the last batch of changes was asked for. */
+  askedAt: number;
 }
 
 interface OpenScan {
@@ -18,48 +26,55 @@ interface OpenScan {
 
 /** Serves the calls of a store on a link, and keeps the watches and scans of the other side. */
 export class StoreServer {
+  readonly #link: Link;
   readonly #watches = new Map<Handle, OpenWatch>();
   readonly #scans = new Map<Handle, OpenScan>();
 
   /** `storeOf` returns the store with the permissions of a caller, or with all permissions. */
-  constructor(link: Link, storeOf: (who: Caller | undefined) => GuardedStore) {
+  constructor(
+    link: Link,
+    storeOf: (who: Caller | undefined) => GuardedStore,
+    callTimeoutMs?: number,
+  ) {
+    this.#link = link;
     link.serve<StoreProtocol>({
-      range: ([who, request, sent], signal) =>
-        storeOf(who).range(request, servedOptions(sent, signal)),
-      read: ([who, operation, sent], signal) =>
-        storeOf(who).read(operation, servedOptions(sent, signal)),
-      write: ([who, operation, sent], signal) =>
-        storeOf(who).write(operation, servedOptions(sent, signal)),
-      increment: ([who, increment, sent], signal) =>
-        storeOf(who).increment(increment, servedOptions(sent, signal)),
-      compact: ([who, revision, sent], signal) =>
-        storeOf(who).compact(revision, servedOptions(sent, signal)),
-      limitHistory: ([who, limits, sent], signal) =>
-        storeOf(who).limitHistory(limits, servedOptions(sent, signal)),
-      administer: ([who, change, sent], signal) =>
-        storeOf(who).administer(change, servedOptions(sent, signal)),
-      grant: ([who, { id, ttlMs }, sent], signal) =>
-        storeOf(who).grant(id, ttlMs, servedOptions(sent, signal)),
-      renew: ([who, id, sent], signal) => storeOf(who).renew(id, servedOptions(sent, signal)),
-      revoke: ([who, id, sent], signal) => storeOf(who).revoke(id, servedOptions(sent, signal)),
-      lease: ([who, id, sent], signal) => storeOf(who).lease(id, servedOptions(sent, signal)),
-      leases: ([who, { after, limit }, sent], signal) =>
-        storeOf(who).leases(after, limit, servedOptions(sent, signal)),
-      watch: ([who, { handle, request }, sent], signal) =>
-        this.#keep(handle, storeOf(who).watch(request, servedOptions(sent, signal))),
+      range: ([who, request, sent], call) => storeOf(who).range(request, servedOptions(sent, call)),
+      read: ([who, operation, sent], call) =>
+        storeOf(who).read(operation, servedOptions(sent, call)),
+      write: ([who, operation, sent], call) =>
+        storeOf(who).write(operation, writeOptions(sent, call, callTimeoutMs)),
+      increment: ([who, increment, sent], call) =>
+        storeOf(who).increment(increment, writeOptions(sent, call, callTimeoutMs)),
+      compact: ([who, revision, sent], call) =>
+        storeOf(who).compact(revision, writeOptions(sent, call, callTimeoutMs)),
+      limitHistory: ([who, limits, sent], call) =>
+        storeOf(who).limitHistory(limits, writeOptions(sent, call, callTimeoutMs)),
+      administer: ([who, change, sent], call) =>
+        storeOf(who).administer(change, writeOptions(sent, call, callTimeoutMs)),
+      grant: ([who, { id, ttlMs }, sent], call) =>
+        storeOf(who).grant(id, ttlMs, writeOptions(sent, call, callTimeoutMs)),
+      renew: ([who, id, sent], call) => storeOf(who).renew(id, servedOptions(sent, call)),
+      revoke: ([who, id, sent], call) =>
+        storeOf(who).revoke(id, writeOptions(sent, call, callTimeoutMs)),
+      lease: ([who, id, sent], call) => storeOf(who).lease(id, servedOptions(sent, call)),
+      leases: ([who, { after, limit }, sent], call) =>
+        storeOf(who).leases(after, limit, servedOptions(sent, call)),
+      watch: ([who, { handle, request }, sent], call) =>
+        this.#keep(handle, storeOf(who).watch(request, servedOptions(sent, call))),
       nextChanges: async ([handle]) => {
         const open = this.#watches.get(handle);
+        if (open !== undefined) open.askedAt = this.#link.receivedCount;
         const batch = await open?.watch?.next();
         if (open !== undefined) open.batchCount += 1;
         return batch;
       },
-      scan: ([who, { handle, request }, sent], signal) => {
+      scan: ([who, { handle, request }, sent], call) => {
         const stopping = new StopSignal();
-        const pages = storeOf(who).scan(request, servedOptions(sent, stopping));
+        const pages = storeOf(who).scan(request, { ...sent, signal: stopping });
         this.#scans.set(handle, { pages: pages[Symbol.asyncIterator](), stopping });
-        return this.#nextPage(handle, signal);
+        return this.#nextPage(handle, call.signal);
       },
-      nextPage: ([handle], signal) => this.#nextPage(handle, signal),
+      nextPage: ([handle], call) => this.#nextPage(handle, call.signal),
       drop: ([handle]) => {
         this.#watches.get(handle)?.watch?.close();
         this.#watches.delete(handle);
@@ -69,16 +84,17 @@ export class StoreServer {
   }
 
   watchRevisions(): Facts["watchRevisions"] {
-    return new Map(
-      Array.from(this.#watches, ([handle, { watch, batchCount }]) => [
-        handle,
-        [batchCount, watch?.revision ?? 0],
-      ]),
-    );
+    const revisions = new Map<Handle, readonly [number, Revision]>();
+    for (const [handle, { watch, batchCount, askedAt }] of this.#watches) {
+      // A call beside this question may have taken changes that are counted only after a promise job.
+      if (watch === undefined || askedAt === this.#link.receivedCount) continue;
+      revisions.set(handle, [batchCount, watch.revision]);
+    }
+    return revisions;
   }
 
   async #keep(handle: Handle, beginning: Promise<RawWatch>): Promise<number> {
-    const open: OpenWatch = { watch: undefined, batchCount: 0 };
+    const open: OpenWatch = { watch: undefined, batchCount: 0, askedAt: 0 };
     this.#watches.set(handle, open);
     open.watch = await beginning;
     if (!this.#watches.has(handle)) open.watch.close();

@@ -1,4 +1,4 @@
-import { asError, expected, RaftError } from "@quorate/core";
+import { asError, assert, expected, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   type Clock,
@@ -27,9 +27,6 @@ export interface MemberStart {
   /** Call this as soon as there is an instance, so that it can leave while it is still joining. */
   readonly onInstance: (instance: Departing) => void;
 }
-
-/** How many events and warnings may wait for an application that is blocked. Further ones are dropped. */
-const unreadCountMax = 10_000;
 
 /** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
 const lastCallsMs = 500;
@@ -66,7 +63,7 @@ export class MemberServer<Request> {
     this.#instance = new Promise((resolve) => (onInstance = resolve));
     link.beforeSend(() => this.#tellChanges());
     link.serve<LifeProtocol<Request>>({
-      open: async ([request], signal) => {
+      open: async ([request], { signal }) => {
         const offered = {
           signal,
           warn: (warning: unknown) => this.#warn(asError(warning)),
@@ -89,11 +86,12 @@ export class MemberServer<Request> {
           await this.#end();
         }
       },
-      // Calls that arrived with this one are refused within this turn.
-      part: () =>
-        new Promise((resolve) =>
-          clock.defer(() => this.#running && resolve(this.#running.facts())),
-        ),
+      part: async () => {
+        // The member refuses the earlier calls of this batch by promises, whose answers must leave first.
+        await new Promise<void>((resolve) => clock.defer(resolve));
+        assert(this.#running !== undefined, "only a member that has run says that it has ended");
+        return this.#running.facts();
+      },
       exit: ([stage]) => void this.#onExit(stage),
       exitProgress: () => ({
         isDone: (this.#exit?.stageCount ?? 0) === 0,
@@ -105,7 +103,7 @@ export class MemberServer<Request> {
   #serve(running: RunningMember): Facts {
     const { member, replica, stopped } = running;
     const life = lifeOf(replica);
-    const facts = serveCalls(this.#link, member, replica);
+    const facts = serveCalls(this.#link, running);
     this.#running = { ...running, life, facts };
     this.#memberCount = replica.members.list().members.length;
     member.onAdmin(() => this.#tellChanges());
@@ -133,16 +131,13 @@ export class MemberServer<Request> {
     }
     this.#tellChanges();
     const isFinal = event.kind === "failed" || event.kind === "removed";
-    if (isFinal || this.#link.pendingCount < unreadCountMax) {
-      this.#remote.call("onEvent", [event]).catch(expected);
-    }
+    if (isFinal) this.#remote.tell("onEvent", [event]);
+    else this.#remote.notify("onEvent", [event]);
   }
 
   #warn(warning: Error): void {
-    if (this.#exit !== undefined) this.#exit.warnings.push(warning);
-    else if (this.#link.pendingCount < unreadCountMax) {
-      this.#remote.call("onWarning", [warning]).catch(expected);
-    }
+    if (this.#exit === undefined) this.#remote.notify("onWarning", [warning]);
+    else this.#exit.warnings.push(warning);
   }
 
   /** Tells the application what has changed among the facts that it keeps. */
@@ -172,6 +167,7 @@ export class MemberServer<Request> {
   #end(): Promise<void> {
     const end = async (): Promise<void> => {
       await this.#running?.replica.close().catch(() => {});
+      // A call shows the error with which the member refuses all calls from now on.
       const refusal = await this.#running?.member.range({ key: "\0" }).catch(expected);
       const error =
         refusal instanceof RaftError ? refusal : new RaftError("closed", "the store is closed");
