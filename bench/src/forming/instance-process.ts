@@ -16,7 +16,8 @@ export interface Launch {
     readonly listPath: string;
     /**
      * Whether it is for many guests: it founds a group alone, keeps so little of the past that the limits
-     * are soon reached, and does without TLS, whose handshakes would take most of the time.
+     * are soon reached, and does without TLS, whose handshakes would take most of the time. Its member
+     * runs on the caller's thread, since the task `size` sees only the heap of that thread.
      */
     readonly isHost: boolean;
   };
@@ -116,6 +117,6 @@ function open(folder: string, listen: string | undefined): Promise<MemberStore> 
     listen,
     discover: async () => (await readFile(listPath, "utf8")).split("\n").filter(Boolean),
     onError: (error) => error.message.includes("has founded") || console.error(error.message),
-    ...(isHost ? { expect: 1, insecure: true, ...shortPast } : { secret }),
+    ...(isHost ? { expect: 1, insecure: true, thread: false, ...shortPast } : { secret }),
   });
 }
