@@ -1,7 +1,8 @@
 /** A measured figure, with its floor from the same run. */
 export interface Figure {
   /**
-   * Which of the five figures it belongs to, or whether it is a count, or a cost that changes with growth.
+   * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, or
+   * a comparison of the store's own thread with the caller's.
    */
   readonly group:
     | "elections"
@@ -10,7 +11,8 @@ export interface Figure {
     | "catch-up"
     | "messages"
     | "counts"
-    | "growth";
+    | "growth"
+    | "thread";
   /** What was measured, in which setting. */
   readonly name: string;
   readonly value: number;
@@ -23,6 +25,8 @@ export interface Figure {
   readonly floor?: Floor;
   /** The results of other systems for the same work in the same run. */
   readonly peers?: readonly PeerValue[];
+  /** What the figure must reach. */
+  readonly target?: Target;
   /** Whether more is better. In either case, a ratio of 1 is the floor. */
   readonly better: "less" | "more";
 }
@@ -31,6 +35,13 @@ export interface Figure {
 export interface Floor {
   readonly name: string;
   readonly value: number;
+}
+
+/** A limit on a figure itself, on its ratio to its first peer, or on what it adds to that peer. */
+export interface Target {
+  readonly of: "value" | "ratio" | "added";
+  /** An upper limit if less is better, and otherwise a lower one. */
+  readonly limit: number;
 }
 
 /** The result of another system, in the same unit. */
@@ -87,7 +98,8 @@ export function formatPeers(figures: readonly Figure[]): string {
   return formatTable(head, rows);
 }
 
-function rangeOf(spread: readonly [number, number] | undefined): string {
+/** The lowest and the highest of the rounds, as a cell of a table. */
+export function rangeOf(spread: readonly [number, number] | undefined): string {
   return spread === undefined ? "" : `${short(spread[0])}–${short(spread[1])}`;
 }
 

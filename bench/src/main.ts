@@ -28,13 +28,15 @@ import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
 import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
+import { fullThread, measureThread, quickThread, threadParts } from "./thread/measure-thread.ts";
+import { formatThread } from "./thread/table.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
 const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
                             [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
-                            [--minutes N] [--json FILE] [--dir DIR]
+                            [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -50,6 +52,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --jobs       2,000 jobs in a member and in a client: idle, and all due at once
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
   --forming    groups that form themselves: starting, leaving, deploys, 30 idle instances, 1,000 replaced ones
+  --thread     three instances whose members have threads of their own, beside three on the caller's thread
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
   --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
@@ -60,6 +63,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                the others first, and takes turns with them
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
+               with --thread: only these of ${threadParts.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
   --json FILE  where the figures go for machines (bench/results/latest.json)
@@ -95,11 +99,12 @@ interface Choice {
   readonly growth: boolean;
   readonly typed: boolean;
   readonly forming: boolean;
+  readonly thread: boolean;
   readonly skeleton: boolean;
   readonly http: boolean;
   readonly hosts: boolean;
   readonly spread: boolean;
-  /** The peers to measure. */
+  /** The peers to measure, or the parts of `thread`. */
   readonly only: readonly string[];
   /** How long memory is observed. */
   readonly minutes: number;
@@ -122,6 +127,7 @@ async function main(): Promise<void> {
       growth: { type: "boolean", default: false },
       typed: { type: "boolean", default: false },
       forming: { type: "boolean", default: false },
+      thread: { type: "boolean", default: false },
       skeleton: { type: "boolean", default: false },
       http: { type: "boolean", default: false },
       hosts: { type: "boolean", default: false },
@@ -149,7 +155,7 @@ async function main(): Promise<void> {
   }
   const parts = await measureChosen(values);
   const figures = parts.flatMap((part) => part.figures);
-  console.log(values.peers || values.etcd ? formatBeside(parts) : formatFigures(figures));
+  console.log(values.peers || values.etcd ? formatBeside(parts) : formatAlone(figures));
   const missing = parts.flatMap((part) => part.missing);
   for (const { name, reason } of missing) console.log(`missing: ${name}: ${reason}`);
   const path = values.json.at(-1) ?? "";
@@ -158,6 +164,16 @@ async function main(): Promise<void> {
   const { processor = "?", cores, node } = report.machine;
   console.log(`\n${processor}, ${cores} cores, Node.js ${node}`);
   console.log(`For machines: ${path}`);
+}
+
+/** A table for the figures that have floors, and one for those of the store's thread. */
+function formatAlone(figures: readonly Figure[]): string {
+  const ofThread = figures.filter(({ group }) => group === "thread");
+  const others = figures.filter(({ group }) => group !== "thread");
+  return [
+    ...(others.length > 0 ? [formatFigures(others)] : []),
+    ...(ofThread.length > 0 ? [formatThread(ofThread)] : []),
+  ].join("\n\n");
 }
 
 /** A table for each part, and one for the figures that also have a floor. */
@@ -189,20 +205,14 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 /** Decides what to measure: by default, the core, the whole product and the counts. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming, skeleton, http, spread } = values;
-  const isService = store || locks || jobs || forming || http;
+  const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
+  const isService = store || locks || jobs || forming || thread || http;
   const isAlone = counts || catchUp || growth || typed || skeleton || spread || isService;
   if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover, --server and --hosts alone");
   }
-  if (!values.peers && (server || values.only !== undefined)) {
-    throw new Error("--server and --only need --peers");
-  }
-  const only = values.only?.split(",") ?? peerWords;
-  const unknown = only.find((word) => !peerWords.includes(word));
-  if (unknown !== undefined) {
-    throw new Error(`--only takes some of ${peerWords.join(",")}, not "${unknown}"`);
-  }
+  if (server && !values.peers) throw new Error("--server needs --peers");
+  const only = onlyOf(values);
   const isAll = !(core || whole || failover || server || values.hosts || isAlone);
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${values.minutes}`);
@@ -216,6 +226,17 @@ function choiceOf(values: Values): Choice {
     counts: isAll || counts,
     minutes,
   };
+}
+
+/** The peers or the parts that `--only` names: by default, all. */
+function onlyOf({ only, peers, thread }: Values): readonly string[] {
+  const words = thread ? threadParts : peerWords;
+  if (only === undefined) return words;
+  if (!peers && !thread) throw new Error("--only needs --peers or --thread");
+  const chosen = only.split(",");
+  const unknown = chosen.find((word) => !words.includes(word));
+  if (unknown === undefined) return chosen;
+  throw new Error(`--only takes some of ${words.join(",")}, not "${unknown}"`);
 }
 
 /** Measures the five figures, each with its floor, and how they change as logs, groups and time grow. */
@@ -238,6 +259,7 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
     [choice.jobs, (dir) => measureJobs(dir, isQuick)],
     ...[1e3, 1e5, 1e6].map((count) => [choice.typed, () => measureTypedState(count)] as const),
     [choice.forming, (dir) => measureForming(dir, isQuick ? quickForming : fullForming)],
+    [choice.thread, (dir) => measureThread(dir, isQuick ? quickThread : fullThread, choice.only)],
     [choice.skeleton, (dir) => measureSkeleton(dir, isQuick)],
     [choice.http, (dir) => measureHttp(dir, isQuick)],
     [choice.hosts, async (dir) => (await measureHosts(dir, isQuick, { only: [], log })).figures],

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/app/testing";
+import { assert } from "@quorate/core";
 import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Launch, Said, Task } from "./instance-process.ts";
 
@@ -43,6 +44,15 @@ export class StoreProcess {
     return performance.now() - startMs;
   }
 
+  /** Has the process call `process.exit()`, and resolves with the milliseconds until it has ended. */
+  async exit(): Promise<number> {
+    const startMs = performance.now();
+    this.#child.send(["exit"]);
+    const { status } = await this.#child.exited;
+    assert(status === 0, "the process exits with status 0");
+    return performance.now() - startMs;
+  }
+
   async #answer(): Promise<readonly number[]> {
     type Answer = Extract<Said, { answer: unknown }>;
     return (await this.#child.nextMessage<Answer>((said) => "answer" in said, answerMsMax)).answer;
@@ -57,13 +67,22 @@ export class Fleet {
   readonly #secret = randomBytes(32).toString("base64url");
   readonly #processes: ProcessGroup;
   readonly #dir: string;
+  readonly #thread: boolean | undefined;
 
-  /** Calls `work` with a fleet below `parent`, and kills what is left of it afterwards. */
-  static async with<T>(parent: string, work: (fleet: Fleet) => Promise<T>): Promise<T> {
-    return ProcessGroup.with((processes) => work(new Fleet(processes, parent)));
+  /**
+   * Calls `work` with a fleet below `parent`, and kills what is left of it afterwards. `thread` is that
+   * option of every store.
+   */
+  static async with<T>(
+    parent: string,
+    work: (fleet: Fleet) => Promise<T>,
+    thread?: boolean,
+  ): Promise<T> {
+    return ProcessGroup.with((processes) => work(new Fleet(processes, parent, thread)));
   }
 
-  private constructor(processes: ProcessGroup, parent: string) {
+  private constructor(processes: ProcessGroup, parent: string, thread: boolean | undefined) {
+    this.#thread = thread;
     this.#processes = processes;
     this.#dir = processes.directory(parent);
   }
@@ -83,7 +102,10 @@ export class Fleet {
       const dataDir = mkdtempSync(join(this.#dir, "instance-"));
       const instance = new StoreProcess(
         this.#processes,
-        { dataDir, group: { listen, secret: this.#secret, listPath, isHost } },
+        {
+          dataDir,
+          group: { listen, secret: this.#secret, listPath, isHost, thread: this.#thread },
+        },
         (writeMs) => (this.longestWriteMs = Math.max(this.longestWriteMs, writeMs)),
       );
       this.#addresses.set(instance, listen);

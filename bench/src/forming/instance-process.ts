@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { writeHeapSnapshot } from "node:v8";
 import { type MemberStore, openStore } from "@quorate/app";
 import { assert } from "@quorate/core";
+import { type ThreadTask, threadTasks } from "../thread/tasks.ts";
 import { dataBytesIn } from "./heap.ts";
 
 /** The first message to a process. Without `group`, it opens a store of one. */
@@ -20,11 +21,13 @@ export interface Launch {
      * runs on the caller's thread, since the task `size` sees only the heap of that thread.
      */
     readonly isHost: boolean;
+    /** The option `thread` of a store that is not for guests. */
+    readonly thread: boolean | undefined;
   };
 }
 
 /** What a process can be asked to do. */
-export type Task = keyof typeof tasks;
+export type Task = keyof typeof tasks | ThreadTask;
 
 /** What it says: an answer, or at any time how long a write took, in milliseconds. */
 export type Said = { readonly answer: readonly number[] } | { readonly writeMs: number };
@@ -103,20 +106,21 @@ const tasks = {
   },
 };
 
+const allTasks = { ...tasks, ...threadTasks(store) };
 process.on("message", ([name, ...given]: [Task, ...number[]]) => {
-  void tasks[name](...given).then((answer) => say({ answer }));
+  void allTasks[name](...given).then((answer) => say({ answer }));
 });
 await store.put("ready", true);
 say({ answer: [] });
 
 function open(folder: string, listen: string | undefined): Promise<MemberStore> {
   if (group === undefined) return openStore({ dataDir: folder });
-  const { secret, listPath, isHost } = group;
+  const { secret, listPath, isHost, thread } = group;
   return openStore({
     dataDir: folder,
     listen,
     discover: async () => (await readFile(listPath, "utf8")).split("\n").filter(Boolean),
     onError: (error) => error.message.includes("has founded") || console.error(error.message),
-    ...(isHost ? { expect: 1, insecure: true, thread: false, ...shortPast } : { secret }),
+    ...(isHost ? { expect: 1, insecure: true, thread: false, ...shortPast } : { secret, thread }),
   });
 }
