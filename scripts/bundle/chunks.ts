@@ -1,9 +1,9 @@
-import type { CodeSplittingOptions } from "rolldown";
+import type { CodeSplittingGroup } from "rolldown";
 
 // Left alone, the bundler makes a file for each set of importers, and each file takes a block of a disk.
 
 /** Code that is mostly loaded together. */
-export const commonJsChunks: CodeSplittingOptions = chunksOf({
+export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
   errors: /packages\/(core\/src\/(errors|given|shown)|wire\/src\/shape)\./,
   core: /packages\/core\/src\//,
@@ -52,14 +52,14 @@ export const commonJsChunks: CodeSplittingOptions = chunksOf({
 });
 
 /** In the ES modules, each library stands apart, so that a bundler can leave it out as a whole. */
-export const moduleChunks: CodeSplittingOptions = chunksOf({
+export const moduleChunks: readonly CodeSplittingGroup[] = chunksOf({
   croner: /node_modules\/croner\//,
   protobuf: /node_modules\/@bufbuild\//,
   "prom-client": /node_modules\/prom-client\//,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */
-export const typeChunks: CodeSplittingOptions = chunksOf({
+export const typeChunks: readonly CodeSplittingGroup[] = chunksOf({
   "core.d": /packages\/core\/src\//,
   "runtime.d": /packages\/(wire|wal|runtime|forming)\/src\//,
   "client.d": /packages\/client\/src\/calls\/client\./,
@@ -68,10 +68,9 @@ export const typeChunks: CodeSplittingOptions = chunksOf({
 });
 
 /** Each chunk gets the modules whose paths match, and all that they import, unless one above has them. */
-function chunksOf(patterns: Readonly<Record<string, RegExp>>): CodeSplittingOptions {
-  const groups = Object.entries(patterns).map(([name, pattern]) => ({
+function chunksOf(patterns: Readonly<Record<string, RegExp>>): readonly CodeSplittingGroup[] {
+  return Object.entries(patterns).map(([name, pattern]) => ({
     name,
     test: (id: string) => pattern.test(id.replaceAll("\\", "/")),
   }));
-  return { groups };
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress } from "node:zlib";
-import type { BuildOptions, Plugin } from "rolldown";
+import type { BuildOptions, CodeSplittingGroup, Plugin } from "rolldown";
 import { licensePlugin } from "rolldown-license-plugin";
 import { bundle } from "./bundler.ts";
 import { inAscii } from "./compact.ts";
@@ -10,7 +10,7 @@ import type { Library } from "./notices.ts";
 import { type BuiltPage, builtPage } from "./page.ts";
 import { workers } from "./subpaths.ts";
 
-// The library reads no file of its package: an application that is bundled takes only modules along.
+// The library depends on no file but its modules: an application that is bundled takes only those along.
 
 /** A module that finds its text in the repository, and holds it in the bundle. */
 export interface Embedded {
@@ -19,6 +19,8 @@ export interface Embedded {
   /** The name of its one export. */
   readonly name: string;
   readonly text: string;
+  /** For a large text, the name of its own two files in the bundle, without an extension. */
+  readonly stem?: string;
   readonly libraries: readonly Library[];
 }
 
@@ -32,10 +34,67 @@ export function embed(texts: readonly Embedded[]): Plugin {
   return {
     name: "embed",
     load(id) {
-      const found = texts.find(({ path }) => id.replaceAll("\\", "/").endsWith(path));
-      return found && `export const ${found.name} = ${JSON.stringify(found.text)};`;
+      const found = texts.find((each) => isModuleOf(each, id));
+      return found && moduleOf(found);
     },
   };
+}
+
+/** The groups that give each large text a chunk of its own, even where it is imported at once. */
+export function textChunks(texts: readonly Embedded[]): CodeSplittingGroup[] {
+  return texts.flatMap((text) =>
+    text.stem === undefined ? [] : { name: text.stem, test: (id: string) => isModuleOf(text, id) },
+  );
+}
+
+/** Writes the chunks of large texts so that the package has each text once, in the ES module. */
+export function sharedTexts(texts: readonly Embedded[]): Plugin {
+  return {
+    name: "shared-texts",
+    generateBundle(_, files) {
+      for (const text of texts) {
+        if (text.stem === undefined) continue;
+        const [module, commonJs] = [files[`${text.stem}.js`], files[`${text.stem}.cjs`]];
+        const chunk = module ?? commonJs;
+        if (chunk?.type !== "chunk" || chunk.exports.join() !== text.name) {
+          throw new Error(`${text.name} must be alone in a chunk called ${text.stem}`);
+        }
+        chunk.code = chunk === module ? moduleOf(text) : readerOf(text.name, text.stem);
+      }
+    },
+  };
+}
+
+/** Whether `id` is the path of the module whose place the text takes. */
+export function isModuleOf({ path }: Embedded, id: string): boolean {
+  return id.replaceAll("\\", "/").endsWith(path);
+}
+
+function moduleOf({ name, text }: Embedded): string {
+  return `export const ${name} = ${JSON.stringify(text)};\n`;
+}
+
+/**
+ * The CommonJS module of a large text. Jest cannot require an ES module, and Rollup cannot import any other
+ * kind, so this reads the ES module as a file. Where a bundler has moved the code, there is no such file,
+ * but the bundler has followed the `require`. Deno would ask for a permission to read, and not to require.
+ */
+function readerOf(name: string, stem: string): string {
+  const head = `export const ${name} = `;
+  return `"use strict";
+function read() {
+  if ("Deno" in globalThis) return undefined;
+  try {
+    const fs = globalThis.process.getBuiltinModule?.("node:fs") ?? require("node:fs");
+    const code = fs.readFileSync(__dirname + "/${stem}.js", "utf8");
+    return code.startsWith("${head}") ? JSON.parse(code.slice(${head.length}, -2)) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+const ${name} = read() ?? require("./${stem}.js").${name};
+module.exports = { ${name} };
+`;
 }
 
 /** The dashboard, with the simulator for its worker. */
@@ -54,6 +113,7 @@ async function packedPage(): Promise<Embedded> {
   return {
     path: "packages/server/src/packed-page.ts",
     name: "packedPage",
+    stem: "packed-page",
     text: packed.toString("base64"),
     libraries: [...page.libraries, ...worker.libraries],
   };
@@ -73,8 +133,8 @@ async function passwordProgram(): Promise<Embedded> {
 }
 
 /**
- * The program of the store's thread, which unpacks itself. The package has it twice, and an application's
- * heap once, so it is worth the few milliseconds. Its functions keep their names for stack traces.
+ * The program of the store's thread, which unpacks itself. It takes room in the package and on an
+ * application's heap, so that is worth the few milliseconds. Its functions keep their names for stack traces.
  */
 async function storeProgram(): Promise<Embedded> {
   const { files, libraries } = await program(
@@ -85,10 +145,12 @@ async function storeProgram(): Promise<Embedded> {
   if (others.length > 0) throw new Error("the program of the store's thread must be one file");
   const packed = (await promisify(brotliCompress)(inAscii(code))).toString("base64");
   const unpacked = `require("node:zlib").brotliDecompressSync(Buffer.from("${packed}", "base64")).toString()`;
+  const rest = '["require"], { filename: "quorate-store-thread" }';
   return {
     path: "packages/app/src/thread/program.ts",
     name: "storeProgram",
-    text: `new Function("require", ${unpacked})(require);`,
+    stem: "store-program",
+    text: `require("node:vm").compileFunction(${unpacked}, ${rest})(require);`,
     libraries,
   };
 }

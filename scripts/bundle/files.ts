@@ -11,7 +11,14 @@ import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
 import { inAscii, minified, withoutBlanks } from "./compact.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
-import { builtTexts, embed, type Embedded } from "./embedded.ts";
+import {
+  builtTexts,
+  embed,
+  type Embedded,
+  isModuleOf,
+  sharedTexts,
+  textChunks,
+} from "./embedded.ts";
 import { asInFirstRelease } from "./first-release.ts";
 import { noticesOf, withNotices } from "./notices.ts";
 import { withPureDeclarations, withStaticImports } from "./shakeable.ts";
@@ -44,13 +51,14 @@ function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       compact(),
       withoutFacades(),
       toCommonJs(),
+      sharedTexts(texts),
     ],
     output: {
       comments: false,
       minifyInternalExports: false,
       entryFileNames: "[name].cjs",
-      chunkFileNames: (chunk) => `${chunkName(chunk)}.cjs`,
-      codeSplitting: commonJsChunks,
+      chunkFileNames: (chunk) => `${chunkName(chunk, texts)}.cjs`,
+      codeSplitting: { groups: [...commonJsChunks] },
     },
   });
 }
@@ -66,6 +74,7 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       esmExternalRequirePlugin({ external: [...builtinModules] }),
       compact(),
       shakeable(),
+      sharedTexts(texts),
     ],
     output: {
       comments: false,
@@ -73,8 +82,8 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       // It would turn an unused declaration into a statement, which cannot be marked as pure.
       minify: false,
       entryFileNames: "[name].js",
-      chunkFileNames: (chunk) => `${chunkName(chunk)}.js`,
-      codeSplitting: moduleChunks,
+      chunkFileNames: (chunk) => `${chunkName(chunk, texts)}.js`,
+      codeSplitting: { groups: [...textChunks(texts), ...moduleChunks] },
     },
   });
 }
@@ -113,9 +122,9 @@ function withoutUnused(): Plugin {
 }
 
 /** A chunk with most of a package would be called after its folder, `src`. */
-function chunkName({ name, moduleIds }: PreRenderedChunk): string {
-  if (name === "packed-page") return "[name]";
-  if (name === "program") return "store-program";
+function chunkName({ name, moduleIds }: PreRenderedChunk, texts: readonly Embedded[]): string {
+  const stem = texts.find((text) => moduleIds.some((id) => isModuleOf(text, id)))?.stem;
+  if (stem !== undefined) return stem;
   const [, owner] = /(\w+)[\\/]src[\\/](?!.*packages)/.exec(moduleIds.at(-1) ?? "") ?? [];
   return `${name === "src" ? (owner ?? name) : name}-[hash]`;
 }
@@ -222,7 +231,7 @@ function declarations(): Promise<readonly BuiltFile[]> {
       minifyInternalExports: false,
       entryFileNames: "[name].cjs",
       chunkFileNames: "[name]-[hash].cjs",
-      codeSplitting: typeChunks,
+      codeSplitting: { groups: [...typeChunks] },
     },
   });
 }

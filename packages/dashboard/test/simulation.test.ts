@@ -184,7 +184,7 @@ function mutatedPackage(): string {
   const core = readdirSync(dist).find((name) => /^core-.*\.cjs$/.test(name)) ?? "";
   rewrite(join(dist, core), withBug);
   // The page's worker has a copy of the core.
-  rewrite(join(dist, "packed-page.cjs"), (code) =>
+  rewrite(join(dist, "packed-page.js"), (code) =>
     code.replace(/[\w+/=]{1000,}/, (packed) => {
       const json = withBug(brotliDecompressSync(Buffer.from(packed, "base64")).toString());
       const params = { [constants.BROTLI_PARAM_QUALITY]: 1 };
