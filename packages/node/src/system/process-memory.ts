@@ -124,7 +124,7 @@ function outerGroupLimits(read: (path: string) => string): readonly number[] {
  * The limits of `ulimit`, which count memory that is reserved, used or not: what remains is for memory that
  * is used.
  */
-function resourceLimits(read: (path: string) => string): readonly number[] {
+export function resourceLimits(read: (path: string) => string): readonly number[] {
   const [limits, status] = [read("/proc/self/limits"), read("/proc/self/status")];
   const kibibytes = (name: string): number =>
     Number(new RegExp(`^${name}:\\s*(\\d+) kB$`, "m").exec(status)?.[1]);

@@ -6,6 +6,7 @@ import { GuestClock } from "../system/clock.ts";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { awaitReply, type ReplyWay } from "./replies.ts";
+import { lackOfRoom } from "./room.ts";
 import { threadSettings } from "./settings.ts";
 
 /** How long a thread may take to start, in milliseconds. It usually takes less than a hundred. */
@@ -53,6 +54,8 @@ export class LinkedThread {
 
   /** Starts a thread that evaluates `program`. Rejects with the reason if none can run here. */
   static async start(program: string, signal: AbortSignalLike | undefined): Promise<LinkedThread> {
+    const lack = lackOfRoom();
+    if (lack !== undefined) throw new Error(lack);
     const thread = new LinkedThread(program);
     try {
       const scope = new Scope(new UnfakedClock(), signal, startMsMax);
