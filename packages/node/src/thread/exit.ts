@@ -3,6 +3,8 @@ import { performance } from "node:perf_hooks";
 import type { ExitStage, MemberConnection } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { formingTimes } from "@quorate/forming";
+import { isDeno } from "../system/host.ts";
+import { watchDenoEnds } from "./deno-exit.ts";
 
 /** The connection to a member on another thread. Copies of other versions call these methods too. */
 type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited">;
@@ -19,6 +21,8 @@ const shared = processWide("exiting", () => ({
   onExit,
   atLast,
   onNewListener,
+  hasExitBegun: false,
+  unwatchDeno: (): void => {},
 }));
 
 /**
@@ -30,6 +34,8 @@ export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void
     process.prependListener("exit", shared.onExit);
     process.on("exit", shared.atLast);
     process.on("newListener", shared.onNewListener);
+    shared.hasExitBegun = false;
+    if (isDeno()) shared.unwatchDeno = watchDenoEnds({ onFatal, onUnload });
   }
   shared.members.add(member);
   return {
@@ -38,6 +44,7 @@ export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void
       process.off("newListener", shared.onNewListener);
       process.off("exit", shared.onExit);
       process.off("exit", shared.atLast);
+      shared.unwatchDeno();
     },
     giveUp: () => runStage("leases", [member]),
   };
@@ -45,7 +52,17 @@ export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void
 
 /** This listener comes first, since any other may end the process at once. */
 function onExit(): void {
+  shared.hasExitBegun = true;
   runStage("work", [...shared.members]);
+}
+
+function onFatal(): void {
+  onUnload();
+  runStage("leases", [...shared.members]);
+}
+
+function onUnload(): void {
+  if (!shared.hasExitBegun) onExit();
 }
 
 /** A later listener of the application could still rely on a lock. The leases then expire instead. */
