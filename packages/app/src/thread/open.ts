@@ -55,7 +55,7 @@ export async function runOnThread(
   let thread: LinkedThread;
   try {
     const { storeProgram } = await import("./program.ts");
-    thread = await LinkedThread.start(storeProgram, signal);
+    thread = await LinkedThread.start(storeProgram, ports.platform.clock, signal);
   } catch (error) {
     await claimed?.release();
     if (hasCode(error, "aborted")) checkWanted(signal);

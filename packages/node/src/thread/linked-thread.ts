@@ -1,8 +1,7 @@
 import { MessageChannel, Worker } from "node:worker_threads";
 import { type Batch, Link } from "@quorate/coordinate";
 import { asError, messageOf, RaftError } from "@quorate/core";
-import { type AbortSignalLike, Scope } from "@quorate/runtime";
-import { GuestClock } from "../system/clock.ts";
+import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { awaitReply, type ReplyWay } from "./replies.ts";
@@ -20,7 +19,7 @@ export class LinkedThread {
   readonly #worker: Worker;
   readonly #started: Promise<void>;
 
-  private constructor(program: string) {
+  private constructor(program: string, clock: Clock) {
     const count = new Int32Array(new SharedArrayBuffer(4));
     const { port1, port2 } = new MessageChannel();
     const replies: ReplyWay = { port: port1, count };
@@ -38,7 +37,7 @@ export class LinkedThread {
         send: (batch) => worker.postMessage(batch),
         awaitReply: (timeoutMs) => awaitReply(replies, timeoutMs),
       },
-      new GuestClock(),
+      clock,
     );
     worker.on("message", (batch: Batch) => this.link.receive(batch));
     this.#started = new Promise((resolve) => worker.once("message", () => resolve()));
@@ -52,11 +51,18 @@ export class LinkedThread {
     });
   }
 
-  /** Starts a thread that evaluates `program`. Rejects with the reason if none can run here. */
-  static async start(program: string, signal: AbortSignalLike | undefined): Promise<LinkedThread> {
+  /**
+   * Starts a thread that evaluates `program`. This side of its link runs on `clock`. Rejects with the reason
+   * if no thread can run here.
+   */
+  static async start(
+    program: string,
+    clock: Clock,
+    signal: AbortSignalLike | undefined,
+  ): Promise<LinkedThread> {
     const lack = lackOfRoom();
     if (lack !== undefined) throw new Error(lack);
-    const thread = new LinkedThread(program);
+    const thread = new LinkedThread(program, clock);
     try {
       const scope = new Scope(new UnfakedClock(), signal, startMsMax);
       const death = await scope.wait(
