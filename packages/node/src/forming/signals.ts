@@ -4,6 +4,7 @@ import { isMainThread } from "node:worker_threads";
 import { processWide } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
+import { isDeno } from "../system/host.ts";
 
 /** What the signal handlers need from an instance. None of its methods rejects. */
 export interface Leaver {
@@ -68,8 +69,15 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
   const isFatal = process.pid !== 1 && process.listenerCount(signal) === 0;
   if (isFatal) for (const leaver of shared.leavers) leaver.giveUp?.();
   process.kill(process.pid, signal);
+  if (isFatal && isDeno()) awaitDeath();
   // The first process of a container survives a signal for which it has no handler.
   if (process.pid === 1) setTimeout(() => process.exit(128 + constants.signals[signal]), 100);
+}
+
+/** In Deno, another thread carries out a signal. This one must run nothing meanwhile: its locks are gone. */
+function awaitDeath(): void {
+  if (typeof SharedArrayBuffer !== "function") return;
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, graceMs);
 }
 
 function finishAll(): Promise<unknown> {
@@ -94,8 +102,10 @@ function finishBeforeExit(): void {
  */
 function onDisconnect(): void {
   const ownCount = cluster.worker?.listenerCount("disconnect") ?? 0;
-  if (ownCount + process.listenerCount("disconnect") > 1) drain();
-  else for (const leaver of shared.leavers) void leaver.close();
+  if (ownCount + process.listenerCount("disconnect") > 1) return drain();
+  // A worker that did not expect this exits right after the event, and only an open instance can then free
+  // its locks. PM2 ends a worker in that way after an uncaught exception.
+  for (const leaver of shared.leavers) void Promise.resolve().then(() => leaver.close());
 }
 
 /**
