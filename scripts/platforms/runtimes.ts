@@ -10,8 +10,8 @@ export interface Runtime {
   program(): Promise<string>;
   /** What comes between the program and a file that it shall run. */
   readonly words: readonly string[];
-  /** The word that passes `flag` on to V8; undefined if it has another engine. */
-  readonly v8Flag: ((flag: string) => string) | undefined;
+  /** The words that pass `flags` on to V8; undefined if it has another engine. */
+  readonly v8Words: ((flags: readonly string[]) => readonly string[]) | undefined;
 }
 
 const { platform, arch } = process;
@@ -22,7 +22,7 @@ export const ownRuntime: Runtime = {
   name: "node",
   program: () => Promise.resolve(process.execPath),
   words: [],
-  v8Flag: (flag) => flag,
+  v8Words: (flags) => flags,
 };
 
 /** It also stalls disks for the others. */
@@ -30,7 +30,7 @@ export const bun: Runtime = {
   name: "bun",
   program: installed(`@oven/bun-${platform}-${arch.replace("arm", "aarch")}`, "1.4.5", "bin/bun"),
   words: ["--no-install"],
-  v8Flag: undefined,
+  v8Words: undefined,
 };
 
 const deno: Runtime = {
@@ -41,7 +41,7 @@ const deno: Runtime = {
     "deno",
   ),
   words: ["run", "--allow-all"],
-  v8Flag: (flag) => `--v8-flags=${flag}`,
+  v8Words: (flags) => [`--v8-flags=${flags.join()}`],
 };
 
 /** All that are supported; of Node.js, the oldest release and every even major. */

@@ -19,13 +19,14 @@ import {
 import { root } from "../tree.ts";
 import { linesInBrowser } from "./browser.ts";
 import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
-import { tryBundlers } from "./tools/bundlers.ts";
+import { tryBundledThreads, tryBundlers } from "./tools/bundlers.ts";
 import { tryNest } from "./tools/nest.ts";
 import { tryNextBuild, tryNextDev } from "./tools/next.ts";
-import { anywhere, trials } from "./trials.ts";
+import { tryPm2, tryVitestAndTsx } from "./tools/runners.ts";
+import { anywhere, threadTrials, type Trial, trials } from "./trials.ts";
 
 const here = join(root, "scripts/platforms");
-const timeoutMs = 180_000;
+const timeoutMs = 300_000;
 
 /** Webpack and Rollup take seconds for each program. */
 const sampleOfLimits = sizeLimits.filter(({ specifier }) => /^quorate(\/core)?$/.test(specifier));
@@ -64,6 +65,14 @@ export const morePlatforms: readonly Stage[] = [
   tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
   tool("every-size", (folder) => tryBundlers(folder, sizeLimits)),
   tool("jest-29", (folder) => tryNest(folder, "jest@29.7.0")),
+  tool("bundled-threads", tryBundledThreads),
+  tool("vitest-and-tsx", tryVitestAndTsx),
+  tool("pm2", tryPm2),
+  ...runtimes.map((runtime) =>
+    stage(`thread-in-${runtime.name}`, packed, (folder) =>
+      tryRuntime(runtime, folder, threadTrials),
+    ),
+  ),
 ];
 
 /** Runs `stages` side by side; more than there are processors, since they often wait. */
@@ -117,15 +126,19 @@ async function addPrograms(folder: string): Promise<void> {
   });
 }
 
-async function tryRuntime(runtime: Runtime, folder: string): Promise<Verdict> {
+async function tryRuntime(
+  runtime: Runtime,
+  folder: string,
+  wanted: readonly Trial[] = trials,
+): Promise<Verdict> {
   await addPrograms(folder);
   const program = await runtime.program();
-  const fitting = trials.filter(
-    ({ v8Flag }) => v8Flag === undefined || runtime.v8Flag !== undefined,
+  const fitting = wanted.filter(
+    ({ v8Flags }) => v8Flags === undefined || runtime.v8Words !== undefined,
   );
   const [failures, details]: [string[], string[]] = [[], []];
-  for (const { file, line, v8Flag, stallsDisk } of fitting) {
-    const flags = v8Flag === undefined ? [] : [runtime.v8Flag?.(v8Flag) ?? v8Flag];
+  for (const { file, line, v8Flags, stallsDisk } of fitting) {
+    const flags = v8Flags === undefined ? [] : (runtime.v8Words?.(v8Flags) ?? []);
     const start = [program, ...runtime.words, ...flags];
     const around = stallsDisk ? [await bun.program(), join(here, "stall-disk.mjs")] : [];
     const [command = "", ...words] = [...around, ...start, file, ...start];

@@ -2,8 +2,8 @@
 export interface Trial {
   readonly file: string;
   readonly line: string;
-  /** A flag of V8 to run it with. Then it is not run on other engines. */
-  readonly v8Flag?: string;
+  /** Flags of V8 to run it with. Then it is not run on other engines. */
+  readonly v8Flags?: readonly string[];
   /** Whether it runs under `stall-disk.mjs`, which needs Linux. */
   readonly stallsDisk?: true;
 }
@@ -23,7 +23,17 @@ export const trials: readonly Trial[] = [
   { file: "etcd.mjs", line: "gRPC 0, value 1, user 200, cut off" },
   { file: "crash.mjs", line: "locked, then kept, and its lock is free" },
   { file: "instances.mjs", line: "formed, refused unauthenticated, ended by SIGTERM SIGTERM" },
+  { file: "ends.mjs", line: "left at each end" },
   { file: "idle.mjs", line: "idle, with a steady limit" },
-  { file: "small-heap.mjs", line: "busy twice, and alive", v8Flag: "--max-old-space-size=48" },
+  { file: "small-heap.mjs", line: "busy thrice, and alive", v8Flags: ["--max-old-space-size=48"] },
   { file: "stalled.mjs", line: "heard 5 heartbeats, then written", stallsDisk: true },
+];
+
+/** More about the store's thread, for which `npm run test:all` has no time. */
+export const threadTrials: readonly Trial[] = [
+  { file: "starts.mjs", line: "a thread at each start" },
+  { file: "confined.mjs", line: "warned once, and confined" },
+  ...[["--max-old-space-size=48", "--max-semi-space-size=1"], ["--max-heap-size=64"]].map(
+    (v8Flags) => ({ file: "thread-heap.mjs", line: "busy, and alive", v8Flags }),
+  ),
 ];

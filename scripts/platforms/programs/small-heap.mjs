@@ -1,4 +1,4 @@
-// With an old generation of 48 MiB, a state machine and a store fill up, answer `busy`, and go on.
+// With an old generation of 48 MiB, a state machine and a store on either thread fill up, answer `busy`, and go on.
 // oxlint-disable typescript/no-deprecated -- nothing else shows the size of the heap
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -20,13 +20,15 @@ async function fill(count, write) {
   return number;
 }
 
-async function fillStore() {
-  const store = await openStore(options());
+async function fillStore(thread) {
+  const warnings = [];
+  const store = await openStore({ ...options(), thread, onError: (error) => warnings.push(error) });
   const key = (number) => String(number).padEnd(1000, "k");
   assert.ok((await fill(200, (number) => store.put(key(number), "v"))) > 4000);
   assert.equal((await store.get(key(0))).value, "v");
   await store.delete(key(0));
   await store.close();
+  assert.doesNotMatch(warnings.join(), /application's thread/);
 }
 
 async function fillState() {
@@ -74,5 +76,6 @@ if (process.versions.deno === undefined) {
   assert.ok(printed(own, []) <= printed(whole, []) - youngBytes);
 }
 await fillState();
-await fillStore();
-console.log("busy twice, and alive");
+await fillStore(false);
+await fillStore(true);
+console.log("busy thrice, and alive");

@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { programOf, type SizeLimit } from "../../install/sizes.ts";
 import { addPackages } from "./packages.ts";
 import { node, programs } from "./project.ts";
+import { addWitness, witness } from "./witness.ts";
 
 const bundlers = [
   "esbuild@0.28.2",
@@ -44,15 +45,35 @@ export async function tryBundlers(folder: string, limits: readonly SizeLimit[]):
   }
 }
 
+/** Bundles application.mjs in `folder` in every form, and has each witnessed where nothing is installed. */
+export async function tryBundledThreads(folder: string): Promise<void> {
+  await addPackages(folder, bundlers);
+  addWitness(folder);
+  copyFileSync(join(programs, "bundle-forms.mjs"), join(folder, "bundle-forms.mjs"));
+  const alone = mkdtempSync(`${folder}alone`);
+  try {
+    assert.equal(await node(folder, "bundle-forms.mjs", alone), "", "a bundler warns");
+    const files = scriptsIn(alone);
+    assert.equal(files.length, 14);
+    for (const ending of [".cjs", ".mjs"]) {
+      const some = files.filter((file) => file.endsWith(ending));
+      await witness(
+        folder,
+        some.map((file) => ({ args: [file], folder: alone, end: "exit", isPlain: true })),
+      );
+    }
+  } finally {
+    rmSync(alone, { recursive: true, force: true });
+  }
+}
+
 async function checkApplication(folder: string): Promise<void> {
   const files = scriptsIn(folder);
   assert.deepEqual(files, ["esbuild.cjs", "esbuild.mjs", "rollup.mjs", "webpack.cjs"]);
   for (const file of files) {
-    assert.match(
-      await node(folder, file),
-      /^ran, page 200, worker 200, user 200, client 1$/m,
-      file,
-    );
+    const printed = await node(folder, file);
+    assert.match(printed, /^ran, page 200, worker 200, user 200, client 1$/m, file);
+    assert.doesNotMatch(printed, /application's thread/, file);
   }
 }
 

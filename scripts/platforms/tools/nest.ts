@@ -5,6 +5,7 @@ import { specifierOf, subpaths } from "../../bundle/subpaths.ts";
 import { addPackages } from "./packages.ts";
 import { copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
+import { addWitness, printedBy, witness } from "./witness.ts";
 
 const runner = "node_modules/jest/bin/jest.js";
 
@@ -27,6 +28,13 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
   copyFileSync(join(programs, "any-timers.cjs"), join(plain, "any-timers.cjs"));
   const flags = ["--runInBand", "--no-cache", "--testTimeout=300000"];
   assert.match(await node(plain, `../${runner}`, "jest.test.js", ...flags), /^Tests: +4 passed/m);
+
+  addWitness(folder);
+  const config = JSON.stringify({ testRegex: "threaded.jest.cjs", transform: {} });
+  const args = [runner, "--config", config, ...flags];
+  const [threaded] = await witness(folder, [{ args, end: "close" }]);
+  assert.match(threaded?.stderr ?? "", /^Tests: +4 passed, 4 total/m);
+  assert.doesNotMatch(printedBy(threaded), /application's thread|did not exit/);
 
   // Projects that were made before NestJS 11 resolve modules in a way that knows no `exports`.
   const all = subpaths.map((each, at) => `export * as part${at} from "${specifierOf(each)}";\n`);

@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { addPackages } from "./packages.ts";
 import { type App, copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
+import { addWitness, witness } from "./witness.ts";
 
 /** How examples/next is run. */
 export interface NextSetting {
@@ -23,6 +24,7 @@ export interface NextSetting {
 
 const next = "node_modules/next/dist/bin/next";
 const loopback = ["--hostname", "127.0.0.1"];
+const route = "/witnessed";
 
 /** Runs the example in `folder` with `next dev`, and edits it meanwhile. */
 export async function tryNextDev(
@@ -59,6 +61,7 @@ export async function tryNextDev(
     checkOutput(app);
     await app.stop();
   });
+  await witness(folder, [{ args: [next, "dev", ...loopback, ...flags], end: "exit", route }]);
 }
 
 /** Tests and builds the example in `folder`. Runs it with `next start`, and as a standalone server. */
@@ -90,6 +93,17 @@ export async function tryNextBuild(
       });
       checkOutput(first);
     });
+    const server = {
+      folder: join(alone, "app"),
+      args: ["server.js"],
+      env: { HOSTNAME: "127.0.0.1" },
+      route,
+    };
+    const [exited] = await witness(folder, [
+      { ...server, end: "exit" },
+      { ...server, end: "wait", signal: "SIGTERM" },
+    ]);
+    assert.equal(exited?.status, 7);
   } finally {
     rmSync(alone, { recursive: true, force: true });
   }
@@ -101,6 +115,11 @@ async function prepare(folder: string, version: string | undefined): Promise<voi
   const others = packages.filter((each) => each !== own);
   await Promise.all([addPackages(folder, [version ?? own]), addPackages(folder, others)]);
   cpSync(join(programs, "next"), join(folder, "app"), { recursive: true });
+  addWitness(folder);
+  writeFileSync(
+    join(folder, "witnessed.d.cts"),
+    "export default function (open: unknown): unknown;\n",
+  );
 }
 
 async function checkAll(app: App): Promise<void> {

@@ -1,0 +1,1 @@
+require("./threaded.cjs")({ test, expect, timers: jest }, require("quorate"));
