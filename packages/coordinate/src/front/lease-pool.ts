@@ -1,6 +1,6 @@
 import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
 import { Connection } from "./connection.ts";
-import { holdLease, type Lease, partingMs, relinquish } from "./lease.ts";
+import { holdLease, type Lease, relinquish } from "./lease.ts";
 
 /**
  * A lease with several users, which is revoked when it is no longer used.
@@ -105,7 +105,6 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
     const { raw, platform } = this.#connection;
     // An instance that has left has closed its session, so the write identifies itself.
     const options = {
-      timeoutMs: partingMs,
       idempotency: { kind: "once", key: `exit/${id}` },
     } as const;
     const revoke = (): void => void raw.revoke(id, options).catch(() => {});

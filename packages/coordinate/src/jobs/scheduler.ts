@@ -201,7 +201,7 @@ export class Scheduler implements ParticipantDeps {
 
   #retract(participant: JobParticipant): void {
     for (const retraction of participant.retractions()) {
-      this.#connection.raw.write(retraction, { timeoutMs: partingMs }).catch(() => {});
+      this.#connection.raw.write(retraction).catch(() => {});
     }
   }
 

@@ -1,4 +1,4 @@
-import { asError, assert, expected, RaftError } from "@quorate/core";
+import { asError, assert, expected, none, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   type Clock,
@@ -29,7 +29,7 @@ export interface MemberStart {
 }
 
 /** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
-const lastCallsMs = 500;
+const lastCallsMs = 3000;
 const handOverMs = 500;
 
 /** The member's side of a link to its application. It starts one member, when the application asks. */
@@ -194,9 +194,14 @@ export class MemberServer<Request> {
     await replica?.transferLeadership(undefined, { timeoutMs: handOverMs }).catch(expected);
   }
 
-  /** Waits for a moment until the application's calls have been carried out. */
+  /** Waits until the application's calls have been carried out, as long as there is a leader to do that. */
   async #untilIdle(): Promise<void> {
     const scope = new Scope(this.#clock, undefined, lastCallsMs);
-    while (!this.#link.isIdle && !scope.isOverdue()) await scope.sleep(1);
+    const isLed = (): boolean => (this.#running?.replica.status().leader ?? none) !== none;
+    // In a handover, there is no leader for a moment.
+    const leaderless = new Scope(this.#clock, undefined, handOverMs);
+    while (!this.#link.isIdle && !scope.isOverdue() && (!leaderless.isOverdue() || isLed())) {
+      await scope.sleep(2);
+    }
   }
 }

@@ -5,6 +5,7 @@ import { processWide } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
+import { signalExitCount } from "../system/signal-exit.ts";
 
 /** What the signal handlers need from an instance. None of its methods rejects. */
 export interface Leaver {
@@ -55,7 +56,7 @@ export function leaveAtSignals(leaver: Leaver): () => void {
 
 async function onSignal(signal: NodeJS.Signals): Promise<void> {
   shared.signalCount += 1;
-  if (process.listenerCount(signal) - passiveListenerCount() > 1) {
+  if (process.listenerCount(signal) - signalExitCount() > 1) {
     if (shared.signalCount === 1 && process.title.startsWith("next-server")) finishBeforeExit();
     return drain();
   }
@@ -122,17 +123,4 @@ function drain(): void {
 function unlisten(): void {
   for (const signal of signals) process.off(signal, shared.onSignal);
   cluster.worker?.off("disconnect", shared.onDisconnect);
-}
-
-/** Counts the listeners of the package signal-exit 3 and 4, which end the process only if they are alone. */
-function passiveListenerCount(): number {
-  const emitters: unknown[] = [
-    Reflect.get(process, "__signal_exit_emitter__"),
-    Reflect.get(globalThis, Symbol.for("signal-exit emitter")),
-  ];
-  return emitters.reduce<number>((sum, emitter) => {
-    const count: unknown =
-      typeof emitter === "object" && emitter !== null && Reflect.get(emitter, "count");
-    return sum + (typeof count === "number" ? count : 0);
-  }, 0);
 }

@@ -4,13 +4,14 @@ import type { ExitStage, MemberConnection } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { formingTimes } from "@quorate/forming";
 import { isDeno } from "../system/host.ts";
+import { signalExitCount } from "../system/signal-exit.ts";
 import { watchDenoEnds } from "./deno-exit.ts";
 
 /** The connection to a member on another thread. Copies of other versions call these methods too. */
 type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited">;
 
 /** How long each stage of an exit takes at most, in milliseconds: a little longer than a member's limits. */
-const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 1000 };
+const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 4000 };
 
 /** How often an exiting process asks how far its members are, in milliseconds. */
 const pollMs = 2;
@@ -52,6 +53,15 @@ export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void
 
 /** This listener comes first, since any other may end the process at once. */
 function onExit(): void {
+  if (isExiting()) beginExit();
+}
+
+/** A program may also emit the event itself, and go on. */
+function isExiting(): boolean {
+  return Reflect.get(process, "_exiting") !== false;
+}
+
+function beginExit(): void {
   shared.hasExitBegun = true;
   runStage("work", [...shared.members]);
 }
@@ -62,12 +72,13 @@ function onFatal(): void {
 }
 
 function onUnload(): void {
-  if (!shared.hasExitBegun) onExit();
+  if (!shared.hasExitBegun) beginExit();
 }
 
 /** A later listener of the application could still rely on a lock. The leases then expire instead. */
 function atLast(): void {
-  if (process.listeners("exit").at(-1) === shared.atLast) runStage("leases", [...shared.members]);
+  const isLast = process.listeners("exit").at(-1) === shared.atLast && signalExitCount() === 0;
+  if (isLast && isExiting()) runStage("leases", [...shared.members]);
 }
 
 function onNewListener(event: string | symbol, listener: unknown): void {
