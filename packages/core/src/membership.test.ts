@@ -242,6 +242,20 @@ test("a leader that is removed prefers a successor that has confirmed the change
   expect(finish(node)).toMatchObject([{ kind: "timeout-now", to: 3 }]);
 });
 
+test("a leader that is removed hands over although its last entries are still on their way", () => {
+  const node = leader(three);
+  node.proposeChange(removeSelf);
+  node.propose(new Uint8Array(1));
+  finish(node);
+  for (const from of [2, 3]) acknowledge(node, from, 2);
+  finish(node);
+  for (const from of [2, 3]) {
+    node.step({ kind: "heartbeat-response", from, to: 1, term: 1, readRound: 1 });
+  }
+  expect(node.role).toBe("follower");
+  expect(finish(node).at(-1)).toMatchObject({ kind: "timeout-now", to: 2 });
+});
+
 test("a leader removed from a group of two steps down once the other knows", () => {
   const two = confStateOf([1, 2]);
   const node = leader(two);

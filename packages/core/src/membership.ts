@@ -4,7 +4,7 @@ import { confStateAfter, encodeConfChange } from "./conf-codec.ts";
 import { isJoint } from "./conf-state.ts";
 import { type Entry, newEntry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
-import { type LogIndex, none } from "./ids.ts";
+import { type LogIndex, type NodeId, none } from "./ids.ts";
 import { isVoter, voteResult } from "./quorum.ts";
 import { becomeFollower } from "./roles.ts";
 import {
@@ -120,18 +120,27 @@ export function retireIfTold(state: RaftState, leader: Leader): void {
       : undefined;
   });
   if (told !== "won") return;
-  const upToDate = [...peers].filter(([id, { progress }]) => {
-    return isVoter(state.voters, id) && progress.matchIndex === state.log.lastIndex;
-  });
-  // A voter whose disk is still busy with the change has not applied it, and would refuse to campaign.
-  const successor =
-    upToDate.find(([id, peer]) => knowsOfRetirement(retirement.toldRounds.get(id), peer)) ??
-    upToDate[0];
+  const successor = successorOf(state, leader);
   const { id: from, term } = state;
   becomeFollower(state, term, none, "removed");
   // A voter that has the whole log need not wait for its election timer (thesis §3.10).
   if (successor === undefined) return;
-  state.outbox.messages.push({ kind: "timeout-now", from, to: successor[0], term });
+  state.outbox.messages.push({ kind: "timeout-now", from, to: successor, term });
+}
+
+/** The voter that a retiring leader asks to campaign, if any will have its whole log by then. */
+function successorOf(state: RaftState, { retirement, peers }: Leader): NodeId | undefined {
+  const { lastIndex } = state.log;
+  const voters = [...peers].filter(([id]) => isVoter(state.voters, id));
+  const upToDate = voters.filter(([, { progress }]) => progress.matchIndex === lastIndex);
+  // Under load, the last entries are still on their way to everybody, ahead of the request.
+  const streamed = voters.filter(
+    ([, { progress }]) => progress.kind === "replicate" && progress.nextIndex > lastIndex,
+  );
+  // A voter whose disk is still busy with the change has not applied it, and would refuse to campaign.
+  const knows = ([id, peer]: readonly [NodeId, Peer]): boolean =>
+    knowsOfRetirement(retirement?.toldRounds.get(id), peer);
+  return (upToDate.find(knows) ?? upToDate[0] ?? streamed.find(knows))?.[0];
 }
 
 function knowsOfRetirement(toldRound: number | undefined, peer: Peer): boolean {
