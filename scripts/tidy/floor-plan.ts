@@ -73,6 +73,7 @@ export const floorPlan: FloorPlan = {
     "whole/store/",
     "whole/scripted/",
     "whole/platform/ports/",
+    "whole/platform/thread/",
     "whole/platform/checkers/",
     "whole/platform/",
     "whole/platform/episodes/",

@@ -37,6 +37,8 @@ export type WholeStall =
   | "lease-not-ended"
   /** A process loses a lease, a lock or the lead, although nothing worse than the ordinary has happened. */
   | "lease-lost"
+  /** A member calls for an election, although only the thread of an application was blocked. */
+  | "needless-election"
   /** A name has candidates, and no leader. */
   | "nobody-leads"
   /** A lock is free, and a process waits for it. */

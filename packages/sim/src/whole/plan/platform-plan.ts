@@ -61,15 +61,24 @@ const formingEpisodes = [
   "second-set",
 ] as const;
 
+/** The episodes that do something only if members have threads of their own. */
+const threadEpisodes = ["exit", "hung-application", "stalled-member", "thread-death"] as const;
+
 /** Something that the platform does to a service. See `platform/episodes/all.ts`. */
 export type EpisodeName = (
   | typeof serviceEpisodes
   | typeof groupEpisodes
   | typeof formingEpisodes
+  | typeof threadEpisodes
 )[number];
 
 /** The episodes that can happen to a group. */
 export function episodeNamesOf(membership: Membership): readonly EpisodeName[] {
+  return [...commonEpisodesOf(membership), ...threadEpisodes];
+}
+
+/** The episodes that can happen to a group, on whichever thread its members run. */
+function commonEpisodesOf(membership: Membership): readonly EpisodeName[] {
   return [
     ...serviceEpisodes,
     ...groupEpisodes,
@@ -135,12 +144,16 @@ export interface PlatformPlan {
   readonly options: FormingOptions;
   /** Whether the application closes its store at SIGTERM. Otherwise it has no handler for that signal. */
   readonly drains: boolean;
+  /** Whether each member runs on a thread of its own, behind a link, or on the application's. */
+  readonly hasThread: boolean;
+  /** How many of the processes with such a thread exit at once when they are stopped, and close nothing. */
+  readonly exitPerMille: number;
   /** Whether each process writes a new key every few seconds. */
   readonly writesKeys: boolean;
   /** Whether all processes update one list, call one rate limit, and keep a mirror of both. */
   readonly sharesState: boolean;
   readonly jobs: readonly JobPlan[];
-  /** For how long the task of the leader blocks the event loop when it begins; undefined for no task. */
+  /** For how long the task of the leader blocks its event loop when it begins; undefined for no task. */
   readonly taskBlockMs: number | undefined;
   readonly takesLocks: boolean;
   /** Each process holds a lease of each of these times to live. */
@@ -188,6 +201,8 @@ export function calmPlatformPlan(membership: Membership): PlatformPlan {
     snapshotEveryCount: 100_000,
     options: {},
     drains: true,
+    hasThread: false,
+    exitPerMille: 0,
     writesKeys: false,
     sharesState: false,
     jobs: [],
@@ -231,6 +246,8 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
       lossWaitMs: optional(whole),
     }),
     drains: flag,
+    hasThread: flag,
+    exitPerMille: whole,
     writesKeys: flag,
     sharesState: flag,
     jobs: listOf(
@@ -261,7 +278,7 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
   const isFixed = membership === "fixed";
   const draw = new Draw(seed, isFixed ? 40 : 50);
   const names = [
-    ...episodeNamesOf(membership),
+    ...commonEpisodesOf(membership),
     ...(isFixed ? [] : [...groupEpisodes, ...formingEpisodes]),
   ];
   const episodes = draw.some(names, draw.between(1, 3));
@@ -292,7 +309,18 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     episodes,
     hasOperator: draw.chance(300),
     sharesState: draw.chance(300),
+    ...drawThreads(new Draw(seed, isFixed ? 43 : 53), episodes),
   };
+}
+
+/** Gives most plans threads, and half of those an episode for them among the `others`. */
+function drawThreads(draw: Draw, others: readonly EpisodeName[]): Partial<PlatformPlan> {
+  if (draw.chance(250)) return {};
+  const episodes = [...others];
+  if (draw.chance(500)) {
+    episodes.splice(draw.between(0, others.length), 0, draw.pick(threadEpisodes));
+  }
+  return { hasThread: true, exitPerMille: draw.pick([0, 500, 1000]), episodes };
 }
 
 function drawFixedGroup(draw: Draw): Partial<PlatformPlan> {

@@ -14,12 +14,24 @@ import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { wallStartMs } from "./ports/machine.ts";
 import { shareState } from "./shared-state.ts";
+import type { EventLoop } from "./thread/event-loop.ts";
+
+/** A time for which the thread of an application is blocked, while its member goes on. */
+export interface Hang {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** The share of its time to live for which a lease must outlast a hang. */
+const hangShare = 0.4;
 
 /** What an application knows of its process. */
 interface ApplicationDeps {
   readonly number: number;
   readonly name: string;
-  readonly life: Life;
+  readonly loops: { readonly application: EventLoop };
+  readonly isExiting: boolean;
+  readonly hang: Hang | undefined;
   readonly setup: Setup;
   readonly draw: Draw;
   readonly group: Group;
@@ -51,12 +63,19 @@ export class Application {
   isLeading = false;
   readonly #world: PlatformContext;
   readonly #process: ApplicationDeps;
+  readonly #life: Life;
   readonly #jobs: Job[] = [];
+  /** The signals of the locks and leads that it was given, until their work has ended. */
+  readonly #tenures = new Set<PlatformSignal>();
+  /** The signals of its leases and of its runs, until it has seen them end. */
+  readonly #leased = new Set<PlatformSignal>();
   #isClosing = false;
+  #hasFailed = false;
 
   constructor(world: PlatformContext, process: ApplicationDeps, store: Store) {
     this.#world = world;
     this.#process = process;
+    this.#life = process.loops.application.life;
     this.store = store;
     const { writesKeys, sharesState, taskBlockMs, takesLocks, leaseTtlsMs, keyTtlMs } = world.plan;
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
@@ -66,6 +85,27 @@ export class Application {
     if (takesLocks) this.#spawn(this.#takeLocks());
     for (const ttlMs of leaseTtlsMs) this.#spawn(this.#holdLeases(ttlMs));
     if (keyTtlMs !== undefined) this.#spawn(this.#putKey(keyTtlMs));
+  }
+
+  /** Whether it has a lock or the lead, as far as it knows. */
+  get holdsAny(): boolean {
+    return [...this.#tenures].some(({ aborted }) => !aborted);
+  }
+
+  /** Whether it counts on any lease: that of a lock, of the lead, of a run, or one of its own. */
+  get reliesOnLease(): boolean {
+    return this.holdsAny || [...this.#leased].some(({ aborted }) => !aborted);
+  }
+
+  /** The process exits. */
+  onExit(): void {
+    if (this.#tenures.size > 0) this.#world.count("exited-with-lock");
+    if (this.runs.size > 0) this.#world.count("exited-during-run");
+  }
+
+  /** The member's thread has died, so the application makes no more calls. */
+  onFailed(): void {
+    this.#isClosing = this.#hasFailed = true;
   }
 
   /** What the guide does at SIGTERM. */
@@ -125,21 +165,27 @@ export class Application {
   ): Promise<void> {
     const world = this.#world;
     const { conditions } = world;
-    if (!this.#process.life.isAlive) return;
+    if (!this.#life.isAlive || this.#process.isExiting) return;
     const slot = given.slot - wallStartMs;
     const run = { job, startMs: conditions.now(), isProtected: false };
     const fails = this.#process.draw.chance(job.failurePerMille);
     const isDisturbed = (): boolean =>
-      !run.isProtected && conditions.hadOutage(run.startMs - job.ttlMs);
+      !run.isProtected &&
+      (conditions.hadOutage(run.startMs - job.ttlMs) || this.#wasHung(job.ttlMs, run.startMs));
     const mayBeRepeated = (): boolean =>
       fails ||
       isDisturbed() ||
       conditions.deaths.some(({ process }) => process === this.#process.name && !run.isProtected);
     this.#tell(`starts attempt ${attempt} at slot ${slot} of ${job.name}`);
     world.count(attempt === 1 ? "job-started" : "job-retried");
-    this.#world.check(() => checker.started(this.#process.group, { slot, attempt, mayBeRepeated }));
+    world.check(() => {
+      const claimant = checker.started(this.#process.group, { slot, attempt, mayBeRepeated });
+      if ((claimant ?? this.#process.name) !== this.#process.name) world.count("claim-retracted");
+    });
     this.runs.add(run);
+    this.#leased.add(signal);
     await this.#sleep(job.runMs);
+    this.#leased.delete(signal);
     this.runs.delete(run);
     if (signal.aborted && !isDisturbed()) this.#lost(`its run of ${job.name}`, signal);
     if (!fails) return;
@@ -158,7 +204,7 @@ export class Application {
 
   async #lead(): Promise<void> {
     const { checkers } = this.#world;
-    const leave = checkers.lead.waits(this.#process.life);
+    const leave = checkers.lead.waits(this.#waiter());
     const task = async (tenure: Tenure): Promise<void> => {
       this.#world.count("lock-led");
       this.isLeading = true;
@@ -166,14 +212,17 @@ export class Application {
       await this.#hold("the lead", checkers.lead, tenure, abortOf(tenure.signal));
       this.isLeading = false;
     };
-    await this.store.lead("mailer", task).finally(leave);
+    const leading = this.store.lead("mailer", task).finally(leave);
+    await leading.catch((error: unknown) => {
+      if (!this.#hasFailed) throw error;
+    });
   }
 
   async #takeLocks(): Promise<void> {
     const { checkers } = this.#world;
     const { draw } = this.#process;
     while (!this.#isClosing) {
-      const leave = checkers.lock.waits(this.#process.life);
+      const leave = checkers.lock.waits(this.#waiter());
       const work = (tenure: Tenure): Promise<void> => {
         this.#world.count("lock-held");
         return this.#hold("the lock", checkers.lock, tenure, this.#sleep(draw.between(1, 1000)));
@@ -190,17 +239,18 @@ export class Application {
     { fence, signal }: Tenure,
     end: Promise<void>,
   ): Promise<void> {
-    const { conditions } = this.#world;
-    const { life } = this.#process;
+    const life = this.#life;
     const believes = (): boolean => life.isAlive && !signal.aborted;
     this.#tell(`has ${what}, with fence ${fence}`);
     this.#world.check(() =>
       checker.admitted(this.#process.group, { fence, believes, isExcused: () => false }),
     );
+    this.#tenures.add(signal);
     await end;
+    this.#tenures.delete(signal);
     if (!signal.aborted || this.#isClosing) return;
     this.#world.count("lock-lost");
-    if (!mayLoseLease(conditions, defaultTtlMs)) this.#lost(what, signal);
+    if (!this.#mayLose(defaultTtlMs)) this.#lost(what, signal);
   }
 
   async #holdLeases(ttlMs: number): Promise<void> {
@@ -210,10 +260,12 @@ export class Application {
       const lease = await outcomeOf(this.store.lease({ ttlMs }));
       if (lease instanceof RaftError) continue;
       this.#process.group.expiry.promised(lease.id, calledMs + ttlMs);
+      this.#leased.add(lease.signal);
       await abortOf(lease.signal);
+      this.#leased.delete(lease.signal);
       if (this.#isClosing) return;
       this.#world.count("lease-lost");
-      if (!mayLoseLease(conditions, ttlMs)) this.#lost(`a lease of ${ttlMs} ms`, lease.signal);
+      if (!this.#mayLose(ttlMs)) this.#lost(`a lease of ${ttlMs} ms`, lease.signal);
     }
   }
 
@@ -228,6 +280,28 @@ export class Application {
       }
       await this.#sleep(1000);
     }
+  }
+
+  /** An application that hangs or exits cannot take what it is given, and so does not count as waiting. */
+  #waiter(): { readonly isAlive: boolean } {
+    const [life, process, { now }] = [this.#life, this.#process, this.#world.conditions];
+    return {
+      get isAlive() {
+        return life.isAlive && !process.isExiting && now() >= (process.hang?.untilMs ?? 0);
+      },
+    };
+  }
+
+  #mayLose(ttlMs: number): boolean {
+    const { conditions } = this.#world;
+    return mayLoseLease(conditions, ttlMs) || this.#wasHung(ttlMs, conditions.now());
+  }
+
+  /** Whether a hang may have cost a lease of `ttlMs` that was in use at `atMs`, or since. */
+  #wasHung(ttlMs: number, atMs: number): boolean {
+    const { hang } = this.#process;
+    if (hang === undefined || hang.untilMs - hang.fromMs <= hangShare * ttlMs) return false;
+    return hang.untilMs >= atMs - ttlMs;
   }
 
   #lost(what: string, { reason }: PlatformSignal): void {
@@ -245,9 +319,7 @@ export class Application {
 
   #sleep(ms: number): Promise<void> {
     const { timeline } = this.#world;
-    return new Promise((resolve) =>
-      timeline.add(ms * usPerMs, "timer", resolve, this.#process.life),
-    );
+    return new Promise((resolve) => timeline.add(ms * usPerMs, "timer", resolve, this.#life));
   }
 }
 

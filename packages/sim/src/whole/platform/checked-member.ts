@@ -14,9 +14,19 @@ import { observedMachine } from "../store/observed-machine.ts";
 import type { Group } from "./checkers/origins.ts";
 import type { PlatformContext } from "./context.ts";
 import type { Server } from "./relay.ts";
+import type { EventLoop } from "./thread/event-loop.ts";
 
 /** The timeout of a call that names none, in milliseconds. The platform keeps the library's default. */
 const callTimeoutMs = 5000;
+
+/** How much longer a call may take if the member's thread stalls: its link gives up after 10 to 11 s. */
+const silenceMsMax = 11_000;
+
+/** The application's side of a member that has a thread of its own. */
+interface RemoteSide {
+  readonly loop: EventLoop;
+  readonly member: StoreMember;
+}
 
 /** What a checked member needs of its process. */
 export interface MemberOwner {
@@ -38,7 +48,7 @@ export class CheckedMember implements Server {
   readonly #world: PlatformContext;
   readonly #owner: MemberOwner;
   readonly #member: StoreMember;
-  readonly #stores = new Map<Group, RawStore>();
+  readonly #rawHere: () => RawStore;
   /** Undefined until the first replica has started. */
   #companionHost: CompanionHost<KvQuery, KvAnswer> | undefined;
   /** The replica whose status was checked last, and the parts of that status which are cheap to read. */
@@ -50,15 +60,24 @@ export class CheckedMember implements Server {
     this.#world = world;
     this.#owner = owner;
     this.#member = member;
+    this.#rawHere = this.#checkedCalls(undefined);
   }
 
   get raw(): RawStore {
-    const { group } = this.#owner;
-    const store =
-      this.#stores.get(group) ??
-      new CheckedStore(group, this.#member, new PathInGroup(this.#world, this.#owner));
-    this.#stores.set(group, store);
-    return store;
+    return this.#rawHere();
+  }
+
+  /** The member as its application calls it over a link. The checkers see answers that have crossed. */
+  over(remote: RemoteSide): Server {
+    const raw = this.#checkedCalls(remote);
+    return {
+      life: remote.loop.life,
+      endings: this.endings,
+      get raw() {
+        return raw();
+      },
+      close: () => remote.member.close(),
+    };
   }
 
   close(): Promise<void> {
@@ -110,6 +129,19 @@ export class CheckedMember implements Server {
     );
   }
 
+  /** Returns a function that gives the calls behind the checkers of the member's current group. */
+  #checkedCalls(remote: RemoteSide | undefined): () => RawStore {
+    const stores = new Map<Group, RawStore>();
+    return () => {
+      const { group } = this.#owner;
+      const store =
+        stores.get(group) ??
+        new CheckedStore(group, this.#member, new PathInGroup(this.#world, this.#owner, remote));
+      stores.set(group, store);
+      return store;
+    };
+  }
+
   /** I18: a member that has applied the entries up to `index` has the figures and rules of the model. */
   #compare(group: Group, index: LogIndex): void {
     const { machine } = this.#member;
@@ -126,26 +158,29 @@ export class CheckedMember implements Server {
  * answer that comes after it has joined another group is checked only for its time and its error.
  */
 class PathInGroup implements CallPath {
+  readonly remote: StoreMember | undefined;
   readonly #world: PlatformContext;
   readonly #owner: MemberOwner;
+  /** The thread on which the calls are made. */
+  readonly #caller: Thread;
   readonly #group: Group;
 
-  constructor(world: PlatformContext, owner: MemberOwner) {
+  constructor(world: PlatformContext, owner: MemberOwner, remote: RemoteSide | undefined) {
+    this.remote = remote?.member;
     this.#world = world;
     this.#owner = owner;
+    this.#caller = remote?.loop ?? owner;
     this.#group = owner.group;
   }
 
   call<T>(call: Call<T>): Promise<T> {
-    const { name, life, clock } = this.#owner;
+    const { name } = this.#owner;
+    const { life } = this.#caller;
     const { reference } = this.#group;
     const called = { ...reference.now(), place: reference.steps.length };
-    const deadline = new Deadline(clock, call.options.timeoutMs ?? callTimeoutMs);
-    const calledAt = clock.now();
+    const lateness = this.#time(call.options.timeoutMs ?? callTimeoutMs);
     const check = (told: T | RaftError): void => {
-      // The time of a write counts from the end of its turn, which a blocked event loop postpones.
-      const wasBlocked = life.isPaused || clock.overdueMs(calledAt) < clock.now() - calledAt;
-      const defect = (wasBlocked ? undefined : deadline.defect) ?? storeRefusalDefect(told);
+      const defect = lateness() ?? storeRefusalDefect(told);
       if (defect !== undefined) {
         this.#world.tell(() => `${name} has asked ${textOf(call.what)}, and gets ${textOf(told)}`);
         throw defect;
@@ -165,7 +200,26 @@ class PathInGroup implements CallPath {
   }
 
   afterAnswers(check: () => void): void {
-    const isDue = (): boolean => this.#owner.life.isAlive && this.#owner.group === this.#group;
+    const isDue = (): boolean => this.#caller.life.isAlive && this.#owner.group === this.#group;
     void Promise.resolve().then(() => isDue() && this.#world.check(check));
   }
+
+  /** Returns a function that gives the violation if a call which begins now has ended too late. */
+  #time(timeoutMs: number): () => Violation | undefined {
+    const { clock } = this.#caller;
+    const usual = new Deadline(clock, timeoutMs);
+    const stalled = new Deadline(clock, timeoutMs + silenceMsMax);
+    const wasCallerBlocked = blockingOf(this.#caller);
+    const wasMemberBlocked = blockingOf(this.#owner);
+    // The time of a write counts from the end of its turn, which a blocked event loop postpones.
+    return () => (wasCallerBlocked() ? undefined : (wasMemberBlocked() ? stalled : usual).defect);
+  }
+}
+
+type Thread = Pick<EventLoop, "life" | "clock">;
+
+/** Returns a function that tells whether the thread has been blocked since this call. */
+function blockingOf({ life, clock }: Thread): () => boolean {
+  const since = clock.now();
+  return () => life.isPaused || clock.overdueMs(since) < clock.now() - since;
 }

@@ -17,6 +17,15 @@ const eventKinds = [
   "process-stopped",
   "process-killed",
   "process-proven-gone",
+  "process-exited",
+  "exited-after-signal",
+  "exited-with-lock",
+  "exited-during-run",
+  "claim-retracted",
+  "application-blocked",
+  "lock-taken-from-hung",
+  "member-silent",
+  "question-unanswered",
   "machine-rebooted",
   "stopped-during-run",
   "key-written",
@@ -87,6 +96,8 @@ export interface PlatformContext extends RelayWorld, EndpointWorld {
   readonly taskBlockMs: number;
   /** What the process of this name can know of the others. */
   processesOf(name: string, isMember: boolean): Processes;
+  /** The process of this name runs no more code of its application, and has yet to end. */
+  exiting(name: string): void;
   /** A process reports a change that may begin or end an outage. */
   changed(): void;
   count(kind: PlatformCoverageKind): void;

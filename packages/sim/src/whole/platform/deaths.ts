@@ -1,10 +1,14 @@
 import type { Processes } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
+import type { Death } from "./checkers/conditions.ts";
 import type { PlatformContext } from "./context.ts";
 import type { AppProcess } from "./process.ts";
 
 /** How long a process may take to act on the proof that another is gone, in milliseconds. */
 const proofMs = 1500;
+
+/** An exit that takes longer holds up the jobs for so long that they may leave out slots, in milliseconds. */
+const orderlyMsMax = 1500;
 
 /** The platform, as far as the ends of its processes are concerned. */
 interface DeathsDeps extends Pick<PlatformContext, "plan" | "conditions" | "count"> {
@@ -15,6 +19,7 @@ interface DeathsDeps extends Pick<PlatformContext, "plan" | "conditions" | "coun
 /** Records in the conditions which processes may have left leases behind, and who can prove them gone. */
 export class Deaths {
   readonly #deps: DeathsDeps;
+  readonly #exits = new Map<string, Death>();
 
   constructor(deps: DeathsDeps) {
     this.#deps = deps;
@@ -32,14 +37,28 @@ export class Deaths {
     return { self, isGone, isVisible, knowsEarlierRuns: isMember };
   }
 
-  ended({ name, isStopping }: AppProcess): void {
+  /** From now on, the process of this name renews no lease, and starts no run. */
+  exiting(name: string): void {
+    const { conditions } = this.#deps;
+    const death = { process: name, atMs: conditions.now(), provenMs: Infinity };
+    this.#exits.set(name, death);
+    conditions.deaths.push(death);
+  }
+
+  ended({ name, isStopping, hasExited }: AppProcess): void {
     const { conditions, plan } = this.#deps;
     const atMs = conditions.now();
+    const exit = this.#exits.get(name);
     this.#deps.count(isStopping ? "process-stopped" : "process-killed");
-    // An application that closes its store gives its leases back, if the group gets that in time.
-    const isClean =
-      isStopping && plan.drains && !conditions.hadOutage(atMs - 5000) && conditions.callMs === 0;
-    if (!isClean) conditions.deaths.push({ process: name, atMs, provenMs: Infinity });
+    // An application that closes its store or exits gives its leases back, if the group gets that in time.
+    const isInTime = !conditions.hadOutage((exit?.atMs ?? atMs) - 5000) && conditions.callMs === 0;
+    if (exit === undefined) {
+      if (isStopping && plan.drains && isInTime) return;
+      conditions.deaths.push({ process: name, atMs, provenMs: Infinity });
+    } else if (hasExited && isInTime) {
+      exit.provenMs = atMs;
+      exit.isOrderly = atMs - exit.atMs <= orderlyMsMax;
+    }
   }
 
   /** Marks the deaths of which a process has had proof for long enough. Call this often. */
@@ -51,6 +70,7 @@ export class Deaths {
     for (const death of conditions.deaths) {
       if (death.atMs > sinceMs || death.provenMs <= nowMs) continue;
       const dead = this.#named(death.process);
+      if (death.isHang === true || dead.life.isAlive) continue;
       const knows = (process: AppProcess): boolean =>
         canSee(process, dead) && process.readyMs <= sinceMs && !process.isStopping;
       if (running.some(knows)) death.provenMs = nowMs;

@@ -72,7 +72,9 @@ export class JobOperator {
     verb: string,
     call: (store: Store) => Promise<T>,
   ): Promise<T | RaftError | undefined> {
-    const up = this.#world.running.filter(({ application, life }) => application && !life.isPaused);
+    const up = this.#world.running.filter(
+      ({ application, loops }) => application && !loops.application.life.isPaused,
+    );
     if (up.length === 0) return undefined;
     const { application, endings, name } = this.#draw.pick(up);
     this.#world.tell(() => `${name} ${verb} ${this.#job.name}`);

@@ -255,6 +255,10 @@ export class Platform
     return this.#deaths.processesOf(name, isMember);
   }
 
+  exiting(name: string): void {
+    this.#deaths.exiting(name);
+  }
+
   changed(): void {
     this.#outages.review();
   }
@@ -267,7 +271,7 @@ export class Platform
   /** Checks what `processes` read, and returns why one of them cannot. */
   async #read(processes: Processes): Promise<string | undefined> {
     for (const { name, application, group } of processes) {
-      assert(application !== undefined, "a process that has joined runs its application");
+      if (application === undefined) return `${name} has yet to hear that its member has joined`;
       const count = group.keys.length;
       const keys = await this.done(outcomeOf(application.keys()));
       if (keys instanceof RaftError) return `${name} cannot read: ${keys.message}`;

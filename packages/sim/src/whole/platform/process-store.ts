@@ -1,5 +1,9 @@
 import {
   assembleStore,
+  MemberConnection,
+  MemberServer,
+  runMember,
+  storeOverMember,
   type Store,
   storeOn,
   type StorePlatform,
@@ -8,7 +12,7 @@ import {
 import type { NodeId, RaftError } from "@quorate/core";
 import { Instance } from "@quorate/forming";
 import { type Disk, type FormingEvent, openReplica, type Replica } from "@quorate/runtime";
-import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
+import type { KvAnswer, KvQuery, Operation, StoreMember } from "@quorate/store";
 import type { Draw } from "../../engine/draw.ts";
 import type { Boot } from "../computers/computer.ts";
 import { platformOf } from "../store/clients/platform.ts";
@@ -16,6 +20,8 @@ import { CheckedMember, type MemberOwner } from "./checked-member.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { SimulatedEndpoint } from "./ports/endpoint.ts";
 import { Relay, type Server } from "./relay.ts";
+import type { EventLoop } from "./thread/event-loop.ts";
+import { linksBetween, type Sides } from "./thread/links.ts";
 
 /** The process that opens a store, and receives what the library reports. */
 interface StoreOwner extends Omit<Boot, "diskDeps">, MemberOwner {
@@ -23,13 +29,23 @@ interface StoreOwner extends Omit<Boot, "diskDeps">, MemberOwner {
   readonly setup: Setup;
   readonly draw: Draw;
   readonly disk: Disk | undefined;
+  /** The event loops of the two sides, which are the same unless the member has a thread of its own. */
+  readonly loops: Sides<EventLoop>;
+  readonly isExiting: boolean;
+  /** Blocks the application's event loop. */
+  block(ms: number): void;
+  /** Ends the member's thread. */
+  endThread(): void;
+  /** The member has started on its own thread. The application has yet to hear of it. */
+  onRunning(replica: Replica<KvQuery, KvAnswer>): void;
+  onWrite(operation: Operation): void;
   onQuestion(): void;
   onOpened(origin: string, id: NodeId, incarnation: Uint8Array): void;
   onForming(event: FormingEvent): void;
   onWarning(error: unknown, job?: string): void;
 }
 
-/** A store that is open. A client has neither a member nor a replica. */
+/** A store that is open. A client has no member, and only a member on the same thread has a `replica`. */
 export interface OpenStore {
   readonly store: Store;
   readonly member?: StoreMember;
@@ -41,6 +57,8 @@ export class ProcessStore {
   readonly opened: Promise<OpenStore>;
   /** Undefined unless the group forms itself. */
   instance: Instance<KvQuery, KvAnswer> | undefined;
+  /** Undefined unless the member has a thread of its own. */
+  connection: MemberConnection<undefined> | undefined;
   /** The member with its checkers. Undefined in a client. */
   checked: CheckedMember | undefined;
   /** The member as clients call it. Undefined until the store is open, and in a client. */
@@ -57,34 +75,77 @@ export class ProcessStore {
   }
 
   async #open(): Promise<OpenStore> {
+    const { disk, loops } = this.#owner;
+    const platform = this.#platformOf(loops.application, (error) => this.#owner.onWarning(error));
+    if (disk === undefined) return { store: this.#front(platform, undefined) };
+    if (loops.application !== loops.member) return this.#openOnThread(platform, disk);
+    return assembleStore(
+      {
+        ...this.#memberPorts(platform),
+        front: (assembled) => this.#front(assembled, this.checked),
+      },
+      async (program, member) => ({ replica: await this.#start(program, member, disk) }),
+    );
+  }
+
+  /** Runs the member behind a link, as `openStore` does with a worker thread. */
+  async #openOnThread(platform: StorePlatform, disk: Disk): Promise<OpenStore> {
     const [world, owner] = [this.#world, this.#owner];
-    const { name, disk, setup } = owner;
-    const platform: StorePlatform = {
-      ...platformOf(owner.clock, owner.draw),
+    const { loops } = owner;
+    const links = linksBetween(world.timeline, loops, (ms) => {
+      world.count("question-unanswered");
+      owner.block(ms);
+    });
+    void new MemberServer(links.member, loops.member.clock, async (_, { warn, onInstance }) => {
+      const ports = this.#memberPorts(this.#platformOf(loops.member, warn));
+      const running = await runMember(ports, async (program, member) => {
+        const starting = this.#start(program, member, disk, warn);
+        if (this.instance !== undefined) onInstance(this.instance);
+        return { replica: await starting };
+      });
+      if (owner.life.isAlive) owner.onRunning(running.replica);
+      return running;
+    });
+    this.connection = new MemberConnection(links.application, {
+      clock: platform.clock,
+      newAbortController: () => platform.newAbortController(),
+      warn: (warning) => owner.onWarning(warning),
+      mayEnd: false,
+      release: async () => owner.endThread(),
+    });
+    const running = await this.connection.open(undefined);
+    const { member } = running;
+    const own = this.checked?.over({ loop: loops.application, member });
+    const front = (assembled: StorePlatform): Store => this.#front(assembled, own);
+    return { store: await storeOverMember({ platform, front }, running), member };
+  }
+
+  #platformOf({ clock }: EventLoop, warn: (error: unknown) => void): StorePlatform {
+    const [world, owner] = [this.#world, this.#owner];
+    const { name, disk } = owner;
+    return {
+      ...platformOf(clock, owner.draw),
       ...(world.plan.hasProcesses && { processes: world.processesOf(name, disk !== undefined) }),
       jobs: {
         process: name,
         slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
         print: (error, job) => owner.onWarning(error, job.name),
       },
-      warn: (error) => owner.onWarning(error),
+      warn,
     };
-    if (disk === undefined) return { store: this.#front(platform) };
-    return assembleStore(
-      {
-        platform,
-        applicationId: owner.number,
-        uptime: world.plan.hasUptime ? setup.machine.uptime : undefined,
-        front: (assembled) => this.#front(assembled),
-      },
-      async (program, member) => ({ replica: await this.#start(program, member, disk) }),
-    );
+  }
+
+  #memberPorts(platform: StorePlatform): Parameters<typeof runMember>[0] {
+    const { number, setup } = this.#owner;
+    const uptime = this.#world.plan.hasUptime ? setup.machine.uptime : undefined;
+    return { platform, applicationId: number, uptime };
   }
 
   #start(
     program: StoreProgram,
     member: StoreMember,
     disk: Disk,
+    warn = (error: RaftError): void => this.#owner.onWarning(error),
   ): Promise<Replica<KvQuery, KvAnswer>> {
     const [world, owner] = [this.#world, this.#owner];
     const { plan } = world;
@@ -124,13 +185,13 @@ export class ProcessStore {
       host: owner.name,
       endpoint: new SimulatedEndpoint(world, owner),
       onForming: (event) => owner.onForming(event),
-      warn: (error: RaftError) => owner.onWarning(error),
+      warn,
     });
     return this.instance.joined;
   }
 
   /** Makes the `Store` of the application, whose calls may be slow and whose activities are counted. */
-  #front(platform: StorePlatform): Store {
+  #front(platform: StorePlatform, own: Server | undefined): Store {
     const hold: StorePlatform["hold"] = (activity) => {
       const held = { end: platform.hold?.(activity) };
       this.activities.add(held);
@@ -140,6 +201,6 @@ export class ProcessStore {
       };
     };
     this.server = this.checked;
-    return storeOn({ ...platform, hold }, new Relay(this.#world, this.#owner, this.server));
+    return storeOn({ ...platform, hold }, new Relay(this.#world, this.#owner, own));
   }
 }

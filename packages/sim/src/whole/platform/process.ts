@@ -1,4 +1,5 @@
-import { type NodeId, RaftError, type SeededRandom, type Term } from "@quorate/core";
+import type { ExitStage, MemberConnection } from "@quorate/coordinate";
+import { assert, type NodeId, RaftError, type SeededRandom, type Term } from "@quorate/core";
 import type {
   FormingEvent,
   FormingStatus,
@@ -6,7 +7,7 @@ import type {
   ReplicaEvent,
   ReplicaStatus,
 } from "@quorate/runtime";
-import type { KvAnswer, KvQuery } from "@quorate/store";
+import type { KvAnswer, KvQuery, Operation } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
 import { Draw } from "../../engine/draw.ts";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
@@ -16,11 +17,15 @@ import type { CrashKind } from "../decisions/decision.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import { TimedDisk } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
-import { Application, WorkFailure } from "./application.ts";
+import { Application, type Hang, WorkFailure } from "./application.ts";
 import type { Group } from "./checkers/origins.ts";
+import { claimsFor } from "./checkers/slots.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { type OpenStore, ProcessStore } from "./process-store.ts";
 import type { Server } from "./relay.ts";
+import { EventLoop } from "./thread/event-loop.ts";
+import { runExitStage } from "./thread/exit.ts";
+import type { Sides } from "./thread/links.ts";
 
 /** How long a connection outlasts the silence of its other end. */
 export const deadConnectionUs: Microseconds = 5000 * usPerMs;
@@ -34,7 +39,10 @@ const slotsLeftOut = /were missed|was lost/;
  * - *Starting*: the process opens its store, and becomes ready when that has resolved.
  * - *Ready*: the application runs.
  * - *Stopping*: `stop` was called, in either of these states. The process ends by itself.
+ * - *Exiting*: the member has a thread of its own and does its last work, while the application's is blocked.
  * - *Ended*: the process has stopped, or `end` was called in any state. None of its events happen.
+ *
+ * `life`, `clock` and `replica` are those of the member's thread.
  */
 export class AppProcess implements Running {
   readonly number: number;
@@ -43,6 +51,10 @@ export class AppProcess implements Running {
   readonly computer: Computer;
   readonly life: Life;
   readonly clock: SkewedClock;
+  /** The two are the same unless the member has a thread of its own. */
+  readonly loops: Sides<EventLoop>;
+  /** Whether it exits at once when it is stopped, and closes nothing. */
+  readonly exitsAtOnce: boolean;
   readonly random: SeededRandom;
   readonly draw: Draw;
   readonly disk: TimedDisk | undefined;
@@ -63,14 +75,20 @@ export class AppProcess implements Running {
   /** Undefined until the process is ready. */
   application: Application | undefined;
   isStopping = false;
+  isExiting = false;
+  /** Whether it has come to the end of its exit, and was not killed before. */
+  hasExited = false;
+  /** The latest time for which the application's thread was hung. */
+  hang: Hang | undefined;
   /** Whether the process is in a pause that counts as an outage. */
   isFrozen = false;
   diskFailed = false;
   snapshotMs: number;
   failureToldMs: number = -Infinity;
+  /** When it last sent a write that gives it a run of a job. */
+  claimedMs: number = -Infinity;
   readonly #world: PlatformContext;
   readonly #store: ProcessStore;
-  #blockedUntil: Microseconds = 0;
   /** When the latest pause of more than a second ends. Only such a pause excuses a late exit. */
   #longPauseEnd: Microseconds = 0;
 
@@ -91,6 +109,10 @@ export class AppProcess implements Running {
     this.id = computer.id;
     this.snapshotMs = setup.snapshotMs ?? 0;
     this.#world = world;
+    const member = new EventLoop(world.timeline, life, clock);
+    const hasThread = world.plan.hasThread && this.isMember;
+    this.loops = { member, application: hasThread ? member.fork() : member };
+    this.exitsAtOnce = hasThread && this.draw.chance(world.plan.exitPerMille);
     this.endings.add(machine.keepTimeOf(clock));
     this.#store = new ProcessStore(world, this);
     this.#store.opened
@@ -104,6 +126,10 @@ export class AppProcess implements Running {
 
   get isMember(): boolean {
     return this.disk !== undefined;
+  }
+
+  get hasThread(): boolean {
+    return this.loops.application !== this.loops.member;
   }
 
   get isReady(): boolean {
@@ -136,34 +162,65 @@ export class AppProcess implements Running {
     return this.events.some((event) => event.kind === kind);
   }
 
-  /** Blocks the event loop for `ms` more. Applications do that, so it is no outage. */
+  /** Blocks the application's event loop for `ms` more. Applications do that, so it is no outage. */
   block(ms: number): void {
-    const { timeline, network, conditions } = this.#world;
-    const until = (this.#blockedUntil = Math.max(timeline.now, this.#blockedUntil) + ms * usPerMs);
+    if (!this.hasThread) return this.stall(ms);
+    this.#world.tell(() => `the application of ${this.name} blocks for ${ms} ms`);
+    this.#world.count("application-blocked");
+    this.#noteBlock(this.loops.application, ms);
+    this.loops.application.block(ms);
+  }
+
+  /** Blocks the member's event loop for `ms` more. */
+  stall(ms: number): void {
+    const { timeline, network } = this.#world;
+    const { member } = this.loops;
+    if (member.blockedUntil === Infinity) return;
     this.#world.tell(() => `${this.name} blocks for ${ms} ms`);
-    this.life.isPaused = true;
-    conditions.blockEndMs = Math.max(conditions.blockEndMs, until / usPerMs);
-    if (ms > 1000) this.#longPauseEnd = until;
-    if (until - timeline.now > deadConnectionUs) {
+    if (this.#noteBlock(member, ms) - timeline.now > deadConnectionUs) {
       timeline.add(
         deadConnectionUs,
         "world",
         () => this.life.isAlive && network.stall(this.life.node),
       );
     }
-    timeline.add(until - timeline.now, "world", () => {
-      if (this.#blockedUntil !== until) return;
-      this.isFrozen = false;
-      this.clock.resume();
-      timeline.resume(this.life);
-    });
+    member.block(ms, () => (this.isFrozen = false));
+  }
+
+  /** Blocks the member's event loop for `ms` more, as an outage. */
+  freeze(ms: number): void {
+    this.stall(ms);
+    this.isFrozen = true;
+    this.#world.changed();
   }
 
   /** Lets nothing happen in the process for `ms` more, while its clock goes on. This is an outage. */
   pause(ms: number): void {
-    this.block(ms);
+    if (this.hasThread) this.loops.application.block(ms);
+    this.freeze(ms);
+  }
+
+  /** Ends the member's thread, which must be its own, and lets the application hear of that. */
+  killThread(): void {
+    const { timeline } = this.#world;
+    this.#world.tell(() => `the thread of ${this.name} dies`);
+    this.endThread();
     this.isFrozen = true;
     this.#world.changed();
+    const fail = (): void => {
+      this.application?.onFailed();
+      this.#connection.fail(new RaftError("stopped", "the thread of the store has ended"));
+    };
+    timeline.add(usPerMs, "call", fail, this.loops.application.life);
+  }
+
+  /** Lets the application throw an uncaught exception. The member must have a thread of its own. */
+  throwUncaught(): void {
+    this.isStopping = true;
+    this.#world.changed();
+    this.#world.timeline.reach(this.loops.application.life, "call", () => {
+      this.#exit(["work", "leases"]).catch((error: unknown) => this.#world.broken(error));
+    });
   }
 
   /** Sends SIGTERM, and SIGKILL when the grace period is over. */
@@ -186,7 +243,7 @@ export class AppProcess implements Running {
         world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
       }
     });
-    timeline.reach(this.life, "call", () => {
+    timeline.reach(this.loops.application.life, "call", () => {
       this.#shutDown().catch((error: unknown) => world.broken(error));
     });
   }
@@ -197,7 +254,7 @@ export class AppProcess implements Running {
     const { life, setup } = this;
     if (!life.isAlive) return;
     this.#world.tell(() => `${this.name} ends${how === "power" ? ", without power" : ""}`);
-    life.isAlive = false;
+    life.isAlive = this.loops.application.life.isAlive = false;
     network.end(life.node, how === "kill" ? 3 * plan.delayUs : deadConnectionUs);
     addresses.unlisten(
       life.node,
@@ -215,6 +272,23 @@ export class AppProcess implements Running {
   }
 
   // The store and the application call the following methods.
+
+  endThread(): void {
+    const { network, addresses, plan } = this.#world;
+    if (!this.life.isAlive) return;
+    this.loops.member.halt();
+    network.end(this.life.node, 3 * plan.delayUs);
+    addresses.unlisten(this.life.node, "refused");
+  }
+
+  onRunning(replica: Replica<KvQuery, KvAnswer>): void {
+    this.replica = replica;
+    replica.subscribe((event) => this.life.isAlive && this.#onEvent(event));
+  }
+
+  onWrite(operation: Operation): void {
+    if (claimsFor(this.name, operation)) this.claimedMs = this.#world.conditions.now();
+  }
 
   onQuestion(): void {
     const { questionMs } = this.#world.plan;
@@ -247,12 +321,29 @@ export class AppProcess implements Running {
     if (!this.life.isAlive || error instanceof WorkFailure) return;
     if (error instanceof RaftError) this.warnings.push(error);
     world.tell(() => `${this.name} is told: ${String(error)}`);
+    if (String(error).includes("has not responded")) world.count("member-silent");
     world.count(job === undefined ? "warned" : "job-reported");
     for (const [{ name }, checker] of world.checkers.jobs) {
       if (name === job && slotsLeftOut.test(String(error))) checker.reported();
     }
     const isJoining = world.plan.membership === "forming" && !this.isReady;
     world.check(() => world.checkers.reports.heard({ name: this.name, isJoining }, error, slot));
+  }
+
+  get #connection(): MemberConnection<undefined> {
+    const { connection } = this.#store;
+    assert(connection !== undefined, "the member has a thread of its own");
+    return connection;
+  }
+
+  /** Records that `loop` is about to be blocked for `ms` more, and returns until when. */
+  #noteBlock(loop: EventLoop, ms: number): Microseconds {
+    const { timeline, conditions } = this.#world;
+    if (loop.blockedUntil === Infinity) return Infinity;
+    const until = Math.max(timeline.now, loop.blockedUntil) + ms * usPerMs;
+    conditions.blockEndMs = Math.max(conditions.blockEndMs, until / usPerMs);
+    if (ms > 1000) this.#longPauseEnd = until;
+    return until;
   }
 
   #onReady({ store, member, replica }: OpenStore, startMs: number): void {
@@ -266,8 +357,7 @@ export class AppProcess implements Running {
         `${this.name} is ready at revision ${member.revision}, and not ${owed}`,
       );
     }
-    this.replica = replica;
-    replica?.subscribe((event) => this.life.isAlive && this.#onEvent(event));
+    if (replica !== undefined) this.onRunning(replica);
     if (this.isStopping) return;
     this.readyMs = world.conditions.now();
     this.application = new Application(world, this, store);
@@ -304,22 +394,66 @@ export class AppProcess implements Running {
   /** Does what a process does at SIGTERM, with or without a handler of the application's. */
   async #shutDown(): Promise<void> {
     const { plan, timeline } = this.#world;
-    const { instance } = this.#store;
     const draining = plan.drains ? this.application : undefined;
-    if (draining === undefined) await instance?.finish();
-    else await Promise.all([instance?.leave(), draining.stop()]);
+    if (this.exitsAtOnce) return this.#exitAtSignal();
+    if (draining !== undefined) await Promise.all([this.#depart("leave"), draining.stop()]);
+    else {
+      await this.#depart("finish");
+      if (this.hasThread && plan.membership === "forming") return this.#exit(["leases"]);
+    }
     const exit = (): void => {
       if (draining !== undefined) this.#checkLeftovers();
       this.end("kill");
     };
     // Each event gives the promises that closing has rejected more rounds to settle.
-    for (let count = 0; count < 4; count++) timeline.add(1, "call", () => {}, this.life);
-    timeline.add(usPerMs, "call", exit, this.life);
+    const { life } = this.loops.application;
+    for (let count = 0; count < 4; count++) timeline.add(1, "call", () => {}, life);
+    timeline.add(usPerMs, "call", exit, life);
+  }
+
+  /** Calls a method of the instance, if there is one, from the application's thread. */
+  #depart(how: "leave" | "finish"): Promise<void> | undefined {
+    const { instance, connection } = this.#store;
+    if (this.#world.plan.membership === "fixed") return undefined;
+    return connection?.depart(how) ?? instance?.[how]();
+  }
+
+  /** Imitates a handler that calls `process.exit`, at once or when its server has closed. */
+  async #exitAtSignal(): Promise<void> {
+    const { timeline } = this.#world;
+    const delayUs = this.draw.pick([0, this.draw.below(20_000), this.draw.below(500_000)]);
+    void this.#depart("leave");
+    if (delayUs > 0) {
+      const { life } = this.loops.application;
+      await new Promise<void>((resolve) => timeline.add(delayUs, "timer", resolve, life));
+    }
+    this.#world.count("exited-after-signal");
+    await this.#exit(["work", "leases"]);
+  }
+
+  /** Runs no more code of the application, and ends the process once its member has done `stages`. */
+  async #exit(stages: readonly ExitStage[]): Promise<void> {
+    const world = this.#world;
+    const { application, member } = this.loops;
+    if (this.isExiting || !this.life.isAlive) return;
+    world.tell(() => `${this.name} exits`);
+    this.isExiting = true;
+    application.halt();
+    this.application?.onExit();
+    world.exiting(this.name);
+    for (const stage of stages) {
+      // Until the last stage, the application's own listeners for the exit may rely on its locks.
+      if (stage === "leases") application.life.isAlive = false;
+      await runExitStage({ timeline: world.timeline, connection: this.#connection, member }, stage);
+    }
+    world.count("process-exited");
+    this.hasExited = true;
+    this.end("kill");
   }
 
   /** An application that has closed its store calls no `exit`, so nothing may keep its process alive. */
   #checkLeftovers(): void {
-    const { timerCount } = this.clock;
+    const { timerCount } = this.loops.application.clock;
     const { size } = this.#store.activities;
     if (timerCount + size === 0) return;
     const left = `${timerCount} timers and ${size} activities`;

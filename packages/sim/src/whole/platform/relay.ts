@@ -1,6 +1,7 @@
 import { asError, hasCode, RaftError } from "@quorate/core";
-import { type CallOptions, type Clock, Scope, whenAborted } from "@quorate/runtime";
+import { type CallOptions, Scope, whenAborted } from "@quorate/runtime";
 import type {
+  Operation,
   RawPage,
   RawStore,
   RawWatch,
@@ -15,6 +16,7 @@ import type { Life, Timeline } from "../ports/timeline.ts";
 import { newAbortController } from "../store/clients/platform.ts";
 import type { Conditions } from "./checkers/conditions.ts";
 import type { Group } from "./checkers/origins.ts";
+import type { EventLoop } from "./thread/event-loop.ts";
 
 /** A member that takes calls. */
 export interface Server {
@@ -40,10 +42,13 @@ export interface RelayWorld {
 /** The process that a relay serves. */
 interface Caller {
   readonly name: string;
-  readonly life: Life;
-  readonly clock: Clock;
+  readonly loops: { readonly application: EventLoop };
   readonly draw: Draw;
   readonly group: Group;
+  /** Whether its event loop has stopped for good, so that a call is made at once or never. */
+  readonly isExiting: boolean;
+  /** A write is passed to a member. */
+  onWrite(operation: Operation): void;
 }
 
 type Method<Name extends keyof RawStore> = RawStore[Name];
@@ -79,7 +84,10 @@ export class Relay implements RawStore {
   readonly leases: Method<"leases"> = (after, limit, options) =>
     this.#call(options, (raw, left) => raw.leases(after, limit, left));
   readonly write: Method<"write"> = (operation, options) =>
-    this.#call(this.#once(options), (raw, left) => raw.write(operation, left));
+    this.#call(this.#once(options), (raw, left) => {
+      this.#caller.onWrite(operation);
+      return raw.write(operation, left);
+    });
   readonly increment: Method<"increment"> = (increment, options) =>
     this.#call(this.#once(options), (raw, left) => raw.increment(increment, left));
   readonly compact: Method<"compact"> = (revision, options) =>
@@ -162,9 +170,11 @@ export class Relay implements RawStore {
     make: (raw: RawStore, left: Options | undefined, server: Server) => Promise<T>,
   ): Promise<T> {
     const own = this.#own;
-    const { clock, draw } = this.#caller;
-    if (own !== undefined && this.#world.answerMs === 0) return make(own.raw, options, own);
-    const deadline = Scope.ofCall(clock, options ?? {});
+    const { loops, draw, isExiting } = this.#caller;
+    if (own !== undefined && (this.#world.answerMs === 0 || isExiting)) {
+      return make(own.raw, options, own);
+    }
+    const deadline = Scope.ofCall(loops.application.clock, options ?? {});
     let outcome: "not-applied" | "unknown" = "not-applied";
     const wait = <Step>(step: Promise<Step>): Promise<Step> =>
       deadline.wait("an answer", this.#whileOpen(step)).catch((error: unknown) => {
@@ -198,10 +208,11 @@ export class Relay implements RawStore {
   /** Calls `make` in the process of `server`, and settles in that of the caller. */
   #ask<T>(server: Server, make: () => Promise<T>): Promise<T | typeof gone> {
     const { timeline } = this.#world;
+    const { life } = this.#caller.loops.application;
     if (server === this.#own) return make();
     return new Promise((resolve, reject) => {
       const answer = (tell: () => void): void => {
-        if (server.endings.delete(lose)) timeline.add(100, "call", tell, this.#caller.life);
+        if (server.endings.delete(lose)) timeline.add(100, "call", tell, life);
       };
       const lose = (): void => {
         if (this.#server === server) this.#server = undefined;
@@ -224,7 +235,7 @@ export class Relay implements RawStore {
   }
 
   #sleep(ms: number): Promise<void> {
-    const { life } = this.#caller;
+    const { life } = this.#caller.loops.application;
     return new Promise((resolve) => this.#world.timeline.add(1000 * ms, "call", resolve, life));
   }
 }

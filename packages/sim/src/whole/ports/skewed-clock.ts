@@ -29,6 +29,7 @@ export class SkewedClock implements Clock {
   readonly #life: Life;
   readonly #deferUs: Microseconds;
   readonly #timers = new Set<SkewedTimer>();
+  readonly #forks: SkewedClock[] = [];
   /** What this clock showed when the world's time was `#worldStart`; its rate has not changed since then. */
   #start: Microseconds = 0;
   #worldStart: Microseconds;
@@ -72,6 +73,16 @@ export class SkewedClock implements Clock {
     };
   }
 
+  /**
+   * Returns the clock of another thread of the process, whose timers belong to `life`. It follows the
+   * rate, the jumps and the time of day of this one. Call this before any of them has changed.
+   */
+  fork(life: Life): SkewedClock {
+    const fork = new SkewedClock(this.#timeline, life, this.#deferUs, this.#ratePerMille);
+    this.#forks.push(fork);
+    return fork;
+  }
+
   now(): number {
     return this.#show() / usPerMs;
   }
@@ -106,6 +117,7 @@ export class SkewedClock implements Clock {
     this.#turn();
     this.#ratePerMille = perMille;
     this.#armAll();
+    for (const fork of this.#forks) fork.setRate(perMille);
   }
 
   /** Jumps ahead by `by`. */
@@ -113,11 +125,13 @@ export class SkewedClock implements Clock {
     this.#start += by;
     this.#wokeAt = this.#show();
     this.#armAll();
+    for (const fork of this.#forks) fork.jump(by);
   }
 
   /** Sets the time of day ahead by `by`, or back if `by` is negative. */
   setWall(by: Microseconds): void {
     this.#wallAhead += by;
+    for (const fork of this.#forks) fork.setWall(by);
   }
 
   /** Stops the clock and its timers, while the time of day continues. */

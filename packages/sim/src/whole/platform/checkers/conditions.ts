@@ -1,9 +1,13 @@
-/** The end of a process that may have left leases behind. */
+/** The end of a process that may have left leases behind, or the moment in which its application hung. */
 export interface Death {
   readonly process: string;
   readonly atMs: number;
-  /** When another process had long enough had proof of it; `Infinity` until then. */
+  /** When another process had long enough had proof of it, or it revoked its leases; else `Infinity`. */
   provenMs: number;
+  /** Whether the process lived on, so that nobody could prove it gone. */
+  readonly isHang?: boolean;
+  /** Whether it was an exit that could give back all claims and leases in a moment. */
+  isOrderly?: boolean;
 }
 
 interface Span {
@@ -108,6 +112,13 @@ export class Conditions {
 
   hadDeath(fromMs: number, untilMs: number = this.now()): boolean {
     return this.deaths.some(({ atMs }) => atMs >= fromMs && atMs <= untilMs);
+  }
+
+  /** Like `hadDeath`, but only for deaths that may take with them a slot that has not begun. */
+  hadAbruptDeath(fromMs: number, untilMs: number): boolean {
+    return this.deaths.some(
+      ({ atMs, isOrderly }) => isOrderly !== true && atMs >= fromMs && atMs <= untilMs,
+    );
   }
 
   /** From when the group works, and the leases of `ttlMs` are over that `deaths` or an outage have left. */

@@ -81,7 +81,7 @@ export class ControlChecker {
     for (const [slot, calledMs] of this.#promised) {
       const span = [calledMs, calledMs + claimMs] as const;
       // The run of a process that died earlier is in the way until its lease has ended.
-      const hadDeath = conditions.hadDeath(calledMs - this.#job.ttlMs, span[1]);
+      const hadDeath = conditions.hadAbruptDeath(calledMs - this.#job.ttlMs, span[1]);
       if (this.#started.has(slot) || hadDeath) continue;
       if (conditions.hadOutage(...span)) continue;
       const what = `job ${this.#job.name} never starts the run ${slot} that was asked for`;

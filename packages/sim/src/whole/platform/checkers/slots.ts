@@ -1,8 +1,9 @@
-import { byteStringOf } from "@quorate/store";
+import { byteStringOf, type Operation } from "@quorate/store";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import { JobChecker, type Start } from "../../store/checkers/jobs.ts";
 import type { State } from "../../store/model/state.ts";
 import { type JobPlan, periodOf } from "../../plan/platform-plan.ts";
+import { wallStartMs } from "../ports/machine.ts";
 import { type Conditions, recoveryMs } from "./conditions.ts";
 import { ControlChecker, isManual } from "./controls.ts";
 import { Growth } from "./growth.ts";
@@ -14,9 +15,30 @@ const callCount = 10;
 /** How many must fit into `lateMsMax` for any slot to start. */
 const startCallCount = 8;
 
+/** An attempt that the state of a job has. Its slot is a time of day. */
+interface StoredClaim {
+  readonly process: string;
+  readonly slot: number;
+  readonly attempt: number;
+}
+
 interface StoredState {
-  readonly open: readonly { readonly process: string }[];
+  readonly open: readonly StoredClaim[];
   readonly paused?: unknown;
+}
+
+/** Whether `operation` writes a state of a job in which `process` has a run. */
+export function claimsFor(process: string, operation: Operation): boolean {
+  if (operation.kind === "transaction") {
+    return operation.success.some((step) => claimsFor(process, step));
+  }
+  if (operation.kind !== "put" || !/^_quorate\/jobs\/[^/]+\/$/.test(operation.key)) return false;
+  return storedStateOf(operation.value).open.some((claim) => claim.process === process);
+}
+
+function storedStateOf(value: Uint8Array | string): StoredState {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- released schedulers fix this format
+  return JSON.parse(typeof value === "string" ? value : byteStringOf(value)) as StoredState;
 }
 
 /**
@@ -41,6 +63,10 @@ export class SlotChecker {
   #periodMs = 0;
   /** The processes that the state of the job has a run of. */
   #claimants: readonly string[] = [];
+  /** The process that first claimed each attempt that has not started, by slot and attempt. */
+  readonly #unstarted = new Map<string, string>();
+  /** The latest attempts that the state had, by slot and attempt. */
+  #open: ReadonlySet<string> = new Set();
   #isPaused = false;
   #stateRevision = 0;
 
@@ -51,7 +77,16 @@ export class SlotChecker {
     this.slots = new Growth("slot", conditions);
   }
 
-  started(group: Group, start: Start): void {
+  /** A process whose claim the group has applied, and that has yet to call the work. */
+  get unstartedClaimant(): string | undefined {
+    return [...this.#unstarted].find(([id]) => this.#open.has(id))?.[1];
+  }
+
+  /** Returns the process that first claimed the attempt. */
+  started(group: Group, start: Start): string | undefined {
+    const id = `${start.slot}/${start.attempt}`;
+    const claimant = this.#unstarted.get(id);
+    this.#unstarted.delete(id);
     const once = this.#once.get(group) ?? new JobChecker(this.#job.retries);
     this.#once.set(group, once);
     once.started(start, 0);
@@ -62,6 +97,7 @@ export class SlotChecker {
     this.#owed.delete(start.slot);
     this.#busyMs = this.#conditions.now() + this.#job.runMs;
     this.#callMs = 0;
+    return claimant;
   }
 
   reported(): void {
@@ -111,7 +147,7 @@ export class SlotChecker {
       if (conditions.hadRegrouping(fromMs, untilMs)) continue;
       const hasReason =
         conditions.hadOutage(fromMs, untilMs) ||
-        conditions.hadDeath(fromMs, untilMs) ||
+        conditions.hadAbruptDeath(fromMs, untilMs) ||
         conditions.wasSlow(fromMs, untilMs);
       if (!hasReason) {
         throw new WholeLivenessFailure("slot-missed", `job ${name} has left out slot ${slot}`);
@@ -158,9 +194,15 @@ export class SlotChecker {
     const key = keys.find((each) => each.key === `_quorate/jobs/${this.#job.name}/`);
     if (key === undefined || key.modRevision === this.#stateRevision) return;
     this.#stateRevision = key.modRevision;
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- released schedulers fix this format
-    const { open, paused } = JSON.parse(byteStringOf(key.value)) as StoredState;
+    const { open, paused } = storedStateOf(key.value);
     this.#isPaused = paused !== undefined;
     this.#claimants = open.map(({ process }) => process);
+    const claims = new Map(
+      open.map((one) => [`${one.slot - wallStartMs}/${one.attempt}`, one.process]),
+    );
+    for (const [id, process] of claims) {
+      if (!this.#open.has(id) && !this.#unstarted.has(id)) this.#unstarted.set(id, process);
+    }
+    this.#open = new Set(claims.keys());
   }
 }

@@ -32,6 +32,13 @@ import {
 } from "./faults.ts";
 import { blockEachLeader, blockLoops, slowDownAnswers, slowDownDisks } from "./slowness.ts";
 import { leadersOf, victimOf } from "./steps.ts";
+import {
+  demandNoElection,
+  exitAtClaims,
+  hangApplication,
+  killThread,
+  stallMember,
+} from "./threads.ts";
 
 const hourMs = 3_600_000;
 
@@ -62,7 +69,12 @@ export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Prom
   "all-restarted": (platform) => crash(platform, platform.members, platform.draw.pick([100, 5000])),
   "all-down": (platform) => takeDown(platform, platform.members, 70_000),
 
-  "blocked-loops": blockLoops,
+  exit: exitAtClaims,
+  "hung-application": hangApplication,
+  "stalled-member": stallMember,
+  "thread-death": killThread,
+
+  "blocked-loops": (platform) => demandNoElection(platform, () => blockLoops(platform)),
   "hopeless-task": blockEachLeader,
   "slow-answers": (platform) => slowDownAnswers(platform, 300),
   "slower-answers": (platform) => slowDownAnswers(platform, 1100),
@@ -93,6 +105,7 @@ export const ordinaryDeploys: ReadonlySet<EpisodeName> = new Set([
   "new-version",
   "roll",
   "surge",
+  "exit",
 ]);
 
 /**
@@ -107,5 +120,6 @@ export const longOutages: ReadonlySet<EpisodeName> = new Set([
   "pause",
   "split",
   "faulty-computers",
-  "hopeless-task",
+  "stalled-member",
+  "thread-death",
 ]);

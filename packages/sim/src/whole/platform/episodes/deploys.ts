@@ -80,7 +80,8 @@ export async function stopTogether(platform: Platform): Promise<void> {
       .filter(({ job, startMs }) => startMs + job.runMs > conditions.now() + 10_000);
   await platform.pass(100_000, () => longRunsIn(running).length > 0);
   await platform.pass(draw.between(1, 4000));
-  for (const run of plan.drains ? longRunsIn(platform.members) : []) {
+  const allDrain = plan.drains && !running.some(({ exitsAtOnce }) => exitsAtOnce);
+  for (const run of allDrain ? longRunsIn(platform.members) : []) {
     run.isProtected = !conditions.hadOutage(run.startMs - run.job.ttlMs);
     if (run.isProtected) platform.count("stopped-during-run");
   }

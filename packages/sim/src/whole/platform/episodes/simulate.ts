@@ -54,7 +54,9 @@ async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> 
   // An episode makes the same choices when shrinking has removed those before it.
   const stream = 100 * (platform.counts.get(name) ?? 0) + episodeNamesOf("forming").indexOf(name);
   platform.draw = new Draw(plan.seed, stream);
-  origins.mayBeNew = plan.options.onLoss === "continue" && longOutages.has(name);
+  // A task that blocks its application stops the member only if that shares its thread.
+  const isLong = longOutages.has(name) || (name === "hopeless-task" && !plan.hasThread);
+  origins.mayBeNew = plan.options.onLoss === "continue" && isLong;
   // Voters whose directories last may all stop in a surge without handing over their votes.
   const mayLoseMajority =
     !ordinaryDeploys.has(name) ||

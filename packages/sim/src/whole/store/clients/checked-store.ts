@@ -49,7 +49,8 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
 
   constructor(context: StoreCheckers, member: StoreMember, connection: Path, caller?: Caller) {
     this.caller = caller;
-    this.#calls = caller === undefined ? member : member.as(caller);
+    const called = connection.remote ?? member;
+    this.#calls = caller === undefined ? called : called.as(caller);
     this.#context = context;
     this.member = member;
     this.connection = connection;

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import { AccessError } from "@quorate/store";
+import { AccessError, type StoreMember } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import { Deadline, refusalDefect } from "../../checkers/settlement.ts";
 import type { SkewedClock } from "../../ports/skewed-clock.ts";
@@ -20,6 +20,8 @@ export interface Call<T> {
 
 /** The way in which calls reach a member, and in which their checks are run. */
 export interface CallPath {
+  /** What takes the calls in place of the member, if that runs on another thread. */
+  readonly remote?: StoreMember | undefined;
   /** Makes a call, and checks it in the moment in which it ends. */
   call<T>(call: Call<T>): Promise<T>;
   /** Calls `check` after the checks of calls whose promises have already settled, unless those are lost. */

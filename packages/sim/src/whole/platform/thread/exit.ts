@@ -1,0 +1,44 @@
+import type { ExitStage, MemberConnection } from "@quorate/coordinate";
+import { formingTimes } from "@quorate/forming";
+import { type Timeline, usPerMs } from "../../ports/timeline.ts";
+import type { EventLoop } from "./event-loop.ts";
+
+/** How long each stage takes at most, and how often the member is asked, as in `packages/node`. */
+const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 1000 };
+const pollMs = 2;
+
+/** How long a question waits for a member that is blocked, in milliseconds. */
+const replyMsMax = 3000;
+
+/** What the exit of a process needs. */
+interface ExitDeps {
+  readonly timeline: Timeline;
+  readonly connection: Pick<MemberConnection<never>, "beginExit" | "hasExited">;
+  /** The event loop of the member's thread. */
+  readonly member: EventLoop;
+}
+
+/**
+ * Does what the blocked thread of an application does in one stage of an exit. The promise does not
+ * resolve if the process is killed meanwhile.
+ */
+export function runExitStage(deps: ExitDeps, stage: ExitStage): Promise<void> {
+  const { timeline, connection, member } = deps;
+  const endAt = timeline.now + stageMsMax[stage] * usPerMs;
+  connection.beginExit(stage);
+  return new Promise((resolve) => {
+    const poll = (): void => {
+      if (!member.life.isAlive) return;
+      const blockedUs = member.life.isPaused ? member.blockedUntil - timeline.now : undefined;
+      // A simulated question cannot wait, so it is put off until a real one would be answered or given up.
+      if (blockedUs === undefined) ask();
+      else if (blockedUs < replyMsMax * usPerMs) timeline.add(blockedUs + 1, "world", poll);
+      else timeline.add(replyMsMax * usPerMs, "world", () => member.life.isAlive && ask());
+    };
+    const ask = (): void => {
+      if (connection.hasExited() || timeline.now >= endAt) resolve();
+      else timeline.add(pollMs * usPerMs, "world", poll);
+    };
+    poll();
+  });
+}
