@@ -34,6 +34,7 @@ import { jobMutants } from "./store/jobs.ts";
 import { expiryMutants } from "./store/leases.ts";
 import { lockMutants } from "./store/locks.ts";
 import { ruleMutants } from "./store/rules.ts";
+import { threadMutants } from "./store/threads.ts";
 import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
@@ -82,6 +83,7 @@ export const catalogue: readonly Mutant[] = [
   ...accessMutants,
   ...ruleMutants,
   ...counterMutants,
+  ...threadMutants,
   ...foundingMutants,
   ...voterMutants,
   ...leavingMutants,

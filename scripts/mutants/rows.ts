@@ -189,6 +189,9 @@ const store: readonly Row[] = [
   row("K42", "what the rules allow is refused"),
   row("K43", "a counter passes its maximum, or outlasts its time"),
   row("K44", "updates that share a write act on a value that was never there"),
+  row("K45", "an exit looks like a crash"),
+  row("K46", "an exit gives back what is still in use"),
+  row("K47", "an application does not notice that its member's thread has stopped"),
 ];
 
 /** Numbered like the scenarios of docs/internals/simulator.md. */

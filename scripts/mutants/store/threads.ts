@@ -1,0 +1,121 @@
+import type { Mutant, TestedMutant } from "../mutant.ts";
+
+/** For a bug that the simulator must find where members have threads of their own. */
+const threaded: Pick<TestedMutant, "level" | "tests"> = {
+  level: "unit",
+  tests: ["packages/sim/test/platform/threads.test.ts"],
+};
+
+const jobs = "packages/coordinate/src/jobs";
+const leasePool = "packages/coordinate/src/front/lease-pool.ts";
+const remote = "packages/coordinate/src/remote";
+
+/** Bugs that show only when a process exits, or one of its two threads stops. */
+export const threadMutants: readonly Mutant[] = [
+  {
+    id: "K45-exit-without-leaving",
+    rows: ["K45"],
+    property: "LIVE",
+    ...threaded,
+    patches: [
+      {
+        file: `${remote}/server.ts`,
+        find: "if (instance !== undefined) return instance.finish();",
+        replace: "if (instance !== undefined) return;",
+      },
+    ],
+    why: "An instance that exits keeps its vote, so the second exit of three stops the group.",
+  },
+  {
+    id: "K45-leader-exits-without-handover",
+    rows: ["K45"],
+    property: "AVAIL",
+    ...threaded,
+    patches: [{ file: `${remote}/server.ts`, find: "status.voters.length < 2", replace: "true" }],
+    why: "A fixed member that exits leaves the others to notice that they have no leader.",
+  },
+  {
+    id: "K45-claim-kept-at-exit",
+    rows: ["K45"],
+    property: "LIVE",
+    ...threaded,
+    patches: [{ file: `${jobs}/scheduler.ts`, find: "participant.retractions()", replace: "[]" }],
+    why: "A slot that was claimed and not begun at an exit is lost.",
+  },
+  {
+    id: "K45-leases-kept-at-exit",
+    rows: ["K45"],
+    property: "AVAIL",
+    ...threaded,
+    patches: [{ file: leasePool, find: "this.#revokeAtExit(lease, lost);", replace: "" }],
+    why: "The locks of a process that has exited stay taken until its lease expires.",
+  },
+  {
+    id: "K46-leases-revoked-early",
+    rows: ["K46"],
+    property: "LIN",
+    ...threaded,
+    patches: [{ file: leasePool, find: 'onExit?.("leases"', replace: 'onExit?.("work"' }],
+    why: "A lock passes on while the application's listeners for the exit may still rely on it.",
+  },
+  {
+    id: "K46-begun-slot-retracted",
+    rows: ["K46", "K31"],
+    property: "LIN",
+    ...threaded,
+    patches: [{ file: `${jobs}/runs.ts`, find: "this.#startCount += 1;", replace: "" }],
+    why: "An exit takes back the claim of a run that has begun, and its slot starts twice.",
+  },
+  {
+    id: "K46-retraction-not-compared",
+    rows: ["K46", "K31"],
+    property: "LIN",
+    ...threaded,
+    patches: [
+      {
+        file: `${jobs}/writes.ts`,
+        find: 'retraction.comparisons.push({ key, target: "value", is: "=", operand: jsonOf(after) });',
+        replace: "",
+      },
+    ],
+    why: "An exit turns the job back to before a claim that another process has overtaken.",
+  },
+  {
+    id: "K47-lease-outlasts-thread",
+    rows: ["K47"],
+    property: "LIN",
+    ...threaded,
+    patches: [
+      { file: `${remote}/connection.ts`, find: "this.#stopping.abort(undefined);", replace: "" },
+    ],
+    why: "An application counts on its leases after it has released the directory that vouches for them.",
+  },
+  {
+    id: "K47-exit-waits-for-stalled-member",
+    rows: ["K47"],
+    property: "LIVE",
+    ...threaded,
+    patches: [
+      {
+        file: `${remote}/connection.ts`,
+        find: "} catch {\n      return true;",
+        replace: "} catch {\n      return false;",
+      },
+    ],
+    why: "An exit goes on asking a member that does not answer, for as long as a stage may take.",
+  },
+  {
+    id: "K47-silence-not-noticed",
+    rows: ["K47"],
+    property: "LIVE",
+    ...threaded,
+    patches: [
+      {
+        file: "packages/coordinate/src/link/watchdog.ts",
+        find: "++this.#silentCount > silentSeconds",
+        replace: "false",
+      },
+    ],
+    why: "Calls to a member whose thread has stalled wait for ever, and nobody is told.",
+  },
+];
