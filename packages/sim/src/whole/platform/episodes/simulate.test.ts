@@ -5,13 +5,17 @@ import { calmPlatformPlan, drawPlatformPlan } from "../../plan/platform-plan.ts"
 import { platformSimulation, runPlatform } from "./simulate.ts";
 
 describe.each([
-  ["deploys", "fixed", [23, 31, 48, 49, 60, 97, 99, 103, 104, 110, 112, 205, 209, 222, 247, 253]],
+  [
+    "deploys",
+    "fixed",
+    [23, 31, 48, 49, 50, 57, 60, 97, 99, 103, 104, 110, 112, 124, 205, 209, 222, 247, 253, 341],
+  ],
   [
     "forming",
     "forming",
     [
-      12, 51, 57, 58, 64, 84, 118, 130, 135, 146, 147, 175, 219, 220, 225, 229, 276, 284, 292, 297,
-      309, 323,
+      12, 51, 57, 58, 64, 84, 118, 127, 130, 135, 146, 147, 160, 175, 219, 220, 225, 229, 276, 284,
+      292, 297, 309, 323, 966,
     ],
   ],
 ] as const)("the service %s", (service, membership, varied) => {
