@@ -129,10 +129,16 @@ longTest("an application whose member's thread dies gives up its leases at once"
 });
 
 for (const membership of ["fixed", "forming"] as const) {
-  longTest(`a deploy of ${membership} members that exit at once misses no slot`, async () => {
+  longTest(`${membership} members that exit in a deploy, or throw, miss no slot`, async () => {
     const plan = { hasThread: true, exitPerMille: 1000, takesLocks: true, rests: false };
     const { coverage } = await runPlatform(
-      { ...calmPlatformPlan(membership), ...plan, tickMs: 200, jobs: [poll], episodes: ["roll"] },
+      {
+        ...calmPlatformPlan(membership),
+        ...plan,
+        tickMs: 200,
+        jobs: [poll],
+        episodes: ["roll", "exit"],
+      },
       traceWriter,
     );
     expect(coverage.get("exited-after-signal")).toBe(6);
