@@ -1,14 +1,29 @@
-// A service that handles no signal, with a job of one second and a writer. It prints what it does as JSON.
+// A service with a job of one second and a writer. It prints what it does as JSON. It handles no signal,
+// unless its first argument names an end of `ends.mjs` that does. A second argument hides the process.
 import { createInterface } from "node:readline";
-import { setTimeout as delay } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as delay } from "node:timers/promises";
 import { defaultStore, schedule } from "quorate";
+import { hideProcess, prepareEnd } from "./ends.mjs";
 
 const print = (line) => console.log(JSON.stringify(line));
 const questions = createInterface({ input: process.stdin });
 questions.on("close", () => process.kill(process.pid, "SIGKILL"));
 watchStarvation();
 
-schedule("* * * * * *", "report", ({ slot }) => print({ kind: "ran", slot }));
+const [endName, hidden] = process.argv.slice(2);
+if (hidden !== undefined) hideProcess(() => print({ kind: "hidden" }));
+const end = endName && prepareEnd(endName, async () => (await defaultStore()).close());
+let isEnding = false;
+
+// A process that loses its lease may lose a slot with it. Where none may be lost, the lease outlasts any
+// stall of the machine.
+const options = end === undefined ? {} : { ttlMs: 30_000 };
+schedule(
+  "* * * * * *",
+  "report",
+  ({ slot }) => print({ kind: "ran", slot, at: Date.now() }),
+  options,
+);
 
 const store = await defaultStore();
 async function answer() {
@@ -17,19 +32,35 @@ async function answer() {
   const { id, role, origin } = store.replica.status();
   print({ kind: "state", keys, id, role, origin: origin.id });
 }
-questions.on("line", () => void answer());
+questions.on("line", (line) => void (line === "" ? answer() : endAt(JSON.parse(line))));
 print({ kind: "ready" });
 
 for (let count = 0; ; count++) {
   const key = `keys/${process.env.QUORATE_LISTEN}/${count}`;
   try {
+    const from = Date.now();
     await store.put(key, count);
-    print({ kind: "wrote", key });
+    print({ kind: "wrote", key, from, to: Date.now() });
     if (count % 5 === 0) await takeFence();
   } catch (error) {
+    // A call may fail while its own store closes.
+    if (isEnding) break;
     print({ kind: "failed", error: String(error), at: Date.now() });
   }
   await delay(100);
+}
+
+/** Ends this process at the `Moment` of `service.ts`. */
+async function endAt({ afterSlotMs, turnCount = 0, busyMs = 0 }) {
+  if (afterSlotMs !== undefined) await delay(1000 - ((Date.now() - afterSlotMs) % 1000));
+  for (let turn = 0; turn < turnCount; turn++) await nextTurn();
+  // An exception must come from a callback: here it would be a rejection.
+  setImmediate(() => {
+    for (const from = performance.now(); performance.now() - from < busyMs;);
+    isEnding = true;
+    print({ kind: "ending", at: Date.now() });
+    end();
+  });
 }
 
 /** The clock is the machine's, so the times of all instances can be compared. */

@@ -5,10 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { linesOf, Service, type ServiceInstance } from "./service.ts";
-
-/** For how long a stall of the machine may show in the group, in milliseconds: a call's timeout, and more. */
-const aftermathMs = 6000;
+import { expectGrowingFences, expectWhole } from "./service-checks.ts";
+import { aftermathMs, Service, type ServiceInstance } from "./service.ts";
 
 test("a service without disks is deployed, scaled and killed, and loses nothing", async () => {
   const service = await Service.open();
@@ -78,38 +76,12 @@ test("a run that is under way at SIGTERM ends before the process does", async ()
   expect(started.output.match(/^(begun|done)$/gm)?.at(-1)).toBe("done");
 });
 
-/** Every instance writes, a lock is taken, and every instance has all keys that were ever acknowledged. */
-async function expectWhole(service: Service): Promise<void> {
-  const { running } = service;
-  const counts = running.map((instance) => linesOf(instance, "wrote").length);
-  const lockCount = service.lines("locked").length;
-  await until("all write", () =>
-    running.every((instance, at) => linesOf(instance, "wrote").length > (counts[at] ?? 0)),
-  );
-  await until("a lock is taken", () => service.lines("locked").length > lockCount);
-  const written = service.lines("wrote").map(({ key }) => key);
-  for (const { keys } of await Promise.all(running.map((instance) => service.stateOf(instance)))) {
-    const stored = new Set(keys);
-    expect(written.filter((key) => !stored.has(key))).toEqual([]);
-  }
-}
-
 async function leaderOf(service: Service): Promise<ServiceInstance> {
   for (;;) {
     for (const instance of service.running) {
       if ((await service.stateOf(instance)).role === "leader") return instance;
     }
   }
-}
-
-/** Whoever asks for the lock after another has got it gets a higher fence. */
-function expectGrowingFences(service: Service): void {
-  const locks = service.lines("locked");
-  expect(new Set(locks.map(({ fence }) => fence)).size).toBe(locks.length);
-  const shrunk = locks.filter((later) =>
-    locks.some(({ to, fence }) => to < later.from && fence > later.fence),
-  );
-  expect(shrunk).toEqual([]);
 }
 
 function expectSlots(service: Service, endMs: number): void {

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -16,12 +17,16 @@ const program = fileURLToPath(new URL("service-child.mjs", import.meta.url));
 const name = "peers.test";
 /** How long the name server goes on naming an instance that has ended, in milliseconds. */
 const staleMs = 5000;
+/** For how long a stall of the machine may show in the group, in milliseconds: a call's timeout, and more. */
+export const aftermathMs = 6000;
 
 /** What `service-child.mjs` prints, and a line of its standard error. */
 type Line =
   | { kind: "ready" }
-  | { kind: "ran"; slot: number }
-  | { kind: "wrote"; key: string }
+  | { kind: "hidden" }
+  | { kind: "ran"; slot: number; at: number }
+  | { kind: "wrote"; key: string; from: number; to: number }
+  | { kind: "ending"; at: number }
   | { kind: "failed"; error: string; at: number }
   | { kind: "locked"; fence: number; from: number; to: number }
   | { kind: "state"; keys: string[]; id: number; role: string; origin: string }
@@ -29,6 +34,16 @@ type Line =
   | { kind: "warned"; text: string; at: number };
 
 type LineOf<Kind extends Line["kind"]> = Extract<Line, { kind: Kind }>;
+
+/** When an instance ends. By default it does so at once. */
+export interface Moment {
+  /** It waits until so many milliseconds after a slot, */
+  readonly afterSlotMs?: number;
+  /** then for so many turns of its event loop, */
+  readonly turnCount?: number;
+  /** and then computes for so many milliseconds, in which its member may carry out a claim. */
+  readonly busyMs?: number;
+}
 
 /** One process of a service. */
 export interface ServiceInstance extends Subprocess {
@@ -78,9 +93,9 @@ export class Service {
     return this.#all.flatMap(({ exit, pid }) => (exit?.signal === "SIGKILL" ? pid : []));
   }
 
-  /** Starts `count` instances at once, and waits until all are ready. */
-  async start(count: number): Promise<void> {
-    const started = Array.from({ length: count }, () => this.#launch());
+  /** Starts `count` instances at once, each with the next `argsOf()`, and waits until all are ready. */
+  async start(count: number, argsOf: () => readonly string[] = () => []): Promise<void> {
+    const started = Array.from({ length: count }, () => this.#launch(argsOf()));
     this.running = [...this.running, ...started];
     const areReady = (): boolean => started.every((one) => linesOf(one, "ready").length > 0);
     await until("they are ready", areReady, 180_000);
@@ -92,6 +107,16 @@ export class Service {
     for (const instance of instances) instance.signal(signal);
     await until("they end", () => instances.every(({ isRunning }) => !isRunning));
     for (const { exited } of instances) expect(await exited).toEqual({ status: null, signal });
+  }
+
+  /** Lets `instance` end in the way that its arguments name, and returns how many milliseconds that took. */
+  async end(instance: ServiceInstance, moment: Moment): Promise<number> {
+    this.running = this.running.filter((one) => one !== instance);
+    instance.write(`${JSON.stringify(moment)}\n`);
+    await instance.exited;
+    const [ending] = linesOf(instance, "ending");
+    assert(ending !== undefined, "it has ended because it was told to");
+    return Date.now() - ending.at;
   }
 
   /** What `instance` has stored, and who it is. */
@@ -116,8 +141,9 @@ export class Service {
     );
   }
 
-  #launch(): ServiceInstance {
-    const host = `127.0.1.${this.#all.length + 1}`;
+  #launch(args: readonly string[]): ServiceInstance {
+    const count = this.#all.length;
+    const host = `127.0.${Math.floor(count / 250) + 1}.${(count % 250) + 1}`;
     const { records } = this.#names;
     records.set(name, [...(records.get(name) ?? []), host]);
     const env = {
@@ -128,9 +154,8 @@ export class Service {
       QUORATE_DATA_DIR: join(this.#directory, host),
     };
     const lines: Line[] = [];
-    const instance = Object.assign(this.#processes.node([program], { env, input: "open" }), {
-      lines,
-    });
+    const started = this.#processes.node([program, ...args], { env, input: "open" });
+    const instance = Object.assign(started, { lines });
     instance.onLine("stdout", (text) => {
       const line: unknown = JSON.parse(text);
       if (isLine(line)) lines.push(line);
@@ -140,7 +165,10 @@ export class Service {
     );
     const forget = (): void =>
       void records.set(name, records.get(name)?.filter((each) => each !== host) ?? []);
-    void instance.exited.then(() => setTimeout(forget, staleMs).unref());
+    void instance.exited.then(() => {
+      setTimeout(forget, staleMs).unref();
+      return rmSync(env.QUORATE_DATA_DIR, { recursive: true, force: true });
+    });
     this.#all.push(instance);
     return instance;
   }
