@@ -1,14 +1,32 @@
 // An application that is configured by variables. It tells what happens to its instance, and answers the
 // `commands` in its input. Its arguments add what applications have.
 import cluster from "node:cluster";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
-import { defaultStore, schedule } from "quorate";
+import { defaultStore, openStore, schedule } from "quorate";
+import { hideProcess, prepareEnd } from "./ends.mjs";
 
 const has = (word) => process.argv.includes(word);
 const say = (line) => process.stdout.write(`${line}\n`);
+const sayEvent = ({ kind, origin, id }) => say(`${kind} ${origin} as ${id}`);
 const patiently = { timeoutMs: 120_000 };
+/** The time to live of what the commands hold. By default it does not run out during a test. */
+const ttlMs = Number(process.env.TTL_MS ?? 3_600_000);
 
+if (has("hidden")) hideProcess(() => say("hidden"));
+if (process.env.END !== undefined) {
+  const end = prepareEnd(
+    process.env.END,
+    async () => has("storeless") || (await defaultStore()).close(),
+  );
+  process.on("SIGUSR2", () => {
+    say("ending");
+    setImmediate(() => end());
+  });
+  process.on("exit", (status) => say(`the first listener has seen ${status}`));
+}
 if (has("handler")) process.once("SIGTERM", () => say("draining"));
 if (has("next")) {
   // What the server of Next.js does when it has no requests.
@@ -29,6 +47,10 @@ if (has("cluster") && cluster.isPrimary) {
   const worker = cluster.fork();
   worker.on("message", () => worker.disconnect());
   worker.on("exit", (status) => say(`the worker has ended with ${status}`));
+} else if (has("storeless")) {
+  process.on("exit", onLateExit);
+  process.stdin.resume();
+  say("ready");
 } else {
   await serve().catch((/** @type {unknown} */ error) => {
     say(String(error));
@@ -37,8 +59,13 @@ if (has("cluster") && cluster.isPrimary) {
 }
 
 async function serve() {
-  const opening = defaultStore({
-    onForming: ({ kind, origin, id }) => say(`${kind} ${origin} as ${id}`),
+  // A machine that stalls for a second or two causes no election in a group that is "calm".
+  const open = has("calm")
+    ? (options) => openStore({ discover: "local", dataDir: "calm", tickMs: 400, ...options })
+    : defaultStore;
+  const opening = open({
+    onForming: sayEvent,
+    ...(has("warnings") && { onError: ({ code, message }) => say(`warned ${code} ${message}`) }),
     ...(has("hooks") && {
       discover: () => [process.env.QUORATE_LISTEN],
       mayFound: (origin) => say(`asked for ${origin}`) || true,
@@ -47,25 +74,105 @@ async function serve() {
   if (has("job")) schedule("* * * * * *", "report", () => say("ran"));
   const store = await opening;
   if (has("copy")) {
-    const { openStore } = await import(pathToFileURL("dist/index.mjs").href);
+    const copy = await import(pathToFileURL("dist/index.mjs").href);
     const onForming = ({ kind }) => say(`the copy has ${kind}`);
-    await openStore({ discover: "local", dataDir: "of-the-copy", onForming, onError: () => {} });
+    await copy.openStore({
+      discover: "local",
+      dataDir: "of-the-copy",
+      onForming,
+      onError: () => {},
+    });
   }
+  const second =
+    has("twice") &&
+    (await openStore({ discover: "local", dataDir: "second", onForming: sayEvent }));
+  if (process.env.END !== undefined) process.on("exit", onLateExit);
   say("ready");
   if (cluster.isWorker) return void process.send("ready");
   const commands = {
     put: (key) => store.put(key, "value", patiently).then(() => key),
     keys: async () => (await store.list("", patiently).toArray()).map(({ key }) => key).join(),
     voters: () => store.replica.status().voters.length,
+    secondVoters: () => second.replica.status().voters.length,
     forming: () => JSON.stringify(store.replica.status().forming),
     late: () => defaultStore({ mayFound: () => false }).catch(String),
     close: () => store.close(),
+    ...holdingCommands(store),
+    ...failingCommands(store),
   };
   const lines = createInterface({ input: process.stdin });
-  process.stdin.unref();
+  if (!has("stays")) process.stdin.unref();
   for await (const line of lines) {
     const [number, name, word] = line.split(" ");
     say(`${number}: ${await commands[name](word)}`);
-    if (name === "close") break;
+    if (name === "close" && !has("stays")) break;
   }
+}
+
+/** With the word "gate", this listener runs until the test has made a file that is named after the process. */
+function onLateExit(status) {
+  say(`the last listener has seen ${status}`);
+  const sleeper = new Int32Array(new SharedArrayBuffer(4));
+  if (has("gate")) while (!existsSync(String(process.pid))) Atomics.wait(sleeper, 0, 0, 10);
+}
+
+function holdingCommands(store) {
+  async function lead({ signal }) {
+    say("leads");
+    await once(signal, "abort");
+    say("leads no more");
+  }
+  return {
+    lock: async (name) => {
+      const { signal } = await store.lock(name, { ttlMs, timeoutMs: Infinity });
+      signal.addEventListener("abort", () => has("warnings") && say(`lost ${signal.reason.code}`));
+      return name;
+    },
+    isFree: async (name) => (await store.tryLock(name, { ttlMs })) !== undefined,
+    lead: (name) => void store.lead(name, lead, { ttlMs }).catch(() => {}),
+    lease: async (key) => {
+      const lease = await store.lease({ ttlMs, ...patiently });
+      return store.put(key, "value", { lease, ...patiently }).then(() => key);
+    },
+    status: (field) => store.replica.status()[field],
+    takeOver: () => store.replica.transferLeadership(store.replica.id, patiently).catch(String),
+  };
+}
+
+function failingCommands(store) {
+  const kept = [];
+  return {
+    hang: () =>
+      void setImmediate(() => {
+        say("hangs");
+        for (;;);
+      }),
+    break: (how) => {
+      store.replica.subscribe(
+        ({ kind, error }) => kind === "failed" && say(`failed ${error.code}`),
+      );
+      // The agent `thread-faults.mjs` listens for this.
+      process.emit("fault", how);
+    },
+    attempt: (key) =>
+      store.put(key, "value", patiently).then(
+        () => key,
+        ({ code }) => code,
+      ),
+    reopen: async (key) => (await (await defaultStore()).get(key, patiently)).value,
+    // It keeps so many mebibytes on the application's heap.
+    hoard: (count) => {
+      while (kept.length < count * 16) kept.push(Array.from({ length: 8192 }, () => 0.5));
+    },
+    clear: () => store.delete({ prefix: "fill/" }, patiently),
+    // It writes long keys, which live on the store's heap, until one is refused.
+    fill: async () => {
+      for (let count = 0; ;) {
+        const keys = Array.from({ length: 256 }, () => `fill/${count++}/`.padEnd(1000, "x"));
+        const puts = await Promise.allSettled(keys.map((key) => store.put(key, 0, patiently)));
+        const refusal = puts.find(({ status }) => status === "rejected")?.reason;
+        if (refusal !== undefined) return `${refusal.code} ${refusal.message}`;
+      }
+    },
+  };
 }

@@ -2,6 +2,7 @@ import { fileURLToPath } from "node:url";
 import type { TestContext } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import type { ProcessExit } from "../../../scripts/processes/subprocess.ts";
 import { until } from "../../node/test/until.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -34,12 +35,23 @@ export class App {
     return this.says(new RegExp(`^${number}: (.*)\n`, "m"));
   }
 
+  /** Asks again and again, until it gets `answer`. */
+  answers(line: string, answer: string): Promise<void> {
+    return until(`${line}: ${answer}`, async () => (await this.ask(line)) === answer, timeoutMs);
+  }
+
   seesVoters(count: number): Promise<void> {
-    return until(
-      `${count} voters`,
-      async () => (await this.ask("voters")) === `${count}`,
-      timeoutMs,
-    );
+    return this.answers("voters", `${count}`);
+  }
+
+  /** Makes its member the leader of the group. */
+  async takeOver(): Promise<void> {
+    await this.answers("takeOver", await this.ask("status id"));
+  }
+
+  /** Lets it end in the way that its variable `END` names. */
+  end(): Promise<ProcessExit> {
+    return this.process.stop("SIGUSR2");
   }
 
   /** The origins of the groups that it has been in. */
