@@ -84,6 +84,23 @@ test.concurrent.for([
   context.expect(await program.end).toBe(waited);
 });
 
+test.concurrent.for(["", "await store.close();"])(
+  "so does the only member of the default store, on its thread: %s",
+  async (last, context) => {
+    const { start, addresses } = await machine(context);
+    const program = start(
+      `let threadCount = 0;
+      process.on("worker", () => threadCount++);
+      const store = await defaultStore();
+      say(threadCount);
+      ${waits.replace("void store.update", last === "" ? "$&" : "await store.update")}
+      ${last}`,
+      { QUORATE_CLUSTER: addresses[0] ?? "" },
+    );
+    context.expect(await program.end).toBe(`1\n${waited}`);
+  },
+);
+
 test.concurrent("so does a client, while a store that serves it stays", async (context) => {
   const { start, addresses } = await machine(context);
   const [QUORATE_CLUSTER = "", QUORATE_HTTP = ""] = addresses;
@@ -124,6 +141,42 @@ test.concurrent("a script that never closes its store leaves all to the next", a
     await lock.release();
     void store.update("count", (n = 0) => n + 1);`;
   for (const count of [0, 1, 2]) context.expect(await start(script).end).toBe(`${count}\nstatus 0`);
+});
+
+test.concurrent.for([
+  "void defaultStore();",
+  `void defaultStore(); await once(process, "worker");`,
+  `void defaultStore(); await once((await once(process, "worker"))[0], "message"); await sleep(1);`,
+])("a program may exit while its thread starts: %#", async (opening, context) => {
+  const { start } = await machine(context);
+  const program = start(`${opening} process.exit(7);`, { QUORATE_DISCOVER: "local" });
+  context.expect(await program.end).toMatch(/^(.* has founded .*\n)?status 7$/);
+});
+
+test.concurrent("a slot that is claimed as the program exits is left to the next", async (context) => {
+  const { start, addresses } = await machine(context);
+  const variables = { QUORATE_CLUSTER: addresses[0] ?? "" };
+  const scheduling = `const store = await defaultStore();
+    let last;
+    const job = store.schedule("* * * * * *", "job", ({ slot }) => say((last = slot)), { catchUp: true });
+    while (last === undefined || (await store.jobs())[0].last?.slot !== last) await sleep(5);`;
+  // The program is nearly always busy, so its member carries out the next claim before it hears of that.
+  const first = start(
+    `${scheduling}
+    const { revision } = store.status();
+    for (;;) {
+      await new Promise(setImmediate);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+      if (store.status().revision > revision) process.exit();
+    }`,
+    variables,
+  );
+  await first.exited;
+  const second = start(`${scheduling} await job.stop();`, variables);
+  await second.exited;
+  const slots = (first.stdout + second.stdout).trim().split("\n").map(Number);
+  context.expect(slots).toEqual(slots.map((_, place) => Math.min(...slots) + 1000 * place));
+  context.expect([first.exit?.status, second.exit?.status]).toEqual([0, 0]);
 });
 
 test.concurrent("a single instance ends once it has stopped its job", async (context) => {
