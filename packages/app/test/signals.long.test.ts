@@ -6,47 +6,59 @@ import { describe, test } from "vitest";
 import { newMachine } from "./instances.ts";
 
 const local = { QUORATE_DISCOVER: "local" };
+const threads = [
+  { where: "its own thread", QUORATE_THREAD: "1" },
+  { where: "the application's thread", QUORATE_THREAD: "0" },
+];
+
+describe.concurrent.for(threads)(
+  "an instance on $where",
+  { timeout: 360_000 },
+  ({ QUORATE_THREAD }) => {
+    const placed = { ...local, QUORATE_THREAD };
+
+    test("gives up its vote at a signal, which then ends the process", async (context) => {
+      const { start } = await newMachine(context);
+      const leaver = await start(placed, "passive", "job").ready();
+      const other = await start(local).ready();
+      await other.seesVoters(2);
+      context
+        .expect(await leaver.process.stop("SIGTERM"))
+        .toEqual({ status: null, signal: "SIGTERM" });
+      context.expect(leaver.process.output).toMatch(/^left .*\n(ran\n)*cleaned up\n/m);
+      await other.seesVoters(1);
+      context.expect(other.origins).toEqual(leaver.origins);
+    });
+
+    test("stays usable while a handler drains, and lets a second signal end the process", async (context) => {
+      const { start } = await newMachine(context);
+      const leaver = await start(placed, "handler").ready();
+      const other = await start(placed, "handler").ready();
+      await other.seesVoters(2);
+      leaver.process.signal("SIGTERM");
+      await leaver.says(/draining[^]*^left/m);
+      await leaver.ask("put a");
+      context.expect([await other.ask("keys"), await other.ask("voters")]).toEqual(["a", "1"]);
+      context
+        .expect(await leaver.process.stop("SIGTERM"))
+        .toEqual({ status: null, signal: "SIGTERM" });
+      await other.ask("close");
+      context.expect(await other.process.exited).toEqual({ status: 0, signal: null });
+    });
+
+    test("gives up its vote before the server of Next.js exits", async (context) => {
+      const { start } = await newMachine(context);
+      const leaver = await start(placed, "next").ready();
+      const other = await start(local).ready();
+      await other.seesVoters(2);
+      context.expect(await leaver.process.stop("SIGTERM")).toEqual({ status: 143, signal: null });
+      context.expect(leaver.process.output).toMatch(/^left /m);
+      await other.seesVoters(1);
+    });
+  },
+);
 
 describe.concurrent("an instance", { timeout: 360_000 }, () => {
-  test("gives up its vote at a signal, which then ends the process", async (context) => {
-    const { start } = await newMachine(context);
-    const leaver = await start(local, "passive", "job").ready();
-    const other = await start(local).ready();
-    await other.seesVoters(2);
-    context
-      .expect(await leaver.process.stop("SIGTERM"))
-      .toEqual({ status: null, signal: "SIGTERM" });
-    context.expect(leaver.process.output).toMatch(/^left .*\n(ran\n)*cleaned up\n/m);
-    await other.seesVoters(1);
-    context.expect(other.origins).toEqual(leaver.origins);
-  });
-
-  test("stays usable while a handler drains, and lets a second signal end the process", async (context) => {
-    const { start } = await newMachine(context);
-    const leaver = await start(local, "handler").ready();
-    const other = await start(local, "handler").ready();
-    await other.seesVoters(2);
-    leaver.process.signal("SIGTERM");
-    await leaver.says(/draining[^]*^left/m);
-    await leaver.ask("put a");
-    context.expect([await other.ask("keys"), await other.ask("voters")]).toEqual(["a", "1"]);
-    context
-      .expect(await leaver.process.stop("SIGTERM"))
-      .toEqual({ status: null, signal: "SIGTERM" });
-    await other.ask("close");
-    context.expect(await other.process.exited).toEqual({ status: 0, signal: null });
-  });
-
-  test("gives up its vote before the server of Next.js exits", async (context) => {
-    const { start } = await newMachine(context);
-    const leaver = await start(local, "next").ready();
-    const other = await start(local).ready();
-    await other.seesVoters(2);
-    context.expect(await leaver.process.stop("SIGTERM")).toEqual({ status: 143, signal: null });
-    context.expect(leaver.process.output).toMatch(/^left /m);
-    await other.seesVoters(1);
-  });
-
   test("takes another copy of the library for no handler", async (context) => {
     const { start, directory } = await newMachine(context);
     await cp(join(import.meta.dirname, "../../../dist"), join(directory, "dist"), {
