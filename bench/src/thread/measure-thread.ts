@@ -139,11 +139,13 @@ async function termOf({ running }: Fleet): Promise<number> {
   return Math.max(...answers.map((answer) => at(answer, 1)));
 }
 
-function measureCalls({ dir, comparison, inRounds, rounds, callMs }: Run): Promise<void> {
+function measureCalls({ dir, comparison, inRounds, rounds, callMs, pacedMs }: Run): Promise<void> {
   const settings = [64, 1].flatMap((clients) =>
     calls.flatMap(({ name }, place) => roles.map((who) => ({ clients, name, place, who }))),
   );
   return withGroups(dir, async (fleets) => {
+    // V8 takes some thousands of entries to compile the path of a lone call.
+    for (const side of sidesIn(0)) await warmUp(fleets[side], 4 * pacedMs);
     for (const round of inRounds(rounds + 1)) {
       for (const { clients, name, place, who } of settings) {
         for (const side of sidesIn(round)) {

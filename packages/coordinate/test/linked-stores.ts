@@ -47,7 +47,10 @@ export async function openLinked(
     const warn = (warning: RaftError): void => offered.warn(warning);
     const ports = { platform: { ...platform, warn }, applicationId: 1 };
     return (running = runMember(ports, async (program) => ({
-      replica: await start(program, offered),
+      replica: await start(
+        { ...program, companion: { ...program.companion, afterProposers: offered.afterProposers } },
+        offered,
+      ),
     })));
   });
   const connection = new MemberConnection<undefined>(pair.application, {

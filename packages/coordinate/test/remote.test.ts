@@ -130,6 +130,22 @@ describe("the member and its replica", () => {
     expect(new Set((await group.done(Promise.all(writes))).map(({ index }) => index)).size).toBe(1);
   });
 
+  test("announce a commit only if the application follows it with no write, or is blocked", async () => {
+    const [group, { store, far, pair }] = await Group.of(3);
+    const sentCount = (): number => far.replica.status().counters.sent.messages;
+    const revisions = (): number[] => group.nodes.map((node) => node.far.member.revision);
+    const before = sentCount();
+    void (async () => {
+      for (let count = 0; count < 50; count++) await store.put("a", count);
+    })();
+    await group.settle();
+    expect([sentCount() - before, revisions()]).toEqual([2 * 51, [52, 52, 52]]);
+    pair.toApplication.stall();
+    void store.put("a", 0);
+    await group.run(5, 1);
+    expect(revisions()).toEqual([53, 53, 53]);
+  });
+
   test("send nothing to the application of a follower while others write", async () => {
     const [group, leader] = await Group.of(3);
     const sent = (): number[] => group.followers.map(({ pair }) => pair.toApplication.sentCount);

@@ -103,6 +103,7 @@ export class Replicas<Query, Answer> {
     const facade = this.#facade;
     return {
       awaitsCommits: companion?.awaitsCommits === true,
+      afterProposers: companion?.afterProposers,
       start: (link) => {
         const isFirst = !facade.isAttached;
         facade.attach(link);

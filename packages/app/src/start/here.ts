@@ -29,6 +29,8 @@ export interface ApplicationPorts {
   readonly claimed?: ClaimedDirectory | undefined;
   /** Called as soon as there is an instance, before it has joined. */
   readonly onInstance?: (instance: Departing) => void;
+  /** Present if the application runs on another thread: see `Companion`. */
+  readonly afterProposers?: (then: () => void) => void;
 }
 
 /** The member of an application, on whichever thread it runs. */
@@ -56,7 +58,10 @@ export async function runHere(
     async (program) => {
       const started = await start(options, ports, {
         stateMachine: program.stateMachine,
-        companion: overview.companion(program.companion),
+        companion: {
+          ...overview.companion(program.companion),
+          afterProposers: ports.afterProposers,
+        },
         observer: overview.observer(options.observer),
         leadsAlone: options.leadsAlone ?? program.leadsAlone,
         isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,

@@ -13,7 +13,7 @@ void new MemberServer(link, clock, start);
 
 async function start(
   request: ThreadRequest,
-  { signal, warn, onInstance }: MemberStart,
+  { signal, warn, ...offered }: MemberStart,
 ): Promise<RunningMember> {
   const { applicationId, claimedPath, hooks, observed } = request;
   const given = {
@@ -31,7 +31,7 @@ async function start(
     warn,
     applicationId,
     claimed,
-    onInstance,
+    ...offered,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the replica checks its options
   const running = await runHere(given as AnyStoreOptions, ports);

@@ -201,7 +201,11 @@ export class Scheduler implements ParticipantDeps {
 
   #retract(participant: JobParticipant): void {
     for (const retraction of participant.retractions()) {
-      this.#connection.raw.write(retraction).catch(() => {});
+      // An instance that has left has closed its session, so the write identifies itself.
+      const key = `exit/${this.#connection.leaseIds.next()}`;
+      this.#connection.raw
+        .write(retraction, { idempotency: { kind: "once", key } })
+        .catch(() => {});
     }
   }
 

@@ -131,6 +131,7 @@ export class Link {
   #isUnresponsive = false;
   /** The error for new calls, once this side makes none any more. */
   #refusal: RaftError | undefined;
+  #isAnswering = false;
   #isSending = false;
   #isPacking = false;
   #hasEnded = false;
@@ -147,6 +148,11 @@ export class Link {
   /** Whether all calls of the other side are answered, except for those that may take any time. */
   get isIdle(): boolean {
     return this.#servingCount === 0;
+  }
+
+  /** Whether the next batch answers a call, other than one that may take any time. */
+  get isAnswering(): boolean {
+    return this.#isAnswering;
   }
 
   /** How many batches have arrived. */
@@ -200,6 +206,7 @@ export class Link {
     this.#isSending = true;
     for (const hook of this.#beforeSend) hook();
     this.#isSending = false;
+    this.#isAnswering = false;
     const batch = this.#packer.finish();
     this.#packer = undefined;
     this.#channel.send(batch);
@@ -317,7 +324,10 @@ export class Link {
     const signal = signalId === 0 ? undefined : this.#servedSignals.use(signalId);
     if (kind === kinds.call) this.#servingCount += 1;
     const answer = (outcome: number, value: unknown): void => {
-      if (kind === kinds.call) this.#servingCount -= 1;
+      if (kind === kinds.call) {
+        this.#servingCount -= 1;
+        this.#isAnswering = true;
+      }
       if (signalId !== 0) this.#servedSignals.release(signalId);
       try {
         this.#post([outcome, id, value]);

@@ -84,6 +84,7 @@ export class MemberConnection<Request> {
       onWarning: ([warning]) => ports.warn(warning),
       onStopped: () => this.#stop(),
       onEnded: ([error]) => void this.#end(error, this.#open !== undefined),
+      takeTurn: () => {},
       stopWork: () => this.#life.stopWork(),
       closeSessions: ([timeoutMs]) => this.#life.closeSessions(timeoutMs),
     });
@@ -142,7 +143,12 @@ export class MemberConnection<Request> {
    * process is exiting, so no promise or timer of this thread may follow: poll `hasExited` instead.
    */
   beginExit(stage: ExitStage): void {
-    for (const call of this.#exitCalls[stage]) call();
+    const { work, leases } = this.#exitCalls;
+    // A process that a signal ends has only the last stage.
+    for (const calls of stage === "work" ? [work] : [work, leases]) {
+      for (const call of calls) call();
+      calls.clear();
+    }
     this.#remote.tell("exit", [stage]);
     this.#link.flush();
     this.#heardAt = this.#ports.clock.now();

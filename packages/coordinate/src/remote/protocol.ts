@@ -221,6 +221,8 @@ export interface ApplicationProtocol {
   onStopped(): void;
   /** The member has released all that it held. Calls to the store fail with `error`. */
   onEnded(error: RaftError): void;
+  /** Does nothing. Its answer travels with the calls that the application makes in the same turn. */
+  takeTurn(): void;
   /** The two steps of `InstanceLife` before an instance finishes. */
   stopWork(): void;
   closeSessions(timeoutMs: number): void;

@@ -26,7 +26,12 @@ export interface MemberStart {
   readonly warn: (warning: unknown) => void;
   /** Call this as soon as there is an instance, so that it can leave while it is still joining. */
   readonly onInstance: (instance: Departing) => void;
+  /** For the member's companion. It waits for a turn of the application, if that is about to get answers. */
+  readonly afterProposers: (then: () => void) => void;
 }
+
+/** How long the announcement of a commit waits for a turn of the application, in milliseconds. */
+const turnMsMax = 5;
 
 /** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
 const lastCallsMs = 3000;
@@ -47,6 +52,7 @@ export class MemberServer<Request> {
   #outline: Outline | undefined;
   #admin: Admin = blankAdmin;
   #memberCount = 0;
+  #isAwaitingTurn = false;
   #ending: Promise<void> | undefined;
   /** Undefined until the process exits. */
   #exit: { stageCount: number; readonly warnings: Error[] } | undefined;
@@ -68,6 +74,7 @@ export class MemberServer<Request> {
           signal,
           warn: (warning: unknown) => this.#warn(asError(warning)),
           onInstance,
+          afterProposers: (then: () => void) => this.#afterTurn(then),
         };
         return this.#serve(await start(request, offered).finally(() => onInstance()));
       },
@@ -133,6 +140,17 @@ export class MemberServer<Request> {
     const isFinal = event.kind === "failed" || event.kind === "removed";
     if (isFinal) this.#remote.tell("onEvent", [event]);
     else this.#remote.notify("onEvent", [event]);
+  }
+
+  #afterTurn(then: () => void): void {
+    if (!this.#link.isAnswering || this.#isAwaitingTurn) return then();
+    this.#isAwaitingTurn = true;
+    const turn = this.#remote.waitFor("takeTurn", []).then(
+      () => (this.#isAwaitingTurn = false),
+      () => {},
+    );
+    // The writes that come with the answer reach the replica within this turn.
+    void new Scope(this.#clock).within(turnMsMax, turn).then(() => this.#clock.defer(then));
   }
 
   #warn(warning: Error): void {

@@ -12,6 +12,13 @@ export interface Companion<Query, Answer> {
    * costs twice as many messages.
    */
   readonly awaitsCommits?: boolean;
+  /**
+   * Calls `then` once proposers on another thread have had a turn to follow the commands that were just
+   * answered. Their next entry carries the news of the commit at no cost.
+   *
+   * @internal
+   */
+  readonly afterProposers?: ((then: () => void) => void) | undefined;
   /** Called once, when the replica begins to work. Must not throw. */
   start(host: CompanionHost<Query, Answer>): void;
   /**

@@ -31,6 +31,7 @@ export class CommitNotifier {
   readonly #node: NotifiedNode;
   readonly #clock: Clock;
   readonly #deps: CommitNotifierDeps;
+  readonly #afterProposers: (then: () => void) => void;
   #index: LogIndex = none;
   /** Since when the log has ended with a commit, if it does. */
   #quietAt: number | undefined;
@@ -39,7 +40,13 @@ export class CommitNotifier {
   #streakNeeded = streakMin;
   #timer: Timer | undefined;
 
-  constructor(node: NotifiedNode, clock: Clock, deps: CommitNotifierDeps) {
+  constructor(
+    node: NotifiedNode,
+    clock: Clock,
+    deps: CommitNotifierDeps,
+    afterProposers = (then: () => void): void => then(),
+  ) {
+    this.#afterProposers = afterProposers;
     this.#node = node;
     this.#clock = clock;
     this.#deps = deps;
@@ -51,7 +58,8 @@ export class CommitNotifier {
     const index = node.commitIndex;
     if (node.role !== "leader" || index !== node.lastIndex || index === this.#index) return;
     this.#index = index;
-    if (this.#streak < this.#streakNeeded) this.#clock.defer(() => this.#announce(index));
+    const announce = (): void => this.#afterProposers(() => this.#announce(index));
+    if (this.#streak < this.#streakNeeded) this.#clock.defer(announce);
     else this.#delay(index);
     this.#quietAt = this.#clock.now();
   }

@@ -131,7 +131,9 @@ export class ReplicaParts<Query, Answer> {
     this.#instrumentation = options.observer && new Instrumentation(options.observer, clock);
     this.#sessionSupport = new SessionSupport(options.stateMachine);
     const announces = options.companion?.awaitsCommits === true;
-    this.commitNotifier = announces ? new CommitNotifier(opened.node, clock, loop) : undefined;
+    this.commitNotifier = announces
+      ? new CommitNotifier(opened.node, clock, loop, options.companion?.afterProposers)
+      : undefined;
     this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
