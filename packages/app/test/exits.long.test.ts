@@ -90,6 +90,24 @@ describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
     },
   );
 
+  test("keeps its lock if the package signal-exit has callbacks, which run last", async (context) => {
+    const { start } = await newMachine(context);
+    const holder = await start({ ...local, END: "exit" }, "hidden", "passive").ready();
+    const other = await start(local).ready();
+    await holder.ask("lock a");
+    await holder.says(/^hidden$/m);
+    await holder.end();
+    context.expect(await other.ask("isFree a")).toBe("false");
+  });
+
+  test("only in an event that it emits itself keeps its store", async (context) => {
+    const { start } = await newMachine(context);
+    const app = await start(local).ready();
+    await app.ask("lock a");
+    await app.ask("emitExit");
+    context.expect([await app.ask("isFree a"), await app.ask("put b")]).toEqual(["false", "b"]);
+  });
+
   test("while it seeks its group does not wait for one", async (context) => {
     const { start } = await newMachine(context);
     const [port] = await freePorts(1);

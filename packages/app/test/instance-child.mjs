@@ -97,6 +97,7 @@ async function serve() {
     forming: () => JSON.stringify(store.replica.status().forming),
     late: () => defaultStore({ mayFound: () => false }).catch(String),
     close: () => store.close(),
+    emitExit: () => process.emit("exit", 0),
     ...holdingCommands(store),
     ...failingCommands(store),
   };

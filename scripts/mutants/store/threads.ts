@@ -63,7 +63,7 @@ export const threadMutants: readonly Mutant[] = [
     rows: ["K46", "K31"],
     property: "LIN",
     ...threaded,
-    patches: [{ file: `${jobs}/runs.ts`, find: "this.#startCount += 1;", replace: "" }],
+    patches: [{ file: `${jobs}/runs.ts`, find: "!ids.includes(id)", replace: "true" }],
     why: "An exit takes back the claim of a run that has begun, and its slot starts twice.",
   },
   {
@@ -79,6 +79,15 @@ export const threadMutants: readonly Mutant[] = [
       },
     ],
     why: "An exit turns the job back to before a claim that another process has overtaken.",
+  },
+  {
+    id: "K46-retracted-slot-begun",
+    rows: ["K46", "K31"],
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/coordinate/test/remote.test.ts"],
+    patches: [{ file: `${jobs}/runs.ts`, find: "this.#isRetracted = true;", replace: "" }],
+    why: "A program that survives its exit event starts a slot that it has given back.",
   },
   {
     id: "K47-lease-outlasts-thread",
@@ -98,8 +107,8 @@ export const threadMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${remote}/connection.ts`,
-        find: "} catch {\n      return true;",
-        replace: "} catch {\n      return false;",
+        find: "clock.now() - this.#heardAt > 1000 * silentSeconds",
+        replace: "false",
       },
     ],
     why: "An exit goes on asking a member that does not answer, for as long as a stage may take.",
