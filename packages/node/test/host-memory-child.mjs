@@ -26,12 +26,26 @@ async function memoryWith(name) {
   await Promise.all(
     shards.flatMap(({ all }) => all).map((group) => cart.on(group, patience).size()),
   );
-  // Buffers are freed some time after the collection that finds them dead, and at the latest by the next.
-  for (let round = 0; round < 3; round++) {
+  return settledMemory();
+}
+
+/**
+ * Returns the least memory in use, once it has stopped falling. New groups still have work in the
+ * background, and a buffer is freed only some time after the collection that finds it dead.
+ */
+async function settledMemory() {
+  const least = { heapUsed: Infinity, arrayBuffers: Infinity };
+  for (let calmCount = 0; calmCount < 12; calmCount++) {
     globalThis.gc();
-    await delay(0);
+    await delay(100);
+    globalThis.gc();
+    const usage = process.memoryUsage();
+    for (const part of Object.keys(least)) {
+      if (usage[part] < least[part] - 50_000) calmCount = 0;
+      least[part] = Math.min(least[part], usage[part]);
+    }
   }
-  return process.memoryUsage();
+  return least;
 }
 
 // The first groups also load and compile the code.
