@@ -22,7 +22,7 @@ async function open(options: AnyStoreOptions): Promise<MemberStore> {
 }
 
 function hasThread({ raw }: MemberStore): boolean {
-  return raw.elsewhere !== undefined;
+  return "elsewhere" in raw;
 }
 
 test("an instance runs on a thread, and calls its functions on the application's", async () => {

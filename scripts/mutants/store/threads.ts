@@ -107,8 +107,8 @@ export const threadMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${remote}/connection.ts`,
-        find: "clock.now() - this.#heardAt > 1000 * silentSeconds",
-        replace: "false",
+        find: "> 1000 * silentSeconds",
+        replace: "> Infinity",
       },
     ],
     why: "An exit goes on asking a member that does not answer, for as long as a stage may take.",

@@ -62,7 +62,7 @@ export class MemberConnection<Request> {
   #lastHandle = 0;
   #workingCount = 0;
   /** When the member last answered an exiting process. */
-  #heardAt = 0;
+  #heardAt: number | undefined;
   #ending: Promise<void> | undefined;
 
   constructor(link: Link, ports: ConnectionPorts) {
@@ -151,7 +151,7 @@ export class MemberConnection<Request> {
     }
     this.#remote.tell("exit", [stage]);
     this.#link.flush();
-    this.#heardAt = this.#ports.clock.now();
+    this.#heardAt ??= this.#ports.clock.now();
     // A program can survive its `exit` event, and must then not use a member that has left.
     this.#ports.clock.defer(() => this.#onSurvived());
   }
@@ -163,10 +163,13 @@ export class MemberConnection<Request> {
       const { isDone, warnings } = this.#remote.ask("exitProgress", []);
       for (const warning of warnings) warn(warning);
       this.#heardAt = clock.now();
+      // The application's own listeners may take any time before the next stage.
+      if (isDone) this.#heardAt = undefined;
       return isDone;
     } catch (error) {
       return (
-        !hasCode(error, "deadline_exceeded") || clock.now() - this.#heardAt > 1000 * silentSeconds
+        !hasCode(error, "deadline_exceeded") ||
+        clock.now() - (this.#heardAt ?? 0) > 1000 * silentSeconds
       );
     }
   }

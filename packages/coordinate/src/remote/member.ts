@@ -45,7 +45,7 @@ export interface RemoteMemberDeps {
 export class RemoteMember extends StoreMember implements HookedRawStore {
   override readonly machine: StoreMachine;
   override readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
-  override readonly elsewhere: MemberElsewhere;
+  readonly elsewhere: MemberElsewhere;
   override readonly close: () => Promise<void>;
   readonly closeHooks: CloseHooks;
   readonly #deps: RemoteMemberDeps;

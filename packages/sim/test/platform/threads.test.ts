@@ -110,12 +110,12 @@ longTest(
   },
 );
 
-longTest("an exit does not wait for a member that has stalled", async () => {
+longTest("an exit gives up on a member that stays silent for 10 s", async () => {
   const platform = await threaded();
   const stalled = platform.leader;
   stalled.freeze(60_000);
   stalled.throwUncaught();
-  await platform.demand("not-stopped", 7000, () => !stalled.life.isAlive);
+  await platform.demand("not-stopped", 10_000 + 7000, () => !stalled.life.isAlive);
   expect(platform.counts.has("question-unanswered")).toBe(true);
 });
 

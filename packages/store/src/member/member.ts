@@ -23,6 +23,11 @@ export interface MemberElsewhere {
   glance(lease: LeaseId, options: StoreReadOptions): Promise<Glance>;
 }
 
+/** Whether `store` only stands for a member that runs on another thread. */
+function isElsewhere(store: object): store is { readonly elsewhere: MemberElsewhere } {
+  return "elsewhere" in store;
+}
+
 const contexts = new WeakMap<object, MemberContext>();
 
 /**
@@ -44,8 +49,6 @@ export class StoreMember extends StoreCalls {
    */
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
   readonly companion: Companion<KvQuery, KvAnswer>;
-  /** Present if this object only stands for a member that runs on another thread. @internal */
-  readonly elsewhere: MemberElsewhere | undefined = undefined;
   readonly #context: MemberContext;
 
   /** Throws `invalid_options` if an option is wrong. */
@@ -126,7 +129,7 @@ export function skippedRenewalsOf(member: StoreMember): SkippedRenewals | undefi
  * store's replica must await this promise first.
  */
 export function untilBumped(store: object, options: CallOptions): Promise<void> | undefined {
-  if (store instanceof StoreMember && store.elsewhere) return store.elsewhere.untilBumped(options);
+  if (isElsewhere(store)) return store.elsewhere.untilBumped(options);
   const parts = contexts.get(store)?.parts;
   return parts?.bumper.isDue === true ? parts.bumper.wait(options) : undefined;
 }
@@ -137,7 +140,7 @@ export async function glanceAt(
   options: StoreReadOptions,
   lease: LeaseId = noLease,
 ): Promise<Glance> {
-  if (member.elsewhere) return member.elsewhere.glance(lease, options);
+  if (isElsewhere(member)) return member.elsewhere.glance(lease, options);
   const { revision, compactedRevision, leases } = await member.view(options);
   return {
     revision,

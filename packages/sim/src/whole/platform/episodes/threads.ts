@@ -55,9 +55,12 @@ export async function hangApplication(platform: Platform): Promise<void> {
   end?.(true);
 }
 
+/** For how long an exiting application asks a member that is silent, in milliseconds. */
+const silenceMs = 10_000;
+
 /**
  * Stalls the thread of one member, perhaps for so long that its application gives up its calls. An
- * application that exits meanwhile must not wait for the end of that.
+ * application that exits meanwhile must not wait for the end of a long stall.
  */
 export async function stallMember(platform: Platform): Promise<void> {
   const { draw, plan } = platform;
@@ -72,7 +75,7 @@ export async function stallMember(platform: Platform): Promise<void> {
   victim.throwUncaught();
   await platform.demand(
     "not-stopped",
-    recoveryMs + platform.taskBlockMs,
+    silenceMs + recoveryMs + platform.taskBlockMs,
     () => !victim.life.isAlive,
   );
   await platform.ready([platform.restart(victim)]);

@@ -4,7 +4,7 @@ import { type Timeline, usPerMs } from "../../ports/timeline.ts";
 import type { EventLoop } from "./event-loop.ts";
 
 /** How long each stage takes at most, and how often the member is asked, as in `packages/node`. */
-const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 1000 };
+const stageMsMax: Record<ExitStage, number> = { work: formingTimes.leave + 2000, leases: 4000 };
 const pollMs = 2;
 
 /** How long a question waits for a member that is blocked, in milliseconds. */
