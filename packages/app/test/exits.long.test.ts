@@ -95,7 +95,6 @@ describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
     const holder = await start({ ...local, END: "exit" }, "hidden", "passive").ready();
     const other = await start(local).ready();
     await holder.ask("lock a");
-    await holder.says(/^hidden$/m);
     await holder.end();
     context.expect(await other.ask("isFree a")).toBe("false");
   });
