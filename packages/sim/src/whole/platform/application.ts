@@ -22,6 +22,9 @@ export interface Hang {
   readonly untilMs: number;
 }
 
+/** The default time to live of a lead, in milliseconds. It is half of that of a lock. */
+const leadTtlMs = 5000;
+
 /** The share of its time to live for which a lease must outlast a hang. */
 const hangShare = 0.4;
 
@@ -250,7 +253,9 @@ export class Application {
     this.#tenures.delete(signal);
     if (!signal.aborted || this.#isClosing) return;
     this.#world.count("lock-lost");
-    if (!this.#mayLose(defaultTtlMs)) this.#lost(what, signal);
+    const wasLeadHung =
+      what === "the lead" && this.#wasHung(leadTtlMs, this.#world.conditions.now());
+    if (!this.#mayLose(defaultTtlMs) && !wasLeadHung) this.#lost(what, signal);
   }
 
   async #holdLeases(ttlMs: number): Promise<void> {
