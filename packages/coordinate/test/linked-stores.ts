@@ -19,8 +19,13 @@ export interface LinkedStore extends RunningMember {
 }
 
 /** Returns the ports of a process in memory. A job's expression is its period in milliseconds. */
-export function platformOf(clock: Clock, random: Random): StorePlatform {
+export function platformOf(
+  clock: Clock,
+  random: Random,
+  warn: (error: unknown) => void = () => {},
+): StorePlatform {
   return {
+    warn,
     clock,
     random,
     encodeText: String,
@@ -29,7 +34,7 @@ export function platformOf(clock: Clock, random: Random): StorePlatform {
     jobs: {
       process: "test",
       slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
-      print: () => {},
+      print: warn,
     },
   };
 }

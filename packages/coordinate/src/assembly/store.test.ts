@@ -5,6 +5,7 @@ import {
   type MemoryProcess,
   replicaOptionsOf,
 } from "../../../runtime/test/memory-group.ts";
+import { platformOf } from "../../test/linked-stores.ts";
 import { storeOn } from "../facade/view.ts";
 import { beforeClose } from "../front/close-hooks.ts";
 import { assembleStore, type StoreAssembly, type StorePorts, type StoreProgram } from "./store.ts";
@@ -27,19 +28,7 @@ class Process extends MemoryGroup<StoreAssembly, [Partial<StorePorts>]> {
     const { log } = this;
     const { clock, random } = process;
     const warn = (error: unknown): void => void log.push(String(error));
-    const platform: StorePorts["platform"] = {
-      clock,
-      random,
-      warn,
-      encodeText: String,
-      decodeText: String,
-      newAbortController: () => new AbortController(),
-      jobs: {
-        process: "test",
-        slotsOf: (period) => (time) => time - (time % Number(period)) + Number(period),
-        print: warn,
-      },
-    };
+    const platform = platformOf(clock, random, warn);
     return assembleStore({ platform, applicationId: 1, ...ports }, async (program) => {
       this.program = program;
       const inner = await openReplica({
