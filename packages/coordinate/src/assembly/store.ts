@@ -52,7 +52,8 @@ export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"
 
 /**
  * Opens the store of an application: a member of the group, its replica, and the `Store` over them.
- * `openStore`, `testGroup` and the simulator differ only in the two arguments.
+ * `testGroup` and the simulator differ only in the two arguments. `openStore` calls the two halves itself,
+ * since a thread may lie between them.
  *
  * `start` is called synchronously, and starts a replica or an instance with `program`. If that or a
  * later step fails, the member is closed and the promise rejects.

@@ -82,7 +82,8 @@ export interface DiscoverOptions extends FormingOptions {
   /**
    * Whether the instance hands its vote to another on SIGTERM and SIGINT, and when its
    * `node:cluster` worker is disconnected. Unless the application handles that event itself, the
-   * process then exits. If false, the instance hands over its vote only when it is closed.
+   * process then exits. A store with a thread of its own also does so whenever the process exits. If
+   * false, the instance hands over its vote only when it is closed.
    *
    * @default true
    */
