@@ -13,10 +13,23 @@ export interface Increment {
    */
   readonly max?: number | undefined;
   /**
+   * The lower limit of the sum. If the sum would be less, nothing changes. Needs format 4.
+   *
+   * @internal
+   */
+  readonly min?: number | undefined;
+  /**
    * Attaches the key to a new lease with this time to live, which nobody holds. Ignored if the key
-   * already has a lease.
+   * already has a lease. With a `max`, the key is the window of a rate limit, which may be dropped
+   * before its time if there are too many.
    */
   readonly ttlMs?: number | undefined;
+  /**
+   * Makes `ttlMs` count from this increment, even if the key already has a lease. Needs format 4.
+   *
+   * @internal
+   */
+  readonly restarts?: boolean | undefined;
 }
 
 /** What an increment did. */
@@ -31,6 +44,13 @@ export interface Incremented {
   /** The lease of the key. `isNewLease` says whether this increment has granted it. */
   readonly lease: LeaseId;
   readonly isNewLease: boolean;
+  /**
+   * About how many milliseconds the key has left, if it expires and the member that answers can
+   * tell without the leader.
+   *
+   * @internal
+   */
+  readonly leftMs?: number | undefined;
 }
 
 /** The longest value that counts as an integer, in bytes. Part of the format. */
