@@ -21,8 +21,9 @@ const id = "00000000000000aa";
 const all = { key: "", end: "\u0100" };
 const limits = { countMax: 2, bytesMax: 9999 };
 const checkpoint = { ageMs: 1, wallMs: 2 ** 41, boot: 7, uptimeMs: 300 };
+const clock = { kind: "clock", term: 1, epoch: 0, checkpoint } as const;
 const start = encodeStoreCommand([
-  { kind: "upgrade", limits, format: 3 },
+  { kind: "upgrade", limits, format: 4 },
   { kind: "grant", id, ttlMs: 1000 },
   { kind: "renewed", id },
   { kind: "unheld", id },
@@ -30,6 +31,9 @@ const start = encodeStoreCommand([
   { kind: "write", operation: { kind: "put", key: "a", value: "1", lease: id } },
   { kind: "write", operation: { kind: "put", key: "b", value: new Uint8Array(220) } },
   { kind: "write", operation: { kind: "delete", key: "b", previous: true } },
+  { kind: "write", operation: { kind: "put", key: "t", value: "", ttlMs: 50 } },
+  clock,
+  { kind: "increment", key: "w", by: 1, max: 5, ttlMs: 100 },
   { kind: "administer", change: { kind: "add-user", user: "root", passwordHash: "#" } },
   { kind: "administer", change: { kind: "grant-role", user: "root", role: "root" } },
   { kind: "administer", change: { kind: "add-role", role: "r" } },
@@ -83,6 +87,14 @@ const commands = [
         failure: [],
       }),
     },
+  ]),
+  encodeStoreCommand([
+    clock,
+    { kind: "date", first: 1, last: 9, startMs: 1 },
+    { kind: "increment", key: "w", by: -1, min: 0, ttlMs: 5, restarts: true },
+    { kind: "drop-windows", untilMs: 9, countMax: 1 },
+    { kind: "expire-keys", untilMs: 9, countMax: 2 },
+    { kind: "promote", id: "7f00000000000005" },
   ]),
   encodeStoreCommand([
     { kind: "compact", revision: 4 },

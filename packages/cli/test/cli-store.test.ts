@@ -46,13 +46,13 @@ test("keys are written under conditions, listed, read from the history and delet
 
   expect(await say("put t v --ttl 1,5")).toMatch(/^2 .*must be a time/);
   await say("put t v --ttl 2h");
-  expect(await say("status")).toContain("format 3, revision 6, history from 4, keys 1, leases 1");
+  expect(await say("status")).toContain("format 4, revision 6, history from 4, keys 1, leases 1");
   const metrics = await (await fetch(`${node.url}/metrics`)).text();
-  for (const line of ["format 3", "revision 6", "keys 1", "leases 1", "history_limit_changes 77"]) {
+  for (const line of ["format 4", "revision 6", "keys 1", "leases 1", "history_limit_changes 77"]) {
     expect(metrics).toContain(`\nquorate_store_${line}\n`);
   }
   const { stdout } = await runHere(["log", "inspect", node.dataDir, "--entries", "1-99"]);
-  expect(stdout).toContain("use format 3, and limit the history to 77 changes");
+  expect(stdout).toContain("use format 4, and limit the history to 77 changes");
   expect(stdout).toContain('if (modRevision of "a/1" = 2) then (put "a/1" = "two") else (get');
   expect(stdout).toMatch(/grant lease \w{16} for 7200000 ms/);
 });
@@ -115,7 +115,7 @@ longTest(
     expect(await say("snapshot save", file)).toContain("4 keys, verified");
     const { stdout } = await runHere(["snapshot", "inspect", file, "--json"]);
     expect(JSON.parse(stdout)).toMatchObject({
-      format: 3,
+      format: 4,
       revision: 6,
       keyCount: 4,
       leaseCount: 1,

@@ -308,7 +308,7 @@ longTest("serve logs elections and leaders, and nothing for each entry", async (
     '"message":"election started"',
     '"message":"node 1 leads"',
     " serves",
-    "uses format 3",
+    "uses format 4",
   ]) {
     await until(`${line} is logged`, () => node.stdout.includes(line));
   }

@@ -46,7 +46,7 @@ async function settled(
   await cluster.settled();
   const leader = await cluster.leader();
   // Otherwise a node that is down may also be reported for holding the format back.
-  await until("it uses format 3", async () => (await statusOf(leader)).store?.format.used === 3);
+  await until("it uses format 4", async () => (await statusOf(leader)).store?.format.used === 4);
   return { cluster, leader, followers: cluster.nodes.filter((node) => node !== leader) };
 }
 

@@ -1,28 +1,16 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
-import { Members, type Running } from "../../store/test/members.ts";
+import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
-import { storeOn } from "../src/facade/view.ts";
-
-function storeOf({ clock }: Members, { id, store }: Running): Store {
-  const random = new SeededRandom(id + clock.now());
-  const newAbortController = (): AbortController => new AbortController();
-  return storeOn(
-    {
-      clock,
-      random,
-      encodeText: String,
-      decodeText: (bytes) => Buffer.from(bytes).toString(),
-      newAbortController,
-    },
-    store,
-  );
-}
+import { storeOfMember } from "./member-store.ts";
 
 async function group(options?: Parameters<typeof Members.ready>[0]) {
   const members = await Members.ready(options);
-  const [a, b, c] = members.all.map((member) => storeOf(members, member)) as [Store, Store, Store];
+  const [a, b, c] = members.all.map((member) => storeOfMember(members, member)) as [
+    Store,
+    Store,
+    Store,
+  ];
   await members.done(Promise.all([a, b, c].map((store) => store.put("opens its session", 1))));
   const index = (): number => members.leader.replica.status().commitIndex;
   const times = <T>(count: number, call: (store: Store, at: number) => Promise<T>): Promise<T[]> =>
@@ -54,7 +42,7 @@ test("the time of a counter runs from its first increment, also through restarts
   const endMs = members.clock.now() + 8000;
   for (const id of [1, 2, 3]) await members.start(id);
   await members.run(endMs - 500 - members.clock.now());
-  const store = storeOf(members, members.leader);
+  const store = storeOfMember(members, members.leader);
   expect(await members.done(store.get("n"))).toMatchObject({ value: 2 });
   await members.run(1000);
   expect(await members.done(store.increment("n"))).toBe(1);
@@ -64,7 +52,7 @@ test("a program that only increments and ends sees its counter expire", async ()
   const members = new Members(undefined, [1]);
   const sums = [];
   for (const pauseMs of [4000, 8000, 0]) {
-    const store = storeOf(members, await members.start(1));
+    const store = storeOfMember(members, await members.start(1));
     sums.push(await members.done(store.increment("n", 1, { ttlMs: 10_000 })));
     await members.done(store.close());
     await members.run(pauseMs);
@@ -93,10 +81,10 @@ test("a store remembers a refused series, and calls the first function only once
 test("a member that has yet to hear of format 3 does not refuse an increment", async () => {
   const { members } = await group({ formatMax: 2 });
   for (const id of [1, 2, 3]) await members.start(id);
-  await members.until(() => members.all.every(({ store }) => store.machine.format === 3));
+  await members.until(() => members.all.every(({ store }) => store.machine.format >= 3));
   const one = await members.start(members.followers[0].id);
   expect(one.store.machine.format).toBe(2);
-  expect(await members.done(storeOf(members, one).increment("n"))).toBe(1);
+  expect(await members.done(storeOfMember(members, one).increment("n"))).toBe(1);
 });
 
 test("three members allow one limit, and all say when its window ends", async () => {
@@ -172,7 +160,7 @@ test("an async function gets only a value that is written", async () => {
 
 test("functions that return promises without being async get only written values", async () => {
   const { members } = await group();
-  const a = storeOf(members, members.leader);
+  const a = storeOfMember(members, members.leader);
   const seen: unknown[] = [];
   const change = (n = 0): Promise<number> => {
     seen.push(

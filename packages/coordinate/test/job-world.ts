@@ -81,7 +81,7 @@ export class TestProcess {
       },
     };
     return new Proxy(store, {
-      get: (_, name: keyof RawStore) =>
+      get: (_, name: Exclude<keyof RawStore, "takesTtl">) =>
         special[name] ??
         ((...given: unknown[]) =>
           call(name, () => Reflect.apply(Reflect.get(store, name), store, given))),

@@ -79,6 +79,7 @@ export {
   type Revision,
 } from "./model/keys.ts";
 export { isLeaseId, LeaseIds, newLeaseId } from "./model/lease-id.ts";
+export { reservedLeaseId } from "./model/reserve.ts";
 export {
   type HistoryLimits,
   keyBytesMax,

@@ -17,7 +17,7 @@ const of = fc.constantFrom;
 const key = of("a", "b", "c", "d", "k50", "\xff");
 const end = of(undefined, undefined, "c", "k7", endOfKeys);
 const value = of("", "v", "x".repeat(300));
-const ids = ["00000000000000aa", "00000000000000ff"];
+const ids = ["00000000000000aa", "00000000000000ff", "7f00000000000003", "7f00000000000005"];
 const id = of(...ids);
 const revision = fc.nat(25);
 const previous = fc.boolean();
@@ -25,6 +25,7 @@ const limits = fc.record({ countMax: of(0, 3, 150, 1000), bytesMax: of(2000, 1e6
 const simple: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ kind: of("put"), key, value, lease: of("", ...ids), previous }),
   fc.record({ kind: of("put"), key, value: of(""), keepValue: previous, keepLease: previous }),
+  fc.record({ kind: of("put"), key, value, ttlMs: of(1, 300), previous }),
   fc.record({ kind: of("delete"), key, end, previous }),
   fc.record({
     kind: of("range"),
@@ -84,19 +85,37 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { arbitrary: fc.record({ kind: of("grant", "revoke"), id, ttlMs: of(5) }), weight: 3 },
   fc.record({ kind: of("expire"), id, serial: fc.nat(3), term: of(1) }),
   fc.record({ kind: of("checkpoint"), id, serial: fc.nat(3), term: of(1), checkpoint }),
-  fc.record({ kind: of("renewed", "unheld"), id }),
-  fc.record({ kind: of("upgrade"), limits, format: of(3) }),
+  fc.record({ kind: of("renewed", "unheld", "promote"), id }),
+  fc.record({
+    kind: of("increment"),
+    key,
+    by: of(1),
+    max: of(undefined, 2),
+    ttlMs: of(9),
+    restarts: previous,
+  }),
+  fc.record({ kind: of("upgrade"), limits, format: of(3, 4) }),
   fc.record({ kind: of("compact"), revision }),
   fc.record({ kind: of("limit-history", "upgrade"), limits }),
 );
 const plain = fc
   .record({ kind: of("put", "delete"), key: key.map(byteArrayOf), value: value.map(byteArrayOf) })
   .map(encodePlainCommand);
-const steps = fc.array(step, { minLength: 1, maxLength: 3 }).map(unchecked);
+const clock = fc.record({ kind: of("clock"), term: of(1), epoch: of(0), checkpoint });
+const timing: fc.Arbitrary<Step> = fc.oneof(
+  fc.record({ kind: of("date"), first: fc.nat(5), last: fc.nat(200), startMs: fc.nat(300) }),
+  fc.record({ kind: of("expire-keys", "drop-windows"), untilMs: fc.nat(600), countMax: of(1, 9) }),
+);
+const steps = fc
+  .oneof(
+    { arbitrary: fc.array(step, { minLength: 1, maxLength: 3 }), weight: 4 },
+    fc.tuple(clock, fc.oneof(timing, step), timing),
+  )
+  .map(unchecked);
 const logs = fc
   .tuple(
     fc.array(plain, { maxLength: 3 }),
-    fc.tuple(limits, of([], founding), of(2, 3, 3)),
+    fc.tuple(limits, of([], founding), of(2, 3, 4, 4)),
     fc.array(fc.oneof(plain, { arbitrary: steps, weight: 6 }), { maxLength: 30, size: "max" }),
   )
   .map(([old, [first, changes, format], rest]) => [

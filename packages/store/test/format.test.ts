@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { at, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { encodeStoreCommand } from "../src/format/command.ts";
+import { decodeStoreCommand, encodeStoreCommand } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeReleasedCommand, decodeReleasedQuestion } from "../src/format/released.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -59,6 +59,28 @@ test("a lease of format 3 has the steps and the snapshot of FORMAT.md", async ()
   apply(machine, 7, bytesOf(`03 0d ${lease}`));
   expect(await snapshotOf(machine)).toEqual(snapshot("01 00"));
   expect(() => apply(machine, 8, bytesOf(`02 0d ${lease}`))).toThrow("upgrade this node");
+});
+
+test("an implicit lease of format 4 has the steps and the snapshot of FORMAT.md", async () => {
+  const machine = new StoreMachine();
+  const clock = "14 01 00 05 06 07 08";
+  const lease = `10 ${Buffer.from("7f00000000000002").toString("hex")}`;
+  const snapshot = (endsAt: string): Uint8Array =>
+    bytesOf(
+      `04 02 00 00 01 8008 02 00 01 05060708 05 02 64 00 ${endsAt} 03 0161 0168 02 02 01 ${lease} 05 04 01`,
+    );
+  apply(machine, 4, bytesOf("04 03 01 8008"));
+  expect(apply(machine, 5, bytesOf("04 04 04 0161 0168 64 00 00"))).toEqual(
+    bytesOf("02 02 01 02 04 02 00"),
+  );
+  apply(machine, 6, bytesOf(`04 ${clock}`));
+  expect(await snapshotOf(machine)).toEqual(snapshot("00"));
+  apply(machine, 7, bytesOf(`04 ${clock} 15 02 02 03 16 66 01 17 67 01`));
+  expect(await snapshotOf(machine)).toEqual(snapshot("67"));
+  apply(machine, 8, bytesOf(`04 ${clock} 16 67 01`));
+  expect(machine.keyCount).toBe(0);
+  expect(decodeStoreCommand(bytesOf("03 04 04 0161 0168 64 00 00")).kind).toBe("malformed");
+  expect(() => apply(machine, 9, bytesOf(`03 ${clock}`))).toThrow("upgrade this node");
 });
 
 test("the decoders that 0.2.0 has published know what they knew then", () => {

@@ -14,13 +14,13 @@ import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeNumbers, encodeNumbers, encodeQuestion } from "../src/format/question.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
 import { StoreMember } from "../src/member/member.ts";
-import { historyDefault, ttlMsMax } from "../src/model/limits.ts";
+import { historyDefault, storeFormat, ttlMsMax } from "../src/model/limits.ts";
 import type { Operation } from "../src/model/operations.ts";
 
 // Coincidences that a whole group seldom meets with: here the test plays the replica and the other members.
 
 const id = "0000000000000001";
-const upgrade: Step = { kind: "upgrade", limits: historyDefault, format: 3 };
+const upgrade: Step = { kind: "upgrade", limits: historyDefault, format: storeFormat };
 const grant: Step = { kind: "grant", id, ttlMs: 1000 };
 const put = (key: string): Operation => ({ kind: "put", key, value: "" });
 const write = (operation: Operation): Step => ({ kind: "write", operation });

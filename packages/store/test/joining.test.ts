@@ -12,11 +12,11 @@ type Answer = Companion<KvQuery, KvAnswer>["answer"];
 
 const noCompanion = new RaftError("unknown_message", "it has no companion");
 
-/** A group of one with format 3, and the node 2, which waits to be added. */
+/** A group of one with format 4, and the node 2, which waits to be added. */
 async function joining(answer: Answer | undefined) {
   const group = new Members(undefined, [1]);
   const { store, replica } = await group.start(1);
-  await group.until(() => store.status().format.used >= 3);
+  await group.until(() => store.status().format.used === 4);
   const { clock } = group;
   const joiner = new StoreMember({ clock, formatMax: 1 });
   const disk = new StallingDisk();
@@ -53,8 +53,9 @@ test.for<[string, Answer | undefined, string]>([
   ["is of this version, though held back", undefined, "voters 1,2"],
   ["has no companion", () => Promise.reject(noCompanion), "voters 1,2"],
   ["answers as 0.2.0 does", async () => encodeNumbers([2]), "unsupported_version, voters 1"],
+  ["answers as 0.3.0 does", async () => encodeNumbers([3, 3]), "unsupported_version, voters 1"],
   ["stops before it answers", () => new Promise(() => {}), "catch_up_failed, voters 1"],
-])("a node that %s is added to a group with format 3", async ([, answer, expected]) => {
+])("a node that %s is added to a group with format 4", async ([, answer, expected]) => {
   const { group, refused, add } = await joining(answer);
   expect(await group.done(add())).toBe(expected);
   expect(refused).toEqual([]);
@@ -63,7 +64,7 @@ test.for<[string, Answer | undefined, string]>([
 test("a learner that has fallen behind by the time it answers has to catch up again", async () => {
   let isReady = false;
   const { group, store, disk, add } = await joining(async () => {
-    if (isReady) return encodeNumbers([3, 3]);
+    if (isReady) return encodeNumbers([4, 4]);
     throw new RaftError("busy", "not yet");
   });
   const adding = add();

@@ -1,11 +1,14 @@
 import type { NodeId } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
+import type { RawStore } from "../src/model/raw-store.ts";
 import { Members } from "./members.ts";
 
 const lease = "00000000000000aa";
 const hourMs = 3_600_000;
 const ids = [1, 2, 3];
+
+type Kind = "held" | "unheld" | "implicit";
 
 /** How the members come back. */
 interface Return {
@@ -19,17 +22,30 @@ interface Return {
 class Leased {
   readonly group = new Members();
   grantedAt = 0;
+  id = lease;
 
-  static async for(ttlMs: number, isHeld: boolean, how: Return = {}): Promise<Leased> {
+  static async for(ttlMs: number, kind: Kind, how: Return = {}): Promise<Leased> {
     const leased = new Leased();
     const { group } = leased;
     for (const id of ids) await leased.start(id, how);
     await group.run(2000);
-    const [{ store }] = group.followers;
-    leased.grantedAt = group.clock.now();
-    await group.done(store.grant(lease, ttlMs, { isHeld }));
-    await group.done(store.write({ kind: "put", key: "a", value: "", lease }));
+    await leased.put(group.followers[0].store, ttlMs, kind);
+    // The leader dates the keys of other members a moment later.
+    if (kind === "implicit") await group.run(300);
     return leased;
+  }
+
+  async put(store: RawStore, ttlMs: number, kind: Kind): Promise<void> {
+    const { group } = this;
+    this.grantedAt = group.clock.now();
+    if (kind !== "implicit") {
+      await group.done(store.grant(lease, ttlMs, { isHeld: kind === "held" }));
+    }
+    const timing = kind === "implicit" ? { ttlMs } : { lease };
+    const { result } = await group.done(
+      store.write({ kind: "put", key: "a", value: "", ...timing }),
+    );
+    this.id = (result.kind === "put" ? result.lease : undefined) ?? lease;
   }
 
   async start(id: NodeId, { boot, aheadMs = [] }: Return): Promise<void> {
@@ -67,20 +83,20 @@ function expectOnTime(lifeMs: number, ttlMs: number, lateMsMax = 300): void {
   expect(lifeMs).toBeLessThan(ttlMs + lateMsMax);
 }
 
-describe("a lease that nobody holds", () => {
+describe.for(["unheld", "implicit"] as const)("an %s lease", (kind) => {
   test("of a day ends on time in a group that is down each night, also from a snapshot", async () => {
-    const leased = await Leased.for(24 * hourMs, false);
+    const leased = await Leased.for(24 * hourMs, kind);
     const { group } = leased;
     expect(await leased.outage(12 * hourMs)).toBe(true);
     await group.run(100);
     for (const { replica } of group.all) await group.done(replica.snapshot());
     expect(await leased.outage(12 * hourMs - 15_000)).toBe(true);
-    expect((await group.done(group.leader.store.lease(lease)))?.leftMs).toBeLessThan(15_000);
+    expect((await group.done(group.leader.store.lease(leased.id)))?.leftMs).toBeLessThan(15_000);
     expectOnTime(await leased.lifeMs(), 24 * hourMs);
   });
 
   test("is gone for the first read if it ran out while the group was down", async () => {
-    expect(await (await Leased.for(500, false)).outage(1000)).toBe(false);
+    expect(await (await Leased.for(500, kind)).outage(1000)).toBe(false);
   });
 
   test.each([
@@ -90,14 +106,14 @@ describe("a lease that nobody holds", () => {
     { before: [0, -hourMs, 0], after: [] },
     { before: [0, 0, -hourMs], after: [] },
   ])("ends on time with one wrong clock: $before, then $after", async ({ before, after }) => {
-    const leased = await Leased.for(8000, false, { aheadMs: before });
+    const leased = await Leased.for(8000, kind, { aheadMs: before });
     expect(await leased.outage(3000, { aheadMs: after })).toBe(true);
     expectOnTime(await leased.lifeMs(), 8000);
   });
 
   test("keeps its time if all times of day jump while the members run", async () => {
     const aheadMs = [0, 0, 0];
-    const leased = await Leased.for(4000, false, { aheadMs });
+    const leased = await Leased.for(4000, kind, { aheadMs });
     const { group } = leased;
     await group.run(100);
     aheadMs.fill(hourMs);
@@ -107,22 +123,22 @@ describe("a lease that nobody holds", () => {
 
   test("ends on time although it was granted just after a short suspension", async () => {
     const aheadMs = [0, 0, 0];
-    const leased = await Leased.for(8000, false, { aheadMs });
+    const leased = await Leased.for(8000, kind, { aheadMs });
     const { group } = leased;
     const { store } = group.leader;
     await group.run(100);
-    await group.done(store.revoke(lease));
+    await group.done(store.revoke(leased.id));
     // While a machine is suspended, only its time of day goes on.
     aheadMs.fill(800);
-    leased.grantedAt = group.clock.now();
-    await group.done(store.grant(lease, 8000, { isHeld: false }));
-    await group.done(store.write({ kind: "put", key: "a", value: "", lease }));
+    await leased.put(store, 8000, kind);
     expect(await leased.outage(3000, { aheadMs })).toBe(true);
     expectOnTime(await leased.lifeMs(), 8000);
   });
+});
 
+describe("a lease that nobody holds", () => {
   test("ends on time although the leader died right after the grant", async () => {
-    const leased = await Leased.for(hourMs, false);
+    const leased = await Leased.for(hourMs, "unheld");
     const { group } = leased;
     const [{ store }] = group.followers;
     const { id } = group.leader;
@@ -159,7 +175,7 @@ describe("a lease that nobody holds", () => {
   );
 
   test("ends amid restarts although it was granted when all times of day were ahead", async () => {
-    const leased = await Leased.for(10_000, false, { aheadMs: [hourMs, hourMs, hourMs] });
+    const leased = await Leased.for(10_000, "unheld", { aheadMs: [hourMs, hourMs, hourMs] });
     let count = 0;
     for (; count < 8 && (await leased.outage(0)); count++) await leased.group.run(3000);
     expect(count).toBeLessThan(8);
@@ -168,20 +184,20 @@ describe("a lease that nobody holds", () => {
 
 describe("a lease that somebody holds", () => {
   test("ends on time across an outage by the uptime of a machine, whatever the time of day", async () => {
-    const leased = await Leased.for(hourMs, true, { boot: 1 });
+    const leased = await Leased.for(hourMs, "held", { boot: 1 });
     const aheadMs = [hourMs, hourMs, hourMs];
     expect(await leased.outage(hourMs - 8000, { boot: 1, aheadMs })).toBe(true);
     expectOnTime(await leased.lifeMs(), hourMs);
   });
 
   test("is not shortened by the time of day or by another boot", async () => {
-    const leased = await Leased.for(8000, true, { boot: 1 });
+    const leased = await Leased.for(8000, "held", { boot: 1 });
     expect(await leased.outage(0, { boot: 2, aheadMs: [hourMs, hourMs, hourMs] })).toBe(true);
     expect(await leased.lifeMs()).toBeGreaterThanOrEqual(8000);
   });
 
   test("counts from its last renewal, and not from the checkpoint before that", async () => {
-    const leased = await Leased.for(10_000, true, { boot: 1 });
+    const leased = await Leased.for(10_000, "held", { boot: 1 });
     const { group } = leased;
     await group.run(4000);
     leased.grantedAt = group.clock.now();
@@ -191,7 +207,7 @@ describe("a lease that somebody holds", () => {
   });
 
   test("ends in a group whose members never run for as long as it lasts", async () => {
-    const leased = await Leased.for(10_000, true);
+    const leased = await Leased.for(10_000, "held");
     const { group } = leased;
     await group.done(group.leader.store.renew(lease));
     let count = 0;
@@ -201,7 +217,7 @@ describe("a lease that somebody holds", () => {
   });
 
   test("ends in a group whose machines never run for as long as it lasts", async () => {
-    const leased = await Leased.for(20_000, true, { boot: 1 });
+    const leased = await Leased.for(20_000, "held", { boot: 1 });
     let boot = 2;
     for (; boot < 8 && (await leased.outage(0, { boot })); boot++) await leased.group.run(9000);
     expect(boot).toBeLessThan(8);
@@ -209,7 +225,7 @@ describe("a lease that somebody holds", () => {
   });
 
   test("needs no entries while it is short and renewed in time", async () => {
-    const { group } = await Leased.for(10_000, true, { boot: 1 });
+    const { group } = await Leased.for(10_000, "held", { boot: 1 });
     const { store, replica } = group.leader;
     await group.done(store.renew(lease));
     const { commitIndex } = replica.status();
@@ -231,6 +247,6 @@ test("a group of format 2 switches with its leases, which keep their time from t
   expect(group.all.map(({ store }) => store.machine.format)).toEqual([2, 2, 2]);
   expect(await leased.outage(0, { boot: 1 })).toBe(true);
   await group.run(3000);
-  expect(group.all.map(({ store }) => store.machine.format)).toEqual([3, 3, 3]);
+  expect(group.all.map(({ store }) => store.machine.format)).toEqual([4, 4, 4]);
   expect(await leased.outage(hourMs, { boot: 1 })).toBe(false);
 });

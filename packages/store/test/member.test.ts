@@ -216,7 +216,7 @@ test("a leader that is cut off neither renews a lease nor ends it", async () => 
 });
 
 test("a new group works with a bare majority", async () => {
-  expect(formats(await Members.ready({}, [1, 2]))).toEqual([3, 3]);
+  expect(formats(await Members.ready({}, [1, 2]))).toEqual([4, 4]);
 });
 
 test("a group with keys uses a new format only when its last member agrees", async () => {
@@ -227,7 +227,7 @@ test("a group with keys uses a new format only when its last member agrees", asy
   await expect(group.done(store.write(put("b")))).rejects.toThrow(/^unsupported_version.*node 3/);
   group.hub.isolate(3);
   await group.run(10_000);
-  expect(store.status().format).toEqual({ used: 1, newest: 3, waitsFor: [{ id: 3, newest: 0 }] });
+  expect(store.status().format).toEqual({ used: 1, newest: 4, waitsFor: [{ id: 3, newest: 0 }] });
   group.hub.rejoin(3);
   await group.start(3);
   const page = await group.done(store.range({ key: "a" }));

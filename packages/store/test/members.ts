@@ -28,7 +28,10 @@ export class Members extends MemoryGroup<
 > {
   readonly #voters: readonly NodeId[];
   /** The sizes of the logs of members that start from now on. */
-  sizes: Pick<ReplicaOptions<KvQuery, KvAnswer>, "segmentBytes" | "logCountMax"> = {
+  sizes: Pick<
+    ReplicaOptions<KvQuery, KvAnswer>,
+    "segmentBytes" | "logCountMax" | "memoryBytesMax"
+  > = {
     segmentBytes: 16 * 1024,
   };
 

@@ -69,7 +69,7 @@ test("it stays out of the log until all members can apply it, and takes no other
   });
 
   for (const id of [1, 2, 3]) await members.start(id);
-  await members.until(() => members.all.every(({ store }) => store.machine.format === 3));
+  await members.until(() => members.all.every(({ store }) => store.machine.format >= 3));
   expect((await write()).map(({ status }) => status)).toEqual([
     "fulfilled",
     "fulfilled",

@@ -43,8 +43,10 @@ function describeStep(step: Step): string {
       return describeOperation(step.operation);
     case "increment": {
       const upTo = step.max === undefined ? "" : ` up to ${step.max}`;
+      const downTo = step.min === undefined ? "" : ` down to ${step.min}`;
       const lasting = step.ttlMs === undefined ? "" : `, for ${step.ttlMs} ms`;
-      return `add ${step.by} to ${quoted(step.key)}${upTo}${lasting}`;
+      const anew = step.restarts === true ? " from now" : "";
+      return `add ${step.by} to ${quoted(step.key)}${upTo}${downTo}${lasting}${anew}`;
     }
     case "compact":
       return `forget the history before revision ${step.revision}`;
@@ -60,6 +62,16 @@ function describeStep(step: Step): string {
     case "renewed":
     case "unheld":
       return `note that lease ${step.id} is ${step.kind}`;
+    case "clock":
+      return `note that the group's clock shows ${step.checkpoint.ageMs} ms`;
+    case "date":
+      return `count the leases ${step.first} to ${step.last} from ${step.startMs} ms`;
+    case "expire-keys":
+      return `expire up to ${step.countMax} keys that end by ${step.untilMs} ms`;
+    case "drop-windows":
+      return `drop up to ${step.countMax} windows that end by ${step.untilMs} ms`;
+    case "promote":
+      return `make lease ${step.id} renewable`;
     case "administer":
       return describeAdminChange(step.change);
   }
@@ -89,8 +101,9 @@ function describeLimits({ countMax, bytesMax }: HistoryLimits): string {
 function describeOperation(operation: Operation): string {
   switch (operation.kind) {
     case "put": {
-      const { key, value, lease = noLease, keepValue, keepLease } = operation;
+      const { key, value, lease = noLease, ttlMs, keepValue, keepLease } = operation;
       const put = `put ${quoted(key)} = ${keepValue === true ? "its value" : beginningOf(value)}`;
+      if (ttlMs !== undefined) return `${put}, for ${ttlMs} ms`;
       if (keepLease === true) return `${put} with its lease`;
       return lease === noLease ? put : `${put} with lease ${lease}`;
     }

@@ -20,8 +20,6 @@ export interface MemberPorts extends Omit<StoreMemberOptions, "clock" | "warn" |
    * stay until the work of this application has ended. A server has no application.
    */
   readonly applicationId?: number | undefined;
-  /** The size of the store's objects, in bytes, above which memory counts as full. @default no limit */
-  readonly objectBytesMax?: number | undefined;
   /** Whether the member, while it leads, warns of jobs that no process schedules. @default true */
   readonly watchesJobs?: boolean | undefined;
 }
@@ -60,6 +58,7 @@ export function assembleMember(ports: MemberPorts): MemberAssembly {
   const activities = new Activities(platform.clock);
   const member = new HookedMember({
     ...rest,
+    objectBytesMax,
     clock: platform.clock,
     application: applicationId === undefined ? undefined : { id: applicationId, activities },
     warn: (error) => platform.warn?.(error),

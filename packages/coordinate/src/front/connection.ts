@@ -17,6 +17,7 @@ import {
   type Revision,
 } from "@quorate/store";
 import { invalid } from "./checks.ts";
+import { ImplicitLeaseSupport } from "./implicit-leases.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";
 
@@ -46,7 +47,8 @@ export interface OpenMirror {
 export class Connection {
   readonly raw: RawStore;
   readonly platform: StorePlatform;
-  /** The source of ids for the leases of keys that are put with `ttlMs`. */
+  readonly implicitLeases: ImplicitLeaseSupport;
+  /** The source of ids for the leases of expiring keys, in a group that has no implicit ones. */
   readonly leaseIds: LeaseIds;
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
@@ -57,6 +59,7 @@ export class Connection {
   constructor(raw: RawStore, platform: StorePlatform) {
     this.raw = raw;
     this.platform = platform;
+    this.implicitLeases = new ImplicitLeaseSupport(raw, platform.clock);
     this.leaseIds = new LeaseIds(platform.random);
   }
 

@@ -117,11 +117,15 @@ export class Counters {
     const increment = { key, by: cost, max: limit, ttlMs: windowMs };
     for (let firstLease: LeaseId | undefined; ;) {
       const result =
-        (await this.#refusal(key, limit - cost, scope)) ??
-        (await connection.increment(increment, scope.nextWrite())).result;
+        (this.#mayBeFull(key, limit - cost)
+          ? await this.#refusal(key, limit - cost, scope)
+          : undefined) ?? (await connection.increment(increment, scope.nextWrite())).result;
       const value = this.#valueOf(key, result);
-      const resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, scope);
       const remaining = Math.min(limit, Math.max(0, limit - value));
+      let resetMs = result.leftMs;
+      // Only a window that may refuse the next call, or whose end takes a question, is worth remembering.
+      if (resetMs !== undefined && remaining >= cost) this.#windows.delete(key);
+      else resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, scope);
       if (result.succeeded) {
         return { allowed: true, count: value, remaining, retryAfterMs: 0, resetMs };
       }
@@ -141,26 +145,30 @@ export class Counters {
     throw new RaftError("malformed", reason);
   }
 
+  #mayBeFull(key: ByteString, room: number): boolean {
+    const window = this.#windows.get(key);
+    if (window === undefined || window.value <= room) return false;
+    return window.asking !== undefined || window.endMs > this.#connection.platform.clock.now();
+  }
+
   /** A window that was full is only read, so that a flood of refused calls writes nothing to the log. */
   async #refusal(
     key: ByteString,
     room: number,
     scope: CallScope,
   ): Promise<Incremented | undefined> {
-    const window = this.#windows.get(key);
-    const { raw, platform } = this.#connection;
-    if (window === undefined || window.value <= room) return undefined;
-    if (window.asking === undefined && window.endMs <= platform.clock.now()) return undefined;
-    const [entry] = (await raw.range({ key }, scope.next)).entries;
+    const [entry] = (await this.#connection.raw.range({ key }, scope.next)).entries;
     const value = entry && counterIn(entry.value);
     if (entry === undefined || value === undefined || value <= room) return undefined;
     return { succeeded: false, value, lease: entry.lease, isNewLease: false };
   }
 
-  /** Only the leader's clock decides about a window. A store asks it once, unless it has begun the window. */
+  /**
+   * Remembers a window, and returns how long it has left. If no answer has said that, the store asks once.
+   */
   async #timeLeft(
     key: ByteString,
-    { lease, isNewLease, value }: Incremented & { readonly value: number },
+    { lease, isNewLease, value, leftMs }: Incremented & { readonly value: number },
     windowMs: number,
     scope: CallScope,
   ): Promise<number> {
@@ -172,8 +180,9 @@ export class Counters {
     const { clock } = platform;
     const window = this.#windowOf(key, lease);
     window.value = value;
-    if (isNewLease) window.endMs = clock.now() + windowMs;
-    if (window.endMs <= clock.now()) {
+    if (leftMs !== undefined) window.endMs = clock.now() + leftMs;
+    else if (isNewLease) window.endMs = clock.now() + windowMs;
+    if (leftMs === undefined && window.endMs <= clock.now()) {
       // Other calls wait for this answer too, so it has no caller's signal.
       window.asking ??= raw
         .lease(lease)

@@ -76,7 +76,7 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
     const known = this.#byKey.get(key);
     if (known !== undefined) return known;
     const forget = (): void => void this.#byKey.delete(key);
-    const shared = holdLease(this.#connection, { ttlMs, signal }).then((lease) => {
+    const shared = holdLease(this.#connection, { ttlMs, signal }, true).then((lease) => {
       // Each read of `lease.signal` may abort it, so none may come between the check and the listener.
       const lost = lease.signal;
       if (lost.aborted) forget();

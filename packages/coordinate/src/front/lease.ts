@@ -12,6 +12,7 @@ import {
   isLeaseId,
   type LeaseId,
   newLeaseId,
+  reservedLeaseId,
   noLease,
   type Revision,
 } from "@quorate/store";
@@ -66,13 +67,18 @@ export function leaseIdOf(lease: Lease | LeaseId | undefined): LeaseId {
   throw invalid(`lease must be the result of await store.lease(), or its id: got ${shown(lease)}`);
 }
 
-/** Grants a lease, and keeps it. */
-export async function holdLease(connection: Connection, options: LeaseOptions): Promise<Lease> {
+/** Grants a lease, and keeps it. One that `isReserved` for locks or jobs is granted even in a full store. */
+export async function holdLease(
+  connection: Connection,
+  options: LeaseOptions,
+  isReserved = false,
+): Promise<Lease> {
   checkFields("the options of lease", options, { ttlMs: "positive", ...callFields });
   const { raw, platform } = connection;
   const { ttlMs = 10_000 } = options;
   const scope = new CallScope(platform, options);
-  const id = newLeaseId(platform.random);
+  const drawn = newLeaseId(platform.random);
+  const id = isReserved ? reservedLeaseId(drawn) : drawn;
   let age = stopwatch(platform.clock);
   const { revision: granted } = await raw.grant(id, ttlMs, scope.next);
   if (age() > ttlMs * renewalShare) {

@@ -7,6 +7,7 @@ import {
   type LeaseId,
   noLease,
   operationCountMax,
+  type OperationResult,
   type RawWritten,
   series,
   type TransactionOperation,
@@ -26,7 +27,7 @@ export interface SeriesTerms {
   readonly calledAt: number;
 }
 
-/** A lease for the time to live of a key, and when it was asked for. */
+/** A lease that was granted for the time to live of a key, and when it was asked for. */
 export interface SeriesLease {
   readonly id: LeaseId;
   readonly askedAt: number;
@@ -99,7 +100,7 @@ export class Series {
     try {
       const { result, ...written } = await connection.write(this.#operation(), options);
       assert(result.kind === "transaction", "a transaction has the result of one");
-      const entries = result.succeeded ? this.#entriesAfter(written) : undefined;
+      const entries = result.succeeded ? this.#entriesAfter(written, result.results) : undefined;
       this.#settle?.(entries);
       if (entries !== undefined) return { isWritten: true, entry: at(entries, 0) };
       const [found] = result.results;
@@ -114,25 +115,27 @@ export class Series {
 
   #operation(): TransactionOperation {
     const lease = this.#lease?.id;
-    const keepLease = lease === undefined && this.#current !== undefined;
+    const ttlMs = lease === undefined ? this.#terms.ttlMs : undefined;
+    const keepLease = this.#terms.ttlMs === undefined && this.#current !== undefined;
     const puts = this.#values.map(
-      (value) => ({ kind: "put", key: this.#key, value, lease, keepLease }) as const,
+      (value) => ({ kind: "put", key: this.#key, value, lease, ttlMs, keepLease }) as const,
     );
     assert(puts[0] !== undefined, "a series has a value");
     const first = ifUnchanged(puts[0], this.#current?.modRevision ?? 0, false);
     return puts.length === 1 ? first : series({ ...first, success: puts });
   }
 
-  #entriesAfter({ revision, index }: RawWritten): KeyValue[] {
+  #entriesAfter({ revision, index }: RawWritten, results: readonly OperationResult[]): KeyValue[] {
     const first = revision - this.length + 1;
     const { createRevision = first, version = 0, lease = noLease } = this.#current ?? {};
+    const begun = results.map((result) => (result.kind === "put" ? result.lease : undefined));
     return this.#values.map((value, place) => ({
       key: this.#key,
       value,
       createRevision,
       modRevision: first + place,
       version: version + place + 1,
-      lease: this.#lease?.id ?? lease,
+      lease: begun[place] ?? this.#lease?.id ?? lease,
       index,
     }));
   }

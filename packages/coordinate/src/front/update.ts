@@ -182,9 +182,11 @@ class Update {
 
   /** Puts `value` and those of the updates that follow, if the key is still `current`. Says what it is. */
   async #write(current: KeyValue | undefined, value: Bytes): Promise<Tried> {
-    const { clock } = this.#connection.platform;
+    const { platform, implicitLeases } = this.#connection;
+    const { clock } = platform;
     const isLeaseOld = this.#lease !== undefined;
-    this.#lease ??= await this.#grant();
+    if (!implicitLeases.isLikely) this.#lease ??= await this.#grant();
+    const isImplicit = this.#lease === undefined && this.#terms.ttlMs !== undefined;
     // Before others join the series, who would wait for it.
     const { signal } = this.#scope.nextWrite();
     const series = new Series(this.#key, current, this.#terms, this.#lease);
@@ -198,7 +200,8 @@ class Update {
         ? this.#unlessAborted(series.write(this.#connection, options), "unknown")
         : series.write(this.#connection, { ...options, signal }));
     } catch (error) {
-      if (isShared && isOfSeries(error)) this.#queue.onRefused(clock.now());
+      if (isImplicit && implicitLeases.wasRefused(error)) this.#lease = await this.#grant();
+      else if (isShared && isOfSeries(error)) this.#queue.onRefused(clock.now());
       else if (isLeaseOld && hasCode(error, "lease_not_found")) this.#lease = undefined;
       else throw error;
       return this.#write(current, value);

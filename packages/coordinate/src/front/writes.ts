@@ -1,12 +1,14 @@
 import { assert, hasCode, RaftError } from "@quorate/core";
-import type {
-  ByteString,
-  DeleteOperation,
-  LeaseId,
-  OperationResult,
-  PutOperation,
-  Revision,
-  TransactionOperation,
+import {
+  type ByteString,
+  checkWhole,
+  type DeleteOperation,
+  type LeaseId,
+  type OperationResult,
+  type PutOperation,
+  type Revision,
+  type TransactionOperation,
+  ttlMsMax,
 } from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import { CallScope, type Connection, type StoreWriteOptions } from "./connection.ts";
@@ -114,6 +116,7 @@ export class KeyWriter {
       key,
       value: this.#entries.encode(key, value),
       lease: lease === undefined ? undefined : leaseIdOf(lease),
+      ttlMs,
       previous,
     };
     const expected = ifAbsent === true ? 0 : ifRevision;
@@ -168,15 +171,36 @@ export class KeyWriter {
       });
   }
 
-  /** Puts with a lease of its own, which nobody renews. */
-  async #putFor(
+  /** Puts a key that expires, in one command unless the group is too old for that. */
+  #putFor(
     ttlMs: number,
     put: PutOperation,
     expected: Revision | undefined,
     options: StoreWriteOptions,
   ): Promise<Done> {
-    const { raw, platform, leaseIds } = this.#connection;
+    const { platform, implicitLeases } = this.#connection;
+    checkWhole("ttlMs", ttlMs, 1, ttlMsMax);
     const scope = new CallScope(platform, options);
+    const withGrant = (): Promise<Done> => this.#putWithGrant(ttlMs, put, expected, options, scope);
+    // A repeated write must have the bytes of its first attempt, which may have had either form.
+    const isNamed = options.idempotencyKey !== undefined;
+    if (!(isNamed ? implicitLeases.isPossible : implicitLeases.isLikely)) return withGrant();
+    return this.#write(put, expected, options).catch((error: unknown) => {
+      const mayDiffer = isNamed && hasCode(error, "idempotency_conflict");
+      if (!mayDiffer && !implicitLeases.wasRefused(error)) throw error;
+      return withGrant();
+    });
+  }
+
+  /** Puts with a lease that is granted for this key, and that nobody renews. */
+  async #putWithGrant(
+    ttlMs: number,
+    put: PutOperation,
+    expected: Revision | undefined,
+    options: StoreWriteOptions,
+    scope: CallScope,
+  ): Promise<Done> {
+    const { raw, leaseIds } = this.#connection;
     const { idempotencyKey } = options;
     const { idempotency } = this.#connection.rawOptions(options);
     const isNamed = idempotency?.kind === "once";
@@ -191,7 +215,7 @@ export class KeyWriter {
       })
       .catch(withoutLease);
     try {
-      return await this.#write({ ...put, lease }, expected, {
+      return await this.#write({ ...put, lease, ttlMs: undefined }, expected, {
         idempotencyKey,
         ...scope.nextWrite(),
       });

@@ -43,6 +43,7 @@ export const commonShapes: readonly Maker[] = [
     key: items.next(),
     value: items.next(),
     lease: items.next(),
+    ttlMs: items.next(),
     previous: items.next(),
   }),
   (items): RawWritten & { result: unknown } => ({
@@ -52,6 +53,7 @@ export const commonShapes: readonly Maker[] = [
     result: items.next(),
   }),
   (items) => ({ kind: items.next(), previous: items.next() }),
+  (items) => ({ kind: items.next(), previous: items.next(), lease: items.next() }),
   (items): Increment => ({
     key: items.next(),
     by: items.next(),
@@ -64,6 +66,13 @@ export const commonShapes: readonly Maker[] = [
     value: items.next(),
     lease: items.next(),
     isNewLease: items.next(),
+  }),
+  (items): Incremented => ({
+    succeeded: items.next(),
+    value: items.next(),
+    lease: items.next(),
+    isNewLease: items.next(),
+    leftMs: items.next(),
   }),
 ];
 

@@ -101,7 +101,7 @@ export type Handle = number;
 /** The caller whose permissions apply. Undefined for the application itself, which may do anything. */
 type Who = Caller | undefined;
 
-type Result<Name extends Exclude<keyof GuardedStore, "scan">> = Awaited<
+type Result<Name extends Exclude<keyof GuardedStore, "scan" | "takesTtl">> = Awaited<
   ReturnType<GuardedStore[Name]>
 >;
 

@@ -74,6 +74,7 @@ export function remoteCalls(
   }
 
   return {
+    takesTtl() {},
     range: (request, options) => call("range", request, options),
     read: (operation, options) => call("read", operation, options),
     write: (operation, options) => call("write", operation, options),

@@ -63,6 +63,13 @@ export interface StateMachine<Query, Answer> {
    */
   frees?(command: Uint8Array): boolean;
   /**
+   * Whether `command` fits into a reserve that the state machine keeps for its most important work. Such a
+   * command is accepted however large the state is, but waits like any other while the log is long.
+   *
+   * @internal
+   */
+  mayUseReserve?(command: Uint8Array): boolean;
+  /**
    * Whether this node may still go back to 0.1.0 or 0.2.0, so that its log must stay in their format.
    * @internal
    */

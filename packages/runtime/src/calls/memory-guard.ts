@@ -7,7 +7,10 @@ import type { StateMachine } from "../api/state-machine.ts";
 
 /** The limit on memory, and the state machine that it applies to. */
 export interface MemoryGuardOptions extends CompleteMemoryOptions {
-  readonly stateMachine: Pick<StateMachine<never, unknown>, "snapshots" | "memoryBytes" | "frees">;
+  readonly stateMachine: Pick<
+    StateMachine<never, unknown>,
+    "snapshots" | "memoryBytes" | "frees" | "mayUseReserve"
+  >;
 }
 
 /** What is in memory, and what is on disk of it. */
@@ -41,6 +44,10 @@ const askEveryBytes = 1024 * 1024;
 const garbageTicks = 10;
 /** From which part of the limit on the entries since the last snapshot are worth waiting for the next. */
 const behindShare = 1 / 8;
+/**
+ * How large the log may be, as a part of the limit, before commands that use a reserve wait for a snapshot.
+ */
+const reservedLogShare = 1 / 8;
 
 /**
  * Keeps commands from using up the memory. All replicas have the same state, so they would all run out of it
@@ -148,6 +155,10 @@ export class MemoryGuard {
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
     this.#wasShort = true;
     const { stateMachine, memoryBytesMax } = this.#options;
+    if (stateMachine.mayUseReserve?.(command) === true) {
+      const isLong = this.#isLogLong() || this.#logBytes > memoryBytesMax * reservedLogShare;
+      return isLong && this.#parts.snapshotter.shortening() !== undefined ? "wait" : undefined;
+    }
     // A size that is estimated from the log may shrink with it.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);

@@ -119,6 +119,12 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     return this.#inner.mayGoBack?.() === true;
   }
 
+  /** See `StateMachine`. @internal */
+  mayUseReserve(bytes: Uint8Array): boolean {
+    const command = decodeSessionCommand(bytes);
+    return "command" in command && this.#inner.mayUseReserve?.(command.command) === true;
+  }
+
   #frees(bytes: Uint8Array): boolean {
     const command = decodeSessionCommand(bytes);
     // Without a session, whoever uses one could delete nothing. A new one is small, and replaces an old one.

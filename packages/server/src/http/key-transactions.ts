@@ -1,6 +1,13 @@
 import { apiErrorOf } from "@quorate/client/internal";
-import { none, RaftError } from "@quorate/core";
-import type { DeleteOperation, PutOperation, RawStore, RawWriteOptions } from "@quorate/store";
+import { hasCode, none, RaftError } from "@quorate/core";
+import type {
+  DeleteOperation,
+  LeaseId,
+  OperationResult,
+  PutOperation,
+  RawStore,
+  RawWriteOptions,
+} from "@quorate/store";
 import type { Condition } from "./conditions.ts";
 import type { KeyWritten } from "./kv-calls.ts";
 import { leaseIdFor } from "./lease-calls.ts";
@@ -24,11 +31,13 @@ export async function writeIf(
   { condition, mayRead, ...options }: GuardedOptions,
 ): Promise<KeyWritten> {
   const { key } = operation;
-  const lease = operation.kind === "put" ? operation.lease : undefined;
+  const given = operation.kind === "put" ? operation.lease : undefined;
+  const leaseOf = (result?: OperationResult): LeaseId | undefined =>
+    (result?.kind === "put" ? result.lease : undefined) ?? given;
   if (condition === undefined && !mayRead) {
     const { result, ...written } = await store.write(operation, options);
     const hasDeleted = result.kind === "delete" && result.count > 0;
-    return { ...written, previousIndex: none, lease, hasDeleted };
+    return { ...written, previousIndex: none, lease: leaseOf(result), hasDeleted };
   }
   const { isListed, revisions } = condition ?? { isListed: false, revisions: [] };
   const look = { kind: "range", key, keysOnly: true } as const;
@@ -49,7 +58,7 @@ export async function writeIf(
     ...written,
     previousIndex: previous?.index ?? none,
     unmetAt: done === undefined ? (previous?.modRevision ?? 0) : undefined,
-    lease,
+    lease: leaseOf(done),
   };
 }
 
@@ -65,6 +74,14 @@ export async function putWithTtl(
     signal: options.signal,
     timeoutMs: Math.max(1, Math.ceil(deadline - performance.now())),
   });
+  try {
+    return await writeIf(store, { ...put, ttlMs }, options);
+  } catch (error) {
+    // Before format 4 the lease needs a grant, and a repeated request must keep the form that it had then.
+    if (!hasCode(error, "unsupported_version") && !hasCode(error, "idempotency_conflict")) {
+      throw error;
+    }
+  }
   const lease = leaseIdFor(options.idempotency, `put ${ttlMs} ${put.key}`);
   let isGranted = true;
   try {

@@ -1,4 +1,4 @@
-import { Gauge, type Registry } from "prom-client";
+import { Counter, Gauge, type Registry } from "prom-client";
 import type { StoreStatus } from "@quorate/store";
 
 const gauges: readonly (readonly [name: string, help: string, (status: StoreStatus) => number])[] =
@@ -13,6 +13,8 @@ const gauges: readonly (readonly [name: string, help: string, (status: StoreStat
     ],
     ["keys", "Number of keys.", ({ keyCount }) => keyCount],
     ["leases", "Number of leases.", ({ leaseCount }) => leaseCount],
+    ["windows", "Number of open windows of rate limits.", ({ windows }) => windows?.count ?? 0],
+    ["windows_bytes", "Memory that those windows take.", ({ windows }) => windows?.bytes ?? 0],
     ["watches", "Number of watches on this node.", ({ watchCount }) => watchCount],
     ["history_changes", "Changes of keys in the history.", ({ history }) => history.count],
     [
@@ -38,4 +40,15 @@ export function addStoreMetrics(registry: Registry, statusOf: () => StoreStatus 
       },
     });
   }
+  const dropped: Counter = new Counter({
+    name: "quorate_store_windows_dropped_total",
+    help: "Windows of rate limits that the group has dropped before their end, for lack of memory.",
+    registers: [registry],
+    collect: () => {
+      const status = statusOf();
+      dropped.reset();
+      if (status === undefined) dropped.remove({});
+      else dropped.inc(status.windows?.droppedCount ?? 0);
+    },
+  });
 }

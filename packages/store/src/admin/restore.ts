@@ -26,6 +26,11 @@ export function restoreOf({ notes }: Admin): Restore | undefined {
   return { index, keptRevision, revision, grantCount };
 }
 
+/** A number that tells this group from those before a restore, and from groups of another origin. */
+export function epochOf(admin: Admin): Revision {
+  return restoreOf(admin)?.revision ?? 0;
+}
+
 /** Whether this is the bump with which a group that forms itself begins. It has lost nothing of its own. */
 export function isFounding({ index, keptRevision, grantCount }: Restore): boolean {
   return index === 1 && keptRevision === 1 && grantCount === 0;

@@ -3,8 +3,22 @@ import { checkAdminChange, checkCallerFields } from "../admin/checks.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { Increment } from "../model/counter.ts";
 import type { LeaseId, Revision } from "../model/keys.ts";
-import { type HistoryLimits, storeFormat } from "../model/limits.ts";
-import { isSeries, mayOverlap, type Operation, overlapping, series } from "../model/operations.ts";
+import {
+  endedKeyCountMax,
+  groupTimeMsMax,
+  type HistoryLimits,
+  storeFormat,
+} from "../model/limits.ts";
+import {
+  hasPut,
+  hasTtl,
+  isSeries,
+  mayOverlap,
+  type Operation,
+  overlapping,
+  series,
+} from "../model/operations.ts";
+import { isReservedLease, isReservedOperation } from "../model/reserve.ts";
 import {
   checkGrant,
   checkHistoryLimits,
@@ -80,7 +94,33 @@ export type Action =
    * `renewed` removes the checkpoint of a lease, and `unheld` records that nobody holds the lease.
    * Neither has an effect if the lease has ended.
    */
-  | { readonly kind: "renewed" | "unheld"; readonly id: LeaseId };
+  | { readonly kind: "renewed" | "unheld"; readonly id: LeaseId }
+  /**
+   * A reading of the group's clock, whose time is the `ageMs` of `checkpoint`. It counts only in an entry
+   * of `term`, in the group of `epoch`. The three steps below have no effect unless such a reading
+   * comes before them in their command.
+   */
+  | {
+      readonly kind: "clock";
+      readonly term: Term;
+      readonly epoch: Revision;
+      readonly checkpoint: Checkpoint;
+    }
+  /** Lets the undated implicit leases with the numbers from `first` to `last` count from `startMs`. */
+  | {
+      readonly kind: "date";
+      readonly first: number;
+      readonly last: number;
+      readonly startMs: number;
+    }
+  /** Deletes up to `countMax` keys, or windows, whose implicit leases end no later than `untilMs`. */
+  | {
+      readonly kind: "expire-keys" | "drop-windows";
+      readonly untilMs: number;
+      readonly countMax: number;
+    }
+  /** Turns an implicit lease into a granted one, which can be renewed. Has no effect on any other. */
+  | { readonly kind: "promote"; readonly id: LeaseId };
 
 /** What the bytes of an entry are to a store. */
 export type StoreCommand =
@@ -105,11 +145,18 @@ const kinds = [
   "overlapping-write",
   "series-write",
   "increment",
+  "bounded-increment",
+  "clock",
+  "date",
+  "expire-keys",
+  "drop-windows",
+  "promote",
 ] as const;
 const places = new Map(kinds.map((kind, place) => [kind, place]));
 const writePlace = kinds.indexOf("write");
-/** The first of them that format 2 lacks. */
+/** The first of them that format 2 lacks, and the first that format 3 lacks. */
 const firstOfFormat3 = kinds.indexOf("checkpoint");
+const firstOfFormat4 = kinds.indexOf("bounded-increment");
 /** The number of the first of them. Those before it are the kinds of format 1. */
 const firstKind = 3;
 
@@ -123,10 +170,21 @@ export function encodeStoreCommand(steps: readonly Step[]): Uint8Array {
 /** The oldest format that has `step`. */
 export function formatOf(step: Step): number {
   if (step.kind === "upgrade") return step.format ?? 2;
-  return placeOf(step) < firstOfFormat3 ? 2 : 3;
+  if (step.kind === "write" && hasPut(step.operation, hasTtl)) return 4;
+  return formatOfPlace(placeOf(step));
+}
+
+function formatOfPlace(place: number): number {
+  if (place < firstOfFormat3) return 2;
+  return place < firstOfFormat4 ? 3 : 4;
+}
+
+function isBounded({ min, restarts }: Increment): boolean {
+  return min !== undefined || restarts === true;
 }
 
 function placeOf(step: Step): number {
+  if (step.kind === "increment" && isBounded(step)) return firstOfFormat4;
   if (step.kind !== "write") return places.get(step.kind) ?? -1;
   const { operation } = step;
   if (operation.kind !== "transaction") return writePlace;
@@ -163,7 +221,18 @@ export function checkStep(step: Step): Step {
     case "checkpoint":
     case "renewed":
     case "unheld":
+    case "promote":
       checkLeaseId(step.id);
+      break;
+    case "clock":
+      checkWhole("the time", step.checkpoint.ageMs, 0, groupTimeMsMax);
+      break;
+    case "date":
+      checkWhole("the time", step.startMs, 0, groupTimeMsMax);
+      break;
+    case "expire-keys":
+    case "drop-windows":
+      checkWhole("countMax", step.countMax, 1, endedKeyCountMax);
       break;
     case "administer":
       checkAdminChange(step.change);
@@ -185,12 +254,7 @@ export function writeStep(writer: Writer, step: Step): void {
       writeOperation(writer, step.operation);
       break;
     case "increment":
-      writer
-        .bytes(step.key)
-        .signed(step.by)
-        .number(step.ttlMs ?? 0);
-      writer.flag(step.max !== undefined);
-      if (step.max !== undefined) writer.signed(step.max);
+      writeIncrement(writer, step);
       break;
     case "upgrade":
     case "limit-history":
@@ -208,7 +272,18 @@ export function writeStep(writer: Writer, step: Step): void {
     case "revoke":
     case "renewed":
     case "unheld":
+    case "promote":
       writer.lease(step.id);
+      break;
+    case "clock":
+      pourCheckpoint(step.checkpoint, writer.number(step.term).number(step.epoch));
+      break;
+    case "date":
+      writer.number(step.first).number(step.last).number(step.startMs);
+      break;
+    case "expire-keys":
+    case "drop-windows":
+      writer.number(step.untilMs).number(step.countMax);
       break;
     case "checkpoint":
       pourCheckpoint(step.checkpoint, writer.lease(step.id).number(step.serial).number(step.term));
@@ -222,6 +297,18 @@ export function writeStep(writer: Writer, step: Step): void {
   }
 }
 
+function writeIncrement(writer: Writer, increment: Increment): void {
+  const { key, by, ttlMs = 0, max, min, restarts } = increment;
+  writer.bytes(key).signed(by).number(ttlMs);
+  writeBound(writer, max);
+  if (isBounded(increment)) writeBound(writer, min).flag(restarts);
+}
+
+function writeBound(writer: Writer, bound: number | undefined): Writer {
+  writer.flag(bound !== undefined);
+  return bound === undefined ? writer : writer.signed(bound);
+}
+
 /** Whether `bytes` begin like no command that this version knows, so that it would have to stop at them. */
 export function isUnsupported(bytes: Uint8Array): boolean {
   const version = bytes[0] ?? 0;
@@ -230,7 +317,7 @@ export function isUnsupported(bytes: Uint8Array): boolean {
 
 function kindOf(number: number, format: number): (typeof kinds)[number] | undefined {
   const place = number - firstKind;
-  return format < 3 && place >= firstOfFormat3 ? undefined : kinds[place];
+  return format < formatOfPlace(place) ? undefined : kinds[place];
 }
 
 /** Decodes a command of any format. Never throws. */
@@ -239,7 +326,11 @@ export function decodeStoreCommand(bytes: Uint8Array, mode?: ValueMode): StoreCo
   const reader = readerOf(bytes, mode);
   try {
     const format = reader.number();
-    return { kind: "steps", steps: reader.rest(() => checkStep(stepFrom(reader, format))) };
+    const steps = reader.rest(() => checkStep(stepFrom(reader, format)));
+    if (format < 4 && steps.some((step) => step.kind === "write" && formatOf(step) > 3)) {
+      throw malformed("a put with a time to live needs format 4");
+    }
+    return { kind: "steps", steps };
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
     return { kind: "malformed", reason: error.reason };
@@ -253,13 +344,27 @@ export function mayGrow(step: Step | Operation): boolean {
   return step.kind === "put" || step.kind === "grant" || step.kind === "increment";
 }
 
+/** Whether `step` concerns only locks, leaders or jobs, which may use the reserve of memory. */
+export function isReserved(step: Step): boolean {
+  if (step.kind === "write") return isReservedOperation(step.operation);
+  return step.kind === "grant" && isReservedLease(step.id);
+}
+
 function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   const kind = kindOf(reader.number(), format);
   if (kind === undefined) throw malformed("a step has an unknown kind");
   if (kind === "write") return { kind, operation: operationFrom(reader), caller };
-  if (kind === "increment") {
-    const [key, by, ttlMs] = [stringFrom(reader), signedFrom(reader), reader.number() || undefined];
-    return { kind, key, by, max: reader.flag() ? signedFrom(reader) : undefined, ttlMs, caller };
+  if (kind === "increment" || kind === "bounded-increment") {
+    return {
+      kind: "increment",
+      key: stringFrom(reader),
+      by: signedFrom(reader),
+      ttlMs: reader.number() || undefined,
+      max: boundFrom(reader),
+      min: kind === "increment" ? undefined : boundFrom(reader),
+      restarts: kind === "increment" ? undefined : reader.flag() || undefined,
+      caller,
+    };
   }
   if (kind === "overlapping-write" || kind === "series-write") {
     const operation = operationFrom(reader);
@@ -289,7 +394,20 @@ function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write" | "inc
     case "revoke":
     case "renewed":
     case "unheld":
+    case "promote":
       return { kind, id: leaseIdFrom(reader) };
+    case "clock":
+      return {
+        kind,
+        term: reader.number(),
+        epoch: reader.number(),
+        checkpoint: checkpointFrom(reader),
+      };
+    case "date":
+      return { kind, first: reader.number(), last: reader.number(), startMs: reader.number() };
+    case "expire-keys":
+    case "drop-windows":
+      return { kind, untilMs: reader.number(), countMax: reader.number() };
     case "checkpoint": {
       const grant = { id: leaseIdFrom(reader), serial: reader.number(), term: reader.number() };
       return { kind, ...grant, checkpoint: checkpointFrom(reader) };
@@ -297,6 +415,10 @@ function actionFrom(reader: Reader, kind: Exclude<Action["kind"], "write" | "inc
     case "expire":
       return { kind, id: leaseIdFrom(reader), serial: reader.number(), term: reader.number() };
   }
+}
+
+function boundFrom(reader: Reader): number | undefined {
+  return reader.flag() ? signedFrom(reader) : undefined;
 }
 
 function limitsFrom(reader: Reader): HistoryLimits {

@@ -1,5 +1,6 @@
 import { ttlMsMax } from "../model/limits.ts";
-import { type Checkpoint, type Lease, newLease, pourCheckpoint } from "../state/view.ts";
+import type { ImplicitLease } from "../state/implicit-leases.ts";
+import { type Checkpoint, type Lease, newLease, pourCheckpoint, type View } from "../state/view.ts";
 import { leaseIdFrom, type Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
@@ -21,6 +22,49 @@ export function leaseFrom(reader: Reader, format: number, grantCount?: number): 
   };
   if (format < 3) return newLease(lease);
   return newLease(lease, reader.flag(), reader.flag() ? checkpointFrom(reader) : undefined);
+}
+
+/** What the head of a snapshot says about implicit leases, from format 4 on. */
+export interface ImplicitHead extends Pick<View, "clock" | "droppedCount"> {
+  readonly lastNumber: number;
+}
+
+/** Writes that part of the head for `view`. */
+export function writeImplicitHead(writer: Writer, { implicit, droppedCount, clock }: View): void {
+  writer
+    .number(implicit.lastNumber)
+    .number(droppedCount)
+    .flag(clock !== undefined);
+  if (clock !== undefined) pourCheckpoint(clock, writer);
+}
+
+/** Reads that part of the head. Throws `malformed`. */
+export function implicitHeadFrom(reader: Reader): ImplicitHead {
+  return {
+    lastNumber: reader.number(),
+    droppedCount: reader.number(),
+    clock: reader.flag() ? checkpointFrom(reader) : undefined,
+  };
+}
+
+/** Writes `lease` without its key, which is the one that names the lease. */
+export function writeImplicitLease(writer: Writer, lease: ImplicitLease): void {
+  const { number, ttlMs, isWindow, endsAt } = lease;
+  writer
+    .number(number)
+    .number(ttlMs)
+    .flag(isWindow)
+    .number(endsAt === Infinity ? 0 : endsAt);
+}
+
+/** Reads an implicit lease. Throws `malformed`. */
+export function implicitLeaseFrom(reader: Reader): Omit<ImplicitLease, "key"> {
+  return {
+    number: reader.number(),
+    ttlMs: reader.number(ttlMsMax),
+    isWindow: reader.flag(),
+    endsAt: reader.number() || Infinity,
+  };
 }
 
 /** Throws `malformed`. */

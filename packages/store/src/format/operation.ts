@@ -1,15 +1,22 @@
 import { pourRange } from "../admin/fields.ts";
 import { endOfKeys, type KeyRange, noLease } from "../model/keys.ts";
+import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
 import { operationCountMax } from "../model/limits.ts";
 import type { Comparison, Operation, OperationResult, RangeRequest } from "../model/operations.ts";
 import { countings, relations, sortTargets, targets } from "../model/rules.ts";
 import { entryFrom, leaseIdFrom, type Reader, stringFrom, valueFrom } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
-const kinds = ["put", "delete", "range", "transaction"] as const;
+const kinds = ["put", "delete", "range", "transaction", "expiring-put"] as const;
+const expiringPlace = kinds.indexOf("expiring-put");
 
 /** Writes an operation that has been checked. */
 export function writeOperation(writer: Writer, operation: Operation): void {
+  if (operation.kind === "put" && operation.ttlMs !== undefined) {
+    writer.number(expiringPlace).bytes(operation.key).bytes(operation.value);
+    writer.number(operation.ttlMs).flag(operation.keepValue).flag(operation.previous);
+    return;
+  }
   writer.number(kinds.indexOf(operation.kind));
   switch (operation.kind) {
     case "put":
@@ -45,6 +52,15 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
         keepLease: reader.flag(),
         previous: reader.flag(),
       };
+    case "expiring-put":
+      return {
+        kind: "put",
+        key: stringFrom(reader),
+        value: valueFrom(reader),
+        ttlMs: reader.number(),
+        keepValue: reader.flag(),
+        previous: reader.flag(),
+      };
     case "delete":
       return { kind, key: stringFrom(reader), end: endFrom(reader), previous: reader.flag() };
     case "range":
@@ -61,7 +77,9 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
 
 /** Writes what an operation did. */
 export function writeOperationResult(writer: Writer, result: OperationResult): void {
-  writer.number(kinds.indexOf(result.kind));
+  const lease = result.kind === "put" ? result.lease : undefined;
+  if (lease === undefined) writer.number(kinds.indexOf(result.kind));
+  else writer.number(expiringPlace).number(numberOfLease(lease));
   switch (result.kind) {
     case "put":
       writer.flag(result.previous !== undefined);
@@ -93,6 +111,10 @@ export function operationResultFrom(
   switch (kind) {
     case "put":
       return { kind, previous: reader.flag() ? entryFrom(reader) : undefined };
+    case "expiring-put": {
+      const lease = numberedLeaseId(reader.number());
+      return { kind: "put", previous: reader.flag() ? entryFrom(reader) : undefined, lease };
+    }
     case "delete":
       return { kind, count: reader.number(), previous: reader.list(() => entryFrom(reader)) };
     case "range":

@@ -2,7 +2,7 @@ import type { LeaseId } from "../model/keys.ts";
 import { leaseIdFrom, readerOf } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity"] as const;
+const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity", "time"] as const;
 
 /**
  * A question that one member asks another directly, not through the log. The answer is a list of

@@ -1,15 +1,16 @@
 import { RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { type KeyValue, noLease } from "../model/keys.ts";
+import { numberOfLease } from "../model/lease-id.ts";
 import { keyBytesMax, storedValueBytesMax, storeFormat, valueBytesMax } from "../model/limits.ts";
 import { State } from "../state/state.ts";
 import { plainKey } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
-import { leaseFrom } from "./lease.ts";
+import { implicitHeadFrom, implicitLeaseFrom, leaseFrom } from "./lease.ts";
 import { entryFrom, malformed, type Reader, readerOf, stringFrom, valueFrom } from "./reader.ts";
-import { tags } from "./snapshot.ts";
+import { rankOf, tagMaxOf, tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
 /** No record is longer. With so many bytes at hand, one can be read without asking whether it is complete. */
@@ -65,6 +66,8 @@ class Restorer {
   #tag: number | undefined;
   /** The revision of the last change. */
   #revision = 0;
+  /** The number of the last implicit lease. */
+  #number = 0;
 
   constructor(state: State, slicer: TimeSlicer) {
     this.#state = state;
@@ -83,6 +86,7 @@ class Restorer {
         if (this.#slicer.spend(4 + ((left - reader.left) >> 8))) yield;
       }
       if (this.#tag === tags.end && reader.left > 0) throw malformed("bytes follow its end");
+      if (isLast) yield* this.#checkImplicitLeases();
     } catch (error) {
       if (!(error instanceof RaftError) || error.code !== "malformed") throw error;
       throw malformed(`this is not a snapshot of a key-value store: ${error.reason}`);
@@ -101,6 +105,11 @@ class Restorer {
     state.grantCount = reader.number();
     state.limits = { countMax: reader.number(), bytesMax: reader.number() };
     this.#revision = state.compactedRevision;
+    if (format < 4) return;
+    const { lastNumber, droppedCount, clock } = implicitHeadFrom(reader);
+    state.implicit.lastNumber = lastNumber;
+    state.droppedCount = droppedCount;
+    state.clock = clock;
   }
 
   #plainRecord(reader: Reader): void {
@@ -116,12 +125,13 @@ class Restorer {
   }
 
   #record(reader: Reader, lastTag: number): void {
-    const tag = reader.number(tags.end);
-    if (tag < lastTag) throw malformed("its records are out of order");
+    const tag = reader.number(tagMaxOf(this.#state.format));
+    if (rankOf(tag) < rankOf(lastTag)) throw malformed("its records are out of order");
     this.#tag = tag;
     if (tag === tags.end) this.#end(reader.number());
     else if (tag === tags.admin) this.#state.setAdmin(adminFrom(reader));
     else if (tag === tags.lease) this.#lease(reader);
+    else if (tag === tags.implicit) this.#implicitLease(reader);
     else if (tag === tags.change) this.#change(entryFrom(reader));
     else {
       const entry = entryFrom(reader);
@@ -138,6 +148,30 @@ class Restorer {
       throw malformed("a lease has no id of its own");
     }
     state.addLease(lease);
+  }
+
+  #implicitLease(reader: Reader): void {
+    const { implicit, granted } = this.#state;
+    const { lastNumber } = implicit;
+    const { number, ttlMs, isWindow, endsAt } = implicitLeaseFrom(reader);
+    if (number <= this.#number || number > lastNumber) {
+      throw malformed("its leases are out of order");
+    }
+    this.#number = number;
+    const id = implicit.add(number, ttlMs, isWindow, endsAt);
+    if (granted.get(id) !== undefined) throw malformed("a lease has no id of its own");
+    implicit.lastNumber = lastNumber;
+  }
+
+  *#checkImplicitLeases(): Work {
+    const { implicit, keys } = this.#state;
+    for (const some of implicit.from(0)) {
+      for (const { key, number } of some) {
+        const isOwn = numberOfLease(keys.get(key)?.lease ?? noLease) === number;
+        if (!isOwn) throw malformed("an implicit lease has no key");
+      }
+      if (this.#slicer.spend(some.length)) yield;
+    }
   }
 
   #key(entry: KeyValue): void {

@@ -1,11 +1,24 @@
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
 import { versionAt, type View } from "../state/view.ts";
-import { writeLease } from "./lease.ts";
+import { writeImplicitHead, writeImplicitLease, writeLease } from "./lease.ts";
 import { Writer } from "./writer.ts";
 
-/** What begins each record of a snapshot from format 2 on. They come in this order, and `end` is last. */
-export const tags = { admin: 0, lease: 1, key: 2, change: 3, end: 4 } as const;
+/**
+ * What begins each record of a snapshot from format 2 on. They come in this order, except that
+ * implicit leases, which format 4 has added, follow the other leases.
+ */
+export const tags = { admin: 0, lease: 1, key: 2, change: 3, end: 4, implicit: 5 } as const;
+
+/** The greatest tag in a snapshot of `format`. */
+export function tagMaxOf(format: number): number {
+  return format < 4 ? tags.end : tags.implicit;
+}
+
+/** The place of the records with `tag` in the order of a snapshot. */
+export function rankOf(tag: number): number {
+  return tag === tags.implicit ? tags.lease + 0.5 : tag;
+}
 
 /**
  * A chunk is handed out at this size in bytes, or with this many records. That is about a slice of work, so
@@ -44,9 +57,13 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   const { history, limits, compactedRevision } = view;
   writer.number(view.revision).number(compactedRevision).number(view.grantCount);
   writer.number(limits.countMax).number(limits.bytesMax);
+  if (view.format > 3) writeImplicitHead(writer, view);
   if (!isBlankAdmin(view.admin)) pourAdmin(view.admin, writer.number(tags.admin));
-  for (const some of view.leases.walk(all)) {
+  for (const some of view.granted.walk(all)) {
     for (const lease of some) yield writeLease(writer.number(tags.lease), lease, view.format);
+  }
+  for (const some of view.implicit.from(0)) {
+    for (const lease of some) yield writeImplicitLease(writer.number(tags.implicit), lease);
   }
   for (const some of compactedRevision === 0 ? [] : view.keys.walk(all)) {
     for (const newest of some) {

@@ -1,10 +1,10 @@
 import type { Revision } from "../model/keys.ts";
 import { keyBytesMax, valueBytesMax } from "../model/limits.ts";
 import { adminFrom } from "./admin.ts";
-import { leaseFrom } from "./lease.ts";
+import { implicitHeadFrom, implicitLeaseFrom, leaseFrom } from "./lease.ts";
 import { entryFrom, malformed, type Reader, readerOf, stringFrom, valueFrom } from "./reader.ts";
 import { formatFrom, recordBytesMax } from "./restorer.ts";
-import { tags } from "./snapshot.ts";
+import { tagMaxOf, tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
 
 /** A summary of what a snapshot of the store holds. A snapshot of format 1 has only keys. */
@@ -49,6 +49,7 @@ function takeHead(reader: Reader, summary: SnapshotSummary): void {
   summary.compactedRevision = reader.number(summary.revision);
   // The number of grants, and the two limits of the history.
   for (let left = 3; left > 0; left--) reader.number();
+  if (summary.format > 3) implicitHeadFrom(reader);
 }
 
 /** Returns whether it was the last one. */
@@ -68,12 +69,13 @@ function takePlainRecord(reader: Reader, summary: SnapshotSummary): boolean {
 
 /** Returns whether it was the last one. */
 function takeRecord(reader: Reader, summary: SnapshotSummary): boolean {
-  const tag = reader.number(tags.end);
+  const tag = reader.number(tagMaxOf(summary.format));
   if (tag === tags.end) summary.keyCount = reader.number();
   else if (tag === tags.key || tag === tags.change) entryFrom(reader);
   else if (tag === tags.admin) adminFrom(reader);
   else {
-    leaseFrom(reader, summary.format);
+    if (tag === tags.implicit) implicitLeaseFrom(reader);
+    else leaseFrom(reader, summary.format);
     summary.leaseCount += 1;
   }
   return tag === tags.end;

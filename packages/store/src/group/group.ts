@@ -57,6 +57,7 @@ export class Group {
   isRejoining = false;
   readonly #deps: LibraryHost<KvQuery, KvAnswer>;
   readonly #scope: Scope;
+  #memoryBytesMax: number | undefined;
 
   constructor(deps: StoreGroupDeps, clock: Clock, timeoutMs: number) {
     this.#deps = deps;
@@ -95,15 +96,19 @@ export class Group {
     return this.#deps.restoredIndex?.() ?? none;
   }
 
+  /** How many bytes the state and the log of this member may take in memory. @internal */
+  get memoryBytesMax(): number {
+    return (this.#memoryBytesMax ??= this.replica.status().memory.bytesMax ?? Infinity);
+  }
+
   /**
    * How many bytes of history this member has room for. The history is part of every snapshot, and
    * a full disk recovers only if a snapshot fits into the disk's reserve.
    */
   get historyRoom(): number {
-    const { bytesMax = Infinity } = this.replica.status().memory;
     const { reserveBytes } = this.#deps;
     const diskBytes = reserveBytes === 0 ? Infinity : Math.max(256 * 1024, reserveBytes / 4);
-    return Math.floor(Math.min(bytesMax / 16, diskBytes));
+    return Math.floor(Math.min(this.memoryBytesMax / 16, diskBytes));
   }
 
   /** Returns a `disk_full` error if this member cannot propose because its disk is full. */

@@ -45,6 +45,8 @@ export interface CheckpointParts {
    * before.
    */
   readonly onDated: () => void;
+  /** Whether a key with an implicit lease that had run out at `time` may still exist. */
+  readonly hasOverdueKeys: (time: number) => boolean;
 }
 
 /**
@@ -207,11 +209,12 @@ export class Checkpoints {
    * program that runs only for a moment would always see their keys.
    */
   async untilCurrent(scope: Scope): Promise<void> {
-    const { group, times } = this.#parts;
+    const { group, times, hasOverdueKeys } = this.#parts;
     const startAt = group.clock.now();
     const endAt = startAt + Math.min(overdueMs, scope.leftMs / 2);
-    while (this.#term !== none && group.clock.now() < endAt && this.#isNeeded) {
-      if (this.#hasSwept && !times.hasOverdue(startAt)) break;
+    while (this.#term !== none && group.clock.now() < endAt) {
+      const isCurrent = !this.#isNeeded || (this.#hasSwept && !times.hasOverdue(startAt));
+      if (isCurrent && !hasOverdueKeys(startAt)) break;
       await group.sleep(2);
     }
     this.#hasWaited = true;
@@ -292,11 +295,9 @@ export class Checkpoints {
     const { clocks, times } = this.#parts;
     const { proof, isUnheld } = timing;
     if (proof === undefined) return;
-    const { checkpoint, appliedAt, missedMsMax } = proof;
-    const madeAt = clocks.byUptime(checkpoint);
+    const madeAt = clocks.byUptime(proof.checkpoint);
     if (madeAt === Infinity && !isUnheld) this.#undatedIn = this.#term;
-    times.date(timing, madeAt);
-    if (isUnheld) times.date(timing, Math.max(clocks.byWall(checkpoint), appliedAt - missedMsMax));
+    times.date(timing, isUnheld ? clocks.latestFor(proof) : madeAt);
   }
 
   /** Returns when `timing` should get its next checkpoint, or `Infinity` if it needs none. */

@@ -2,6 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { Answers, Group } from "../group/group.ts";
 import { Hash } from "../state/hash.ts";
 import type { Checkpoint } from "../state/view.ts";
+import type { AppliedCheckpoint } from "./times.ts";
 
 /** The uptime of a machine: a monotonic clock that keeps running while this process does not. */
 export interface Uptime {
@@ -53,10 +54,21 @@ export class Clocks {
 
   /** Whether the last reading is recent enough for `stamp`, so that no `read` is needed first. */
   get isFresh(): boolean {
+    const at = this.#reading?.at ?? -Infinity;
+    return this.#group.clock.now() - at <= freshMs && !this.hasJumped;
+  }
+
+  /** Whether this member's time of day has jumped since the last reading. */
+  get hasJumped(): boolean {
     const { clock } = this.#group;
-    const [reading, now] = [this.#reading, clock.now()];
-    if (reading === undefined || now - reading.at > freshMs) return false;
-    return Math.abs(clock.wall() - now - reading.ownWallMs) < jumpMs;
+    const ownWallMs = this.#reading?.ownWallMs;
+    return ownWallMs !== undefined && Math.abs(clock.wall() - clock.now() - ownWallMs) >= jumpMs;
+  }
+
+  /** Whether `stamp` may be called without waiting. The only voter reads its own clocks if it must. */
+  isAtHand(): boolean {
+    if (!this.isFresh && this.#group.isSoleVoter) void this.read();
+    return this.isFresh;
   }
 
   /**
@@ -120,6 +132,15 @@ export class Clocks {
    */
   byWall({ wallMs }: Checkpoint): number {
     return wallMs - (this.#reading?.earlyWallMs ?? -Infinity);
+  }
+
+  /**
+   * Returns the latest time at which a checkpoint can have been made, on this member's monotonic
+   * clock, judging by all clocks. That includes the time of day, so no holder may rely on the result.
+   */
+  latestFor({ checkpoint, appliedAt, missedMsMax }: AppliedCheckpoint): number {
+    const byWall = Math.max(this.byWall(checkpoint), appliedAt - missedMsMax);
+    return Math.min(appliedAt, this.byUptime(checkpoint), byWall);
   }
 
   /**

@@ -2,6 +2,7 @@ import { expected, none } from "@quorate/core";
 import type { Group } from "../group/group.ts";
 import type { LeaseId } from "../model/keys.ts";
 import type { Checkpoints } from "./checkpoints.ts";
+import type { KeyExpiry } from "./key-expiry.ts";
 import type { LeaseTimes } from "./times.ts";
 
 /**
@@ -12,8 +13,10 @@ export class SkippedRenewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #checkpoints: Checkpoints;
+  readonly #keyExpiry: KeyExpiry;
 
-  constructor(group: Group, times: LeaseTimes, checkpoints: Checkpoints) {
+  constructor(group: Group, times: LeaseTimes, checkpoints: Checkpoints, keyExpiry: KeyExpiry) {
+    this.#keyExpiry = keyExpiry;
     this.#group = group;
     this.#times = times;
     this.#checkpoints = checkpoints;
@@ -29,7 +32,8 @@ export class SkippedRenewals {
    * `kept` are renewed.
    */
   dueAt(kept: ReadonlySet<LeaseId>): number {
-    return this.#group.ledTerm === none ? Infinity : this.#times.dueAtExcept(kept);
+    if (this.#group.ledTerm === none) return Infinity;
+    return Math.min(this.#times.dueAtExcept(kept), this.#keyExpiry.dueAt);
   }
 
   /** Has the effect on this member that a renewal of the leases in `kept` would have. */

@@ -27,11 +27,8 @@ export interface Timing extends Pick<Lease, "key" | "ttlMs" | "serial"> {
   place: number;
 }
 
-/**
- * What one member concludes from the checkpoint of a lease. The conclusion is valid only while the
- * member has caught up with the log.
- */
-export interface Proof {
+/** A checkpoint, and when one member has applied it. */
+export interface AppliedCheckpoint {
   readonly checkpoint: Checkpoint;
   readonly appliedAt: number;
   /**
@@ -39,6 +36,13 @@ export interface Proof {
    * `appliedAt`.
    */
   readonly missedMsMax: number;
+}
+
+/**
+ * What one member concludes from the checkpoint of a lease. The conclusion is valid only while the
+ * member has caught up with the log.
+ */
+export interface Proof extends AppliedCheckpoint {
   /** The latest time at which the lease can have been renewed, according to the checkpoint. */
   renewedAt: number;
 }
@@ -48,6 +52,17 @@ export interface Proof {
  * member was running. If the time of day later makes it look older, the clocks have jumped.
  */
 const recentMs = 2000;
+
+/** Describes a checkpoint that is applied at the time `now`, when the time of day is `wall`. */
+export function appliedCheckpoint(
+  checkpoint: Checkpoint,
+  now: number,
+  wall: number,
+): AppliedCheckpoint {
+  const missedMs = wall - checkpoint.wallMs;
+  const missedMsMax = Math.abs(missedMs) < recentMs ? Math.max(0, missedMs) : Infinity;
+  return { checkpoint, appliedAt: now, missedMsMax };
+}
 
 /**
  * Returns the latest time at which the lease can have been renewed, according to its checkpoint and
@@ -128,9 +143,7 @@ export class LeaseTimes {
     if (checkpoint === timing.proof?.checkpoint) return;
     timing.proof = undefined;
     if (checkpoint === undefined) return;
-    const missedMs = wall - checkpoint.wallMs;
-    const missedMsMax = Math.abs(missedMs) < recentMs ? Math.max(0, missedMs) : Infinity;
-    timing.proof = { checkpoint, appliedAt: now, missedMsMax, renewedAt: Infinity };
+    timing.proof = { renewedAt: Infinity, ...appliedCheckpoint(checkpoint, now, wall) };
     this.date(timing, now);
   }
 

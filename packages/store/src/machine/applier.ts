@@ -1,6 +1,6 @@
-import { type Entry, type LogIndex, none, RaftError } from "@quorate/core";
+import { type Entry, type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { changedAdmin } from "../admin/changes.ts";
-import { isFounding, settledIndexOf, withRestore } from "../admin/restore.ts";
+import { epochOf, isFounding, settledIndexOf, withRestore } from "../admin/restore.ts";
 import { checkCaller, checkRoot } from "../admin/rights.ts";
 import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
@@ -18,11 +18,17 @@ import { counterIn, type Increment, type Incremented } from "../model/counter.ts
 import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
 import { type HistoryLimits, sharedResultBytesMax } from "../model/limits.ts";
-import { isSeries, type Operation, type OperationResult } from "../model/operations.ts";
+import {
+  hasPut,
+  isSeries,
+  type Operation,
+  type OperationResult,
+  type PutOperation,
+} from "../model/operations.ts";
 import { allHold, Execution } from "../state/execution.ts";
 import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
-import { live, plainKey, tombstone } from "../state/version.ts";
+import { type Change, live, plainKey, tombstone } from "../state/version.ts";
 import {
   checkRevision,
   keysOfLease,
@@ -33,6 +39,8 @@ import {
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { MachineObserver } from "./observer.ts";
 
+type TimeStep = Extract<Step, { kind: "clock" | "date" | "expire-keys" | "drop-windows" }>;
+
 /** What commands do to a state. That depends on the log alone, and not on where the work is interrupted. */
 export class Applier {
   readonly state: State;
@@ -41,6 +49,8 @@ export class Applier {
   readonly #results = new Writer();
   /** The changes from this position of the history on have no revision yet. */
   #committedEnd = 0;
+  /** The time of the group's clock according to the present command, or `Infinity` if it gives none. */
+  #timeMs = Infinity;
 
   constructor(state: State, slicer: TimeSlicer, observer: MachineObserver) {
     this.state = state;
@@ -52,6 +62,7 @@ export class Applier {
   *apply(entry: Entry): Work<Uint8Array> {
     const command = decodeStoreCommand(entry.data, "views");
     this.#committedEnd = this.state.history.end;
+    this.#timeMs = Infinity;
     if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
     switch (command.kind) {
       case "steps":
@@ -136,6 +147,7 @@ export class Applier {
         else this.#heedAlarms(step);
         if (step.kind === "write") {
           const { operation } = step;
+          if (state.implicit.count > 0) hasPut(operation, this.#promoteNamed);
           const result =
             operation.kind === "put"
               ? this.#execution(entry.index).put(operation)
@@ -143,7 +155,8 @@ export class Applier {
           while (!this.#commit()) yield;
           outcome = { kind: "written", revision: state.revision, result };
         } else if (step.kind === "increment") {
-          const result = yield* this.#increment(step, entry.index);
+          const result = this.#increment(step, entry.index);
+          while (!this.#commit()) yield;
           outcome = { kind: "counted", revision: state.revision, result };
         } else {
           yield* this.#perform(step, entry);
@@ -206,13 +219,14 @@ export class Applier {
         this.#grant(newLease({ key: step.id, ttlMs: step.ttlMs, serial: ++state.grantCount }));
         break;
       case "revoke": {
-        const lease = state.leases.get(step.id);
+        this.#promote(step.id);
+        const lease = state.granted.get(step.id);
         if (lease === undefined) throw new RaftError("lease_not_found", "");
         yield* this.#end(lease, index);
         break;
       }
       case "expire": {
-        const lease = state.leases.get(step.id);
+        const lease = state.granted.get(step.id);
         // A deposed leader forwards its proposals to the next one, which may have renewed the lease.
         if (lease?.serial === step.serial && step.term === term) yield* this.#end(lease, index);
         break;
@@ -226,7 +240,57 @@ export class Applier {
       case "unheld":
         this.#amend(step, { isUnheld: true });
         break;
+      case "promote":
+        this.#promote(step.id);
+        break;
+      default:
+        yield* this.#keepTime(step, term, index);
     }
+  }
+
+  *#keepTime(step: TimeStep, term: Term, index: LogIndex): Work {
+    const { state } = this;
+    if (step.kind === "clock") {
+      // A deposed leader forwards its proposals, and an instance may repeat one in another group.
+      if (step.term !== term || step.epoch !== epochOf(state.admin)) return;
+      state.clock = step.checkpoint;
+      this.#timeMs = step.checkpoint.ageMs;
+      this.#observer.onClock?.(step.checkpoint);
+      return;
+    }
+    if (this.#timeMs === Infinity) return;
+    if (step.kind === "date") {
+      this.#slicer.add(state.implicit.date(step.first, step.last, step.startMs) / 8);
+      this.#observer.onDated?.(step.last);
+      return;
+    }
+    const isDrop = step.kind === "drop-windows";
+    for (const { key } of state.implicit.endingBy(step.untilMs, step.countMax, isDrop)) {
+      state.change(state.keys.get(key), tombstone(key, state.revision + 1, index));
+      if (isDrop) state.droppedCount += 1;
+      while (!this.#commit()) yield;
+      if (this.#slicer.spend(2)) yield;
+    }
+  }
+
+  /** A put may attach its key only to a granted lease. Returns false, so that all puts are visited. */
+  readonly #promoteNamed = ({ lease = noLease }: PutOperation): boolean => {
+    this.#promote(lease);
+    return false;
+  };
+
+  /** Turns the implicit lease `id`, if there is one, into a granted lease of the same age. */
+  #promote(id: LeaseId): void {
+    const { state } = this;
+    const implicit = state.implicit.get(id);
+    if (implicit === undefined) return;
+    const { key, ttlMs, endsAt } = implicit;
+    const { clock } = state;
+    const ageMs = (clock?.ageMs ?? 0) - 1 - (endsAt - ttlMs);
+    const checkpoint = clock && ageMs >= 0 ? { ...clock, ageMs } : undefined;
+    const lease = newLease({ key: id, ttlMs, serial: ++state.grantCount }, true, checkpoint);
+    state.promoteLease(key, lease);
+    this.#observer.onGranted(lease);
   }
 
   #grant(lease: Lease): void {
@@ -239,7 +303,7 @@ export class Applier {
     { id, serial }: { id: LeaseId; serial?: number },
     fields: Pick<Lease, "isUnheld" | "checkpoint">,
   ): void {
-    const lease = this.state.leases.get(id);
+    const lease = this.state.granted.get(id);
     if (lease === undefined || (serial ?? lease.serial) !== lease.serial) return;
     const checkpoint = "checkpoint" in fields ? fields.checkpoint : lease.checkpoint;
     const amended = newLease(lease, fields.isUnheld ?? lease.isUnheld, checkpoint);
@@ -267,7 +331,7 @@ export class Applier {
     state.revision = revision;
     // A founded store can be read and watched from its beginning, like any new one.
     if (!isFounding(restore)) yield* state.compact(revision, this.#slicer);
-    for (const some of state.leases.copy().walk({ from: "", to: endOfKeys })) {
+    for (const some of state.granted.copy().walk({ from: "", to: endOfKeys })) {
       // Their holders may have renewed them in the lost time.
       const dated = some.filter(
         (lease) => lease.checkpoint !== undefined && lease.isUnheld !== true,
@@ -280,7 +344,7 @@ export class Applier {
   }
 
   #execution(index: LogIndex): Execution {
-    return new Execution(this.state, index, this.#slicer);
+    return new Execution(this.state, index, this.#slicer, this.#timeMs);
   }
 
   /** Leaves its changes to be committed, except those of a series. */
@@ -301,27 +365,36 @@ export class Applier {
     return result;
   }
 
-  *#increment(increment: Increment, index: LogIndex): Work<Incremented> {
-    const { state } = this;
-    const { key, by, max = Number.MAX_SAFE_INTEGER, ttlMs } = increment;
-    const old = live(state.keys.get(key));
+  /** Leaves its change to be committed. */
+  #increment(increment: Increment, index: LogIndex): Incremented {
+    const { key, by, min = -Infinity, max = Infinity, ttlMs, restarts } = increment;
+    const old = live(this.state.keys.get(key));
     const before = old === undefined ? 0 : counterIn(old.peek());
     const value = (before ?? NaN) + by;
-    let lease = old?.lease ?? noLease;
-    if (!Number.isSafeInteger(value) || value > max) {
+    const lease = old?.lease ?? noLease;
+    if (!Number.isSafeInteger(value) || value > max || value < min) {
       return { succeeded: false, value: before, lease, isNewLease: false };
     }
-    const isNewLease = ttlMs !== undefined && lease === noLease;
-    if (isNewLease) {
-      // Revisions are not used again, not even after a restore.
-      let number = state.revision + 1;
-      while (state.leases.get((lease = numberedLeaseId(number++))) !== undefined) {
-        if (this.#slicer.spend(1)) yield;
-      }
-      this.#grant(newLease({ key: lease, ttlMs, serial: ++state.grantCount }, true));
-    }
-    yield* this.#write({ kind: "put", key, value: String(value), lease }, index);
-    return { succeeded: true, value, lease, isNewLease };
+    const isNewLease = ttlMs !== undefined && (lease === noLease || restarts === true);
+    const isGranted = isNewLease && this.state.format < 4;
+    const put: PutOperation = {
+      kind: "put",
+      key,
+      value: String(value),
+      lease: isGranted ? this.#grantNumbered(ttlMs) : undefined,
+      ttlMs: isNewLease && !isGranted ? ttlMs : undefined,
+      keepLease: !isNewLease && old !== undefined,
+    };
+    const begun = this.#execution(index).put(put, max !== Infinity).lease;
+    return { succeeded: true, value, lease: begun ?? put.lease ?? lease, isNewLease };
+  }
+
+  /** Before format 4, an increment grants a lease that nobody holds. */
+  #grantNumbered(ttlMs: number): LeaseId {
+    const { state } = this;
+    const id = numberedLeaseId(state.freeLeaseNumber(this.#slicer));
+    this.#grant(newLease({ key: id, ttlMs, serial: ++state.grantCount }, true));
+    return id;
   }
 
   *#end(lease: Lease, index: LogIndex): Work {
@@ -343,11 +416,23 @@ export class Applier {
     const { state } = this;
     const { history } = state;
     while (this.#committedEnd < history.end) {
-      const effort = 0.25 + this.#observer.onChange(history.at(this.#committedEnd++));
+      const change = history.at(this.#committedEnd++);
+      if (state.implicit.count > 0) this.#settleLeases(change);
+      const effort = 0.25 + this.#observer.onChange(change);
       if (this.#committedEnd === history.end) this.#observer.onRevision(++state.revision);
       if (this.#slicer.spend(effort)) return false;
     }
     while (state.hasSurplus) if (this.#slicer.spend(state.forgetOldest())) return false;
     return true;
+  }
+
+  /** Ends the implicit lease that a key has lost in `change`, and reports an undated one that it has got. */
+  #settleLeases({ before, after }: Change): void {
+    const { implicit } = this.state;
+    const had = before?.lease ?? noLease;
+    if (had === after.lease) return;
+    const begun = this.#timeMs === Infinity ? implicit.get(after.lease) : undefined;
+    if (begun !== undefined) this.#observer.onUndated?.(begun.number, begun.ttlMs);
+    implicit.remove(had);
   }
 }

@@ -1,13 +1,14 @@
 import type { Entry, LogIndex } from "@quorate/core";
 import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
-import { decodeStoreCommand, isUnsupported, mayGrow } from "../format/command.ts";
+import { decodeStoreCommand, isReserved, isUnsupported, mayGrow } from "../format/command.ts";
 import { restoreState } from "../format/restorer.ts";
 import { encodeStoreSnapshot } from "../format/snapshot.ts";
 import type { Admin } from "../model/admin.ts";
 import { byteArrayOf, byteStringOf } from "../model/bytes.ts";
-import { endOfKeys, type Revision } from "../model/keys.ts";
+import { endOfKeys, type LeaseId, type Revision } from "../model/keys.ts";
 import { historyDefault, storeFormat } from "../model/limits.ts";
 import type { StoreStatus } from "../model/status.ts";
+import type { ImplicitLeases } from "../state/implicit-leases.ts";
 import { State } from "../state/state.ts";
 import { live } from "../state/version.ts";
 import type { View } from "../state/view.ts";
@@ -50,6 +51,12 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   #isBlank = true;
   #isRewinding = false;
   readonly snapshots: MemorySnapshots;
+  /**
+   * Returns how many bytes locks, leaders and jobs may take together, however full the memory is.
+   *
+   * @internal
+   */
+  reserveBytes: () => number = () => 0;
 
   /** With a `slicer`, long work is done in slices. */
   constructor(slicer?: TimeSlicer, observer: MachineObserver = nobody) {
@@ -106,6 +113,21 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#applier.state.keys.weight;
   }
 
+  /** The implicit leases as they are now, which may be in the middle of an entry. @internal */
+  get implicit(): ImplicitLeases {
+    return this.#applier.state.implicit;
+  }
+
+  /** The memory of the windows of rate limits, in bytes. @internal */
+  get windowBytes(): number {
+    return this.#applier.state.windowBytes;
+  }
+
+  /** Whether there is a lease `id` that is not an implicit one. @internal */
+  hasGranted(id: LeaseId): boolean {
+    return this.#applier.state.granted.get(id) !== undefined;
+  }
+
   /** The part of `memoryBytes` that is on the JavaScript heap, which has a limit of its own. */
   get objectBytes(): number {
     const { heapBytes, historyBytes, limits } = this.#applier.state;
@@ -121,9 +143,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   /** Returns the fields of a member's status that describe the state. */
   figures(): Omit<StoreStatus, "format" | "watchCount"> {
-    const { revision, compactedRevision, leases, history, historyBytes, limits } =
-      this.#applier.state;
+    const { state } = this.#applier;
+    const { revision, compactedRevision, leases, history, historyBytes, limits } = state;
+    const { implicit, windowBytes: bytes, droppedCount } = state;
     return {
+      ...(state.format > 3 && { windows: { count: implicit.windowCount, bytes, droppedCount } }),
       revision,
       compactedRevision,
       keyCount: this.keyCount,
@@ -180,6 +204,15 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return command.kind === "delete" || (command.kind === "steps" && !command.steps.some(mayGrow));
   }
 
+  /** See `StateMachine`. @internal */
+  mayUseReserve(bytes: Uint8Array): boolean {
+    if (this.#applier.state.reservedBytes + bytes.length > this.reserveBytes()) return false;
+    const command = decodeStoreCommand(bytes, "views");
+    return (
+      command.kind === "steps" && command.steps.every((one) => isReserved(one) || !mayGrow(one))
+    );
+  }
+
   digest(): Uint8Array {
     return this.#applier.state.digest();
   }
@@ -201,10 +234,17 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     const state = new State();
     this.#applier = new Applier(state, this.#slicer, this.#observer);
     await restoreState(state, chunks, this.#slicer);
-    for (const some of state.leases.walk({ from: "", to: endOfKeys })) {
+    for (const some of state.granted.walk({ from: "", to: endOfKeys })) {
       for (const lease of some) this.#observer.onGranted(lease);
       if (this.#slicer.spend(2 * some.length)) await this.#slicer.rest();
     }
+    for (const some of state.implicit.from(0)) {
+      for (const { number, ttlMs, endsAt } of some) {
+        if (endsAt === Infinity) this.#observer.onUndated?.(number, ttlMs);
+      }
+      if (this.#slicer.spend(some.length / 8)) await this.#slicer.rest();
+    }
+    if (state.clock !== undefined) this.#observer.onClock?.(state.clock);
     this.#lastAdmin = undefined;
     this.#observer.onRevision(state.revision);
     this.#settle();

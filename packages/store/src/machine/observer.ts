@@ -1,6 +1,6 @@
 import type { Revision } from "../model/keys.ts";
 import type { Change } from "../state/version.ts";
-import type { Lease } from "../state/view.ts";
+import type { Checkpoint, Lease } from "../state/view.ts";
 
 /**
  * Is notified of the changes to one member's state. An observer has no influence on the state, and
@@ -20,6 +20,12 @@ export interface MachineObserver {
    */
   onAmended?(lease: Lease): void;
   onEnded(lease: Lease): void;
+  /** Called for each implicit lease that has no end yet, in the order of their numbers. @internal */
+  onUndated?(number: number, ttlMs: number): void;
+  /** Called when the implicit leases up to the number `last` have got their ends. @internal */
+  onDated?(last: number): void;
+  /** Called with each reading of the group's clock that counts. @internal */
+  onClock?(checkpoint: Checkpoint): void;
   /**
    * Called when a snapshot begins to replace the state. The leases and the revision of the snapshot
    * will be reported, but not its changes to keys.

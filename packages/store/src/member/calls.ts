@@ -1,10 +1,11 @@
 import { none, RaftError } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import type { CallOptions, Scope } from "@quorate/runtime";
 import type { Action, Step } from "../format/command.ts";
 import { AccessError } from "../model/access-error.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { Increment, Incremented } from "../model/counter.ts";
 import { endOfKeys, type KeyRange, type LeaseId, type Revision } from "../model/keys.ts";
+import { numberOfLease } from "../model/lease-id.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Operation, OperationResult, RangeRequest } from "../model/operations.ts";
 import type {
@@ -28,7 +29,7 @@ import {
   checkWhole,
   onlyReads,
 } from "../model/rules.ts";
-import { restoreOf } from "../admin/restore.ts";
+import { epochOf, restoreOf } from "../admin/restore.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import { checkCaller } from "../admin/rights.ts";
 import { inspect } from "../state/execution.ts";
@@ -36,10 +37,13 @@ import { guardLease, guardOperation, guardRead } from "../state/guard.ts";
 import { findKey, findRange } from "../state/range.ts";
 import { keysOfLease, oldestRevisionOf, type View } from "../state/view.ts";
 import { type MemberContext, unstarted } from "./context.ts";
+import type { MemberParts } from "./parts.ts";
 import type { Written } from "./writes.ts";
 
 /** The approximate size at which a page of a scan is full, in bytes. */
 const pageBytesMax = 1024 * 1024;
+/** How long a leader that closes waits for its last entry, in milliseconds. */
+const partingMs = 100;
 
 /** The result of a transaction that only reads. */
 export interface RawRead {
@@ -141,6 +145,9 @@ export class StoreCalls implements GuardedStore {
     }
   }
 
+  /** @internal */
+  takesTtl(): void {}
+
   write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
     const step = { kind: "write", operation, caller: this.#caller } as const;
     return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
@@ -148,30 +155,32 @@ export class StoreCalls implements GuardedStore {
 
   /** @internal */
   increment(
-    { key, by, max, ttlMs }: Increment,
+    { key, by, ttlMs, max, min, restarts }: Increment,
     options: RawWriteOptions = {},
   ): Promise<Written<Incremented>> {
-    const step = { kind: "increment", key, by, max, ttlMs, caller: this.#caller } as const;
-    if (ttlMs !== undefined) return this.#incrementWithTtl(step, options);
-    return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+    const { parts, machine } = this.#context;
+    if (parts === undefined) return Promise.reject(unstarted());
+    const caller = this.#caller;
+    const step = { kind: "increment", key, by, ttlMs, max, min, restarts, caller } as const;
+    const isPlain = ttlMs === undefined || (machine.format > 3 && !mayBeOverdue(parts));
+    return isPlain ? parts.writes.submit(step, options) : this.#incrementWithTtl(step, options);
   }
 
   async #incrementWithTtl(
     step: Step & { readonly kind: "increment" },
     options: RawWriteOptions,
   ): Promise<Written<Incremented>> {
-    const { writes, checkpoints, views, group } = this.#context.running;
+    const { running, machine } = this.#context;
+    const { writes, checkpoints, views } = running;
     const scope = views.deadlineOf(options);
-    // A process that has just started must not increment a key whose lease ran out before the
-    // start.
-    const mayBeOverdue = checkpoints.mayBeOverdue || group.node.leader === none;
-    if (mayBeOverdue) await views.fresh(scope.left);
+    const mustWait = mayBeOverdue(running);
+    if (mustWait) await views.fresh(scope.left);
     const written = await writes.submit(
       step,
-      mayBeOverdue ? { ...options, ...scope.leftToWrite() } : options,
+      mustWait ? { ...options, ...scope.leftToWrite() } : options,
     );
     const { isNewLease, lease } = written.result;
-    if (isNewLease) await checkpoints.untilFirst(lease, scope);
+    if (isNewLease && machine.hasGranted(lease)) await checkpoints.untilFirst(lease, scope);
     return written;
   }
 
@@ -227,6 +236,7 @@ export class StoreCalls implements GuardedStore {
       await this.#guardLease(await views.fresh(scope.left), "write", id);
     }
     const { originCount } = views;
+    if (!(await this.#promote(id, scope))) return 0;
     const restore = restoreOf(machine.admin);
     if (restore !== undefined) {
       // A lease from before the restore is not renewed. It may have keys that its holder has
@@ -235,7 +245,7 @@ export class StoreCalls implements GuardedStore {
       if ((options.granted ?? Infinity) < restore.revision) {
         throw new CompactedError(oldestRevisionOf(view), true);
       }
-      if ((view.leases.get(id)?.serial ?? Infinity) <= restore.grantCount) return 0;
+      if ((view.granted.get(id)?.serial ?? Infinity) <= restore.grantCount) return 0;
     }
     const leftMs = (await renewals.ask("renew", id, scope)) ?? 0;
     if (originCount === views.originCount) return leftMs;
@@ -248,13 +258,13 @@ export class StoreCalls implements GuardedStore {
     options: CallOptions & { readonly keys?: boolean | undefined } = {},
   ): Promise<LeaseState | undefined> {
     checkLeaseId(id);
-    const { views, renewals } = this.#context.running;
+    const { views } = this.#context.running;
     const scope = views.deadlineOf(options);
     const view = await views.fresh(scope.left);
     this.#guardCaller(view);
     if (options.keys === true) await this.#guardLease(view, "read", id);
     const lease = view.leases.get(id);
-    const leftMs = lease && (await renewals.ask("look", id, scope));
+    const leftMs = lease && (await this.#leftMs(id, scope));
     if (lease === undefined || leftMs === undefined) return undefined;
     const keys =
       options.keys === true
@@ -280,7 +290,34 @@ export class StoreCalls implements GuardedStore {
   }
 
   async close(): Promise<void> {
-    if (this.#caller === undefined) await this.#context.parts?.departure.leave();
+    const { parts } = this.#context;
+    if (this.#caller !== undefined || parts === undefined) return;
+    // The whole group may be stopping, and the time of these keys is to count while it is down.
+    if (parts.keyExpiry.hasUndated) {
+      await parts.keyExpiry.untilDated(parts.views.deadlineOf({ timeoutMs: partingMs }));
+    }
+    await parts.departure.leave();
+  }
+
+  /**
+   * Turns the lease `id` into a granted one if it is implicit, so that it can be renewed. Returns false
+   * for an implicit lease from before a restore, which is left to run out.
+   */
+  async #promote(id: LeaseId, scope: Scope): Promise<boolean> {
+    if (numberOfLease(id) === 0) return true;
+    const { views, writes } = this.#context.running;
+    const { implicit, admin } = await views.fresh(scope.left);
+    if (!implicit.has(id)) return true;
+    if (numberOfLease(id) <= epochOf(admin)) return false;
+    await writes.submit({ kind: "promote", id }, scope.leftToWrite());
+    return true;
+  }
+
+  /** Resolves with the milliseconds that a lease has left, or with undefined if it has ended. */
+  async #leftMs(id: LeaseId, scope: Scope): Promise<number | undefined> {
+    const { groupClock, renewals } = this.#context.running;
+    await groupClock.untilKnown(id, scope);
+    return groupClock.leftMs(id) ?? renewals.ask("look", id, scope);
   }
 
   async #submit(action: Action, options: RawWriteOptions = {}): Promise<RawWritten> {
@@ -313,4 +350,9 @@ export class StoreCalls implements GuardedStore {
     const caller = { user: this.#caller.user, since: 0 };
     return () => guardRead(this.#context.admin.access, caller, { key, end });
   }
+}
+
+/** A process that has just started must not increment a key whose lease ran out before the start. */
+function mayBeOverdue({ checkpoints, group }: MemberParts): boolean {
+  return checkpoints.mayBeOverdue || group.node.leader === none;
 }

@@ -1,6 +1,7 @@
 import { assert, expected, RaftError } from "@quorate/core";
 import type { Companion, LibraryCompanion } from "@quorate/runtime";
 import { isFounding, restoreOf } from "../admin/restore.ts";
+import { KeyTimes } from "../leases/key-times.ts";
 import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { MachineObserver } from "../machine/observer.ts";
@@ -46,16 +47,23 @@ export class MemberContext {
     this.options = options;
     const { clock, sliceEffort, watchQueueCountMax } = options;
     const times = new LeaseTimes();
+    const keyTimes = new KeyTimes();
     this.pace = new TimeSlicer(sliceEffort, clock);
     const view = () => (this.#former === undefined ? this.machine.view : undefined);
     this.watches = new WatchHub(view, this.pace, watchQueueCountMax);
     this.watches.hold = () => options.application?.activities.hold("waiting");
-    this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), this.#observer(times));
+    const observer = this.#observer(times, keyTimes);
+    this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), observer);
     const companion: LibraryCompanion<KvQuery, KvAnswer> = {
       awaitsCommits: true,
       start: (host) => {
         assert(this.parts === undefined, "a member of a store has one replica");
-        this.parts = new MemberParts(host, this.machine, times, options, () => this.#lookAgain());
+        this.parts = new MemberParts(
+          host,
+          { machine: this.machine, times, keyTimes },
+          options,
+          () => this.#lookAgain(),
+        );
       },
       format: () => ({
         used: this.#former?.status.format.used ?? this.machine.format,
@@ -109,7 +117,7 @@ export class MemberContext {
     return parts;
   }
 
-  #observer(times: LeaseTimes): MachineObserver {
+  #observer(times: LeaseTimes, keyTimes: KeyTimes): MachineObserver {
     const { watches } = this;
     const { clock } = this.options;
     const onAmended = (lease: Lease): void => {
@@ -128,9 +136,13 @@ export class MemberContext {
       },
       onAmended,
       onEnded: (lease) => times.remove(lease.key),
+      onUndated: (number, ttlMs) => keyTimes.onUndated(number, ttlMs, clock.now()),
+      onDated: (last) => keyTimes.onDated(last),
+      onClock: (checkpoint) => keyTimes.onClock(checkpoint, clock.now(), clock.wall()),
       onRestoring: () => {
         this.#isRestoring = true;
         times.clear();
+        keyTimes.clear();
         this.parts?.checkpoints.onRestoring();
         watches.onRestoring();
       },
@@ -160,6 +172,7 @@ export class MemberContext {
     }
     watches.onSettled();
     parts?.views.onSettled();
+    parts?.keyExpiry.onApplied();
     this.#tellAdmin();
     if (machine.format !== this.#format) parts?.checkpoints.observe();
     this.#format = machine.format;

@@ -54,6 +54,13 @@ export interface StoreMemberOptions {
    * although others still need it. Must not throw.
    */
   readonly warn?: ((error: RaftError) => void) | undefined;
+  /**
+   * The size of the store's objects, in bytes, above which memory counts as full.
+   *
+   * @default no limit
+   * @internal
+   */
+  readonly objectBytesMax?: number | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }
 
@@ -66,6 +73,8 @@ export interface CompleteMemberOptions extends StoreTuning {
   readonly callTimeoutMs: number;
   readonly application: Application | undefined;
   readonly warn: StoreMemberOptions["warn"];
+  /** @internal */
+  readonly objectBytesMax: number;
 }
 
 /** Fills in the defaults. Throws `invalid_options`. */
@@ -91,6 +100,16 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
   } catch (error) {
     throw new RaftError("invalid_options", expected(error).reason);
   }
-  const { application, warn } = options;
-  return { clock, uptime, formatMax, history, callTimeoutMs, application, warn, ...tuning };
+  const { application, warn, objectBytesMax = Infinity } = options;
+  return {
+    clock,
+    uptime,
+    formatMax,
+    history,
+    callTimeoutMs,
+    application,
+    warn,
+    objectBytesMax,
+    ...tuning,
+  };
 }

@@ -6,6 +6,9 @@ import { Group } from "../group/group.ts";
 import { Checkpoints } from "../leases/checkpoints.ts";
 import { Clocks } from "../leases/clocks.ts";
 import { Expiry } from "../leases/expiry.ts";
+import { GroupClock } from "../leases/group-clock.ts";
+import { KeyExpiry } from "../leases/key-expiry.ts";
+import type { KeyTimes } from "../leases/key-times.ts";
 import { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
@@ -27,6 +30,19 @@ const stirring = new Set<ReplicaEvent["kind"]>([
   "peer-connected",
 ]);
 
+/** The shares of a member's memory that the windows of rate limits may take, and that locks and jobs may. */
+const windowShare = 1 / 4;
+const reserveShare = 1 / 32;
+const reserveBytesMin = 256 * 1024;
+const reserveBytesMax = 32 * 1024 * 1024;
+
+/** What a member has before its replica has started. */
+interface MemberState {
+  readonly machine: StoreMachine;
+  readonly times: LeaseTimes;
+  readonly keyTimes: KeyTimes;
+}
+
 /** The parts of a member that need its replica, connected to one another. */
 export class MemberParts {
   readonly group: Group;
@@ -36,6 +52,8 @@ export class MemberParts {
   readonly views: Views;
   readonly writes: Writes;
   readonly expiry: Expiry;
+  readonly groupClock: GroupClock;
+  readonly keyExpiry: KeyExpiry;
   readonly renewals: Renewals;
   readonly checkpoints: Checkpoints;
   readonly skippedRenewals: SkippedRenewals;
@@ -46,8 +64,7 @@ export class MemberParts {
 
   constructor(
     host: CompanionHost<KvQuery, KvAnswer>,
-    machine: StoreMachine,
-    times: LeaseTimes,
+    { machine, times, keyTimes }: MemberState,
     options: CompleteMemberOptions,
     onBumped: () => void,
   ) {
@@ -59,6 +76,18 @@ export class MemberParts {
     const untilBumped = (): Promise<void> => this.bumper.wait({});
     this.expiry = new Expiry(this.group, times, untilBumped);
     this.#clocks = new Clocks(this.group, options.uptime);
+    const timing = { group: this.group, machine, times: keyTimes, clocks: this.#clocks };
+    const memoryBytes = (): number => Math.min(this.group.memoryBytesMax, options.objectBytesMax);
+    machine.reserveBytes = () =>
+      Math.min(Math.max(memoryBytes() * reserveShare, reserveBytesMin), reserveBytesMax);
+    this.groupClock = new GroupClock(timing);
+    this.keyExpiry = new KeyExpiry({
+      groupClock: this.groupClock,
+      untilBumped,
+      windowBytesMax: () => Math.floor(memoryBytes() * windowShare),
+      warn: options.warn,
+      ...timing,
+    });
     this.checkpoints = new Checkpoints({
       group: this.group,
       machine,
@@ -66,12 +95,13 @@ export class MemberParts {
       clocks: this.#clocks,
       untilBumped,
       onDated: () => this.expiry.observe(),
+      hasOverdueKeys: (time) => this.keyExpiry.hasOverdue(time),
     });
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
     this.#proposer = new OnceProposer(this.group, this.views);
-    this.writes = new Writes(this.views, this.#proposer, options);
+    this.writes = new Writes(this, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
-    this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints);
+    this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints, this.keyExpiry);
     this.departure = new Departure(this.group, options);
     host.replica.subscribe((event) => {
       const { kind } = event;
@@ -87,6 +117,7 @@ export class MemberParts {
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const question = decodeQuestion(request);
     if (question.kind === "clocks") return encodeNumbers(this.#clocks.own());
+    if (question.kind === "time") return encodeNumbers(this.groupClock.answer());
     if (question.kind === "activity") return encodeNumbers(this.departure.answer());
     const isOfFormat = question.kind === "format";
     return encodeNumbers(
@@ -97,6 +128,7 @@ export class MemberParts {
   /** Call this when the replica has been closed and another one will replace it. */
   onReplacing(): void {
     this.group.isRejoining = true;
+    this.groupClock.reset();
     this.renewals.onLeaderChanged();
     this.#observe();
   }
@@ -134,6 +166,7 @@ export class MemberParts {
 
   #observe(): void {
     this.expiry.observe();
+    this.keyExpiry.observe();
     this.checkpoints.observe();
     this.formats.observe();
     this.bumper.observe();

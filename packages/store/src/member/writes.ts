@@ -1,8 +1,18 @@
 import { at, RaftError } from "@quorate/core";
 import { checkCallOptions, type Scope } from "@quorate/runtime";
-import { checkStep, formatOf, mayGrow, type Step, writeStep } from "../format/command.ts";
-import { decodeStoreResult, errorOf } from "../format/result.ts";
+import {
+  checkStep,
+  formatOf,
+  isReserved,
+  mayGrow,
+  type Step,
+  writeStep,
+} from "../format/command.ts";
+import { decodeStoreResult, errorOf, type StepOutcome } from "../format/result.ts";
 import { Writer } from "../format/writer.ts";
+import type { Group } from "../group/group.ts";
+import type { GroupClock } from "../leases/group-clock.ts";
+import type { KeyExpiry } from "../leases/key-expiry.ts";
 import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
@@ -24,8 +34,25 @@ type AnyWritten = Written<OperationResult | Incremented>;
  */
 interface Waiter {
   readonly end: number;
+  readonly mayGrow: boolean;
+  /** The time to live of an increment. */
+  readonly ttlMs: number | undefined;
   resolve(written: AnyWritten): void;
   reject(error: unknown): void;
+}
+
+/**
+ * What steps ask of the memory. A leader that is short of it refuses an entry as a whole, so only steps
+ * of one kind share an entry. Those of locks and jobs do so whether they put or delete.
+ */
+type Demand = "none" | "ordinary" | "reserved";
+
+/** The other parts of a member that its writes need. */
+export interface WriteParts {
+  readonly group: Group;
+  readonly views: Views;
+  readonly groupClock: GroupClock;
+  readonly keyExpiry: KeyExpiry;
 }
 
 /** The steps that share one entry. If the entry cannot be committed, they all fail. */
@@ -35,15 +62,13 @@ interface Batch {
   readonly scope: Scope;
   /** The oldest format that can express all steps of the batch. */
   format: number;
-  /**
-   * Whether the steps may make the state grow. A leader that is out of memory refuses such an
-   * entry.
-   */
-  readonly mayGrow: boolean;
+  readonly demand: Demand;
   /** Whether the steps come from clients, whose calls have no order among one another. */
   readonly isOfClients: boolean;
   /** Whether a step may have a large result, so that the command may end early. */
   mayEndEarly: boolean;
+  /** Whether a step may begin an implicit lease. */
+  hasTtl: boolean;
   /** Whether the callers are answered only once this member has applied the entry too. */
   isAwaitedHere: boolean;
   readonly callers: Waiter[];
@@ -64,14 +89,16 @@ const nothing: OperationResult = { kind: "transaction", succeeded: true, results
  * to itself if its result may be large.
  */
 export class Writes {
+  readonly #parts: WriteParts;
   readonly #views: Views;
   readonly #proposer: OnceProposer;
   readonly #options: CompleteMemberOptions;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
 
-  constructor(views: Views, proposer: OnceProposer, options: CompleteMemberOptions) {
-    this.#views = views;
+  constructor(parts: WriteParts, proposer: OnceProposer, options: CompleteMemberOptions) {
+    this.#parts = parts;
+    this.#views = parts.views;
     this.#proposer = proposer;
     this.#options = options;
   }
@@ -95,7 +122,10 @@ export class Writes {
       batch.format = Math.max(batch.format, format);
       batch.isAwaitedHere ||= step.caller !== undefined || step.kind === "administer";
       batch.mayEndEarly ||= mayBeLarge;
-      const count = batch.callers.push({ end: this.#writer.length, resolve, reject });
+      const ttlMs = step.kind === "increment" ? step.ttlMs : undefined;
+      batch.hasTtl ||= ttlMs !== undefined || (step.kind === "write" && format > 3);
+      const end = this.#writer.length;
+      const count = batch.callers.push({ end, mayGrow: mayGrow(step), ttlMs, resolve, reject });
       if (count === batchCountMax || isAlone) this.#flush();
     });
   }
@@ -109,7 +139,7 @@ export class Writes {
     const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
     if (batch === undefined || batch.options.signal !== signal) return undefined;
     if (Math.abs(timeoutMs - batch.timeoutMs) > timeoutMs / 100) return undefined;
-    if (batch.mayGrow !== mayGrow(step)) return undefined;
+    if (batch.demand !== demandOf(step)) return undefined;
     if (batch.isOfClients !== (step.caller !== undefined)) return undefined;
     const { length } = this.#writer;
     writeStep(this.#writer, step);
@@ -128,9 +158,10 @@ export class Writes {
       timeoutMs,
       scope,
       format: formatOf(step),
-      mayGrow: mayGrow(step),
+      demand: demandOf(step),
       isOfClients: step.caller !== undefined,
       mayEndEarly: false,
+      hasTtl: false,
       isAwaitedHere: false,
       callers: [],
     };
@@ -151,38 +182,64 @@ export class Writes {
 
   #dispatch(command: Uint8Array, batch: Batch): void {
     this.#send(command, batch).catch((error: unknown) => {
-      for (const caller of batch.callers) caller.reject(error);
+      const { callers } = batch;
+      // The release of a lock must not fail because the reserve has no room for another lock.
+      const isForOthers = isMemoryRefusal(error) && callers.some((caller) => caller.mayGrow);
+      callers.forEach((caller, place) => {
+        if (isForOthers && !caller.mayGrow) this.#dispatchAlone(command, batch, place);
+        else caller.reject(error);
+      });
     });
+  }
+
+  /** Proposes the step at `place` of a batch again, in an entry of its own. */
+  #dispatchAlone(command: Uint8Array, batch: Batch, place: number): void {
+    const caller = at(batch.callers, place);
+    const step = command.subarray(batch.callers[place - 1]?.end ?? 1, caller.end);
+    const alone = new Writer().number(batch.format).raw(step).take();
+    this.#dispatch(alone, { ...batch, callers: [{ ...caller, end: alone.length }] });
   }
 
   async #send(command: Uint8Array, batch: Batch): Promise<void> {
     const { options, scope, callers } = batch;
     const { idempotency } = options;
+    const { group, groupClock, keyExpiry } = this.#parts;
     if (!this.#views.isOpen) await this.#untilWritable(batch);
     if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
+    // A write that its caller may repeat must have the same bytes each time.
+    const reading = batch.hasTtl && idempotency === undefined ? groupClock.reading() : undefined;
     const {
       index,
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#proposer.inSession(command, scope)
+      ? this.#proposer.inSession(reading ? withFirstStep(reading, command) : command, scope)
       : this.#proposer.named(command, idempotency, scope));
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
       await this.#views.untilApplied(index, scope);
     }
+    // The process of the only voter may exit right after the call.
+    if (batch.hasTtl && keyExpiry.hasUndated && group.isSoleVoter) {
+      await keyExpiry.untilDated(scope);
+    }
     const outcomes = decodeStoreResult(bytes);
-    const { restoredRevision } = this.#views;
+    if (reading !== undefined) outcomes.shift();
     callers.forEach((caller, place) => {
       const outcome = outcomes[place];
-      if (outcome === undefined) {
-        const step = command.subarray(at(callers, place - 1).end, caller.end);
-        const alone = new Writer().number(batch.format).raw(step).take();
-        return this.#dispatch(alone, { ...batch, callers: [caller] });
-      }
-      const result = "result" in outcome ? outcome.result : nothing;
-      if (outcome.kind === "failed") caller.reject(errorOf(outcome, restoredRevision));
-      else caller.resolve({ revision: outcome.revision, index, isReplay, result });
+      if (outcome === undefined) this.#dispatchAlone(command, batch, place);
+      else if (outcome.kind !== "failed") {
+        const result = this.#resultOf(outcome, caller);
+        caller.resolve({ revision: outcome.revision, index, isReplay, result });
+      } else caller.reject(errorOf(outcome, this.#views.restoredRevision));
     });
+  }
+
+  #resultOf(outcome: StepOutcome, { ttlMs }: Waiter): OperationResult | Incremented {
+    if (outcome.kind !== "counted") return outcome.kind === "written" ? outcome.result : nothing;
+    if (ttlMs === undefined) return outcome.result;
+    const { succeeded, value, lease, isNewLease } = outcome.result;
+    const leftMs = this.#parts.groupClock.leftMs(lease, ttlMs);
+    return { succeeded, value, lease, isNewLease, leftMs };
   }
 
   /**
@@ -206,6 +263,22 @@ export class Writes {
     const refusal = this.#views.refusalOf(format);
     if (refusal !== undefined) throw refusal;
   }
+}
+
+function demandOf(step: Step): Demand {
+  if (isReserved(step)) return "reserved";
+  return mayGrow(step) ? "ordinary" : "none";
+}
+
+function isMemoryRefusal(error: unknown): boolean {
+  return error instanceof RaftError && error.code === "busy" && error.outcome === "not-applied";
+}
+
+/** Returns `command` with `step` before its own steps, in the format of `step`. */
+function withFirstStep(step: Step, command: Uint8Array): Uint8Array {
+  const writer = new Writer();
+  writeStep(writer, step);
+  return writer.raw(command.subarray(1)).take();
 }
 
 /**

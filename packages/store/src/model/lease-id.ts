@@ -33,7 +33,43 @@ function idOf(first: number, second: number): LeaseId {
   return [first, second].map((half) => half.toString(16).padStart(8, "0")).join("");
 }
 
+/** The character codes of an id that is being made. */
+const codes = Array.from("7f00000000000000", (digit) => digit.charCodeAt(0));
+
 /** The id with this number among those that the store itself gives. A drawn one is hardly ever the same. */
 export function numberedLeaseId(number: number): LeaseId {
-  return `7f${number.toString(16).padStart(14, "0")}`;
+  // `toString` is slow for large numbers, and joined strings would take twice the memory.
+  const high = Math.floor(number / 2 ** 28);
+  const low = number - high * 2 ** 28;
+  for (let place = 0; place < 7; place++) {
+    codes[8 - place] = codeOfDigit((high >> (4 * place)) & 0xf);
+    codes[15 - place] = codeOfDigit((low >> (4 * place)) & 0xf);
+  }
+  return String.fromCharCode(...codes);
+}
+
+/** The number from which `numberedLeaseId` makes `id`, or 0 if there is none. */
+export function numberOfLease(id: LeaseId): number {
+  if (id.length !== 16 || id.charCodeAt(0) !== 0x37 || id.charCodeAt(1) !== 0x66) return 0;
+  let number = 0;
+  for (let at = 2; at < 16; at++) {
+    const code = id.charCodeAt(at);
+    number = 16 * number + code - (code < 0x61 ? 0x30 : 0x57);
+  }
+  return number <= Number.MAX_SAFE_INTEGER ? number : 0;
+}
+
+/** The least number whose id does not come before `text`. Beyond all ids, it is not a safe integer. */
+export function firstNumberFrom(text: string): number {
+  let low = 0;
+  for (let high = 2 ** 53; low < high;) {
+    const middle = low + Math.floor((high - low) / 2);
+    if (numberedLeaseId(middle) < text) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function codeOfDigit(digit: number): number {
+  return digit + (digit < 10 ? 0x30 : 0x57);
 }

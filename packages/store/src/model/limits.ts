@@ -30,6 +30,12 @@ export const sharedResultBytesMax: number = 512 * 1024;
 /** The longest time to live of a lease, in milliseconds. The shortest is 1. */
 export const ttlMsMax = 9e12;
 
+/** The latest time that the group's clock can show, in milliseconds. Any end is then a safe integer. */
+export const groupTimeMsMax: number = Number.MAX_SAFE_INTEGER - ttlMsMax - 1;
+
+/** The most keys that one step ends or drops. */
+export const endedKeyCountMax = 1024;
+
 /** How much history a group keeps for watches and older reads. The newest revision is always kept. */
 export interface HistoryLimits {
   /** The maximum number of changes of keys in the history. */
@@ -45,4 +51,4 @@ export interface HistoryLimits {
 export const historyDefault: HistoryLimits = { countMax: 100_000, bytesMax: 16 * 1024 * 1024 };
 
 /** The newest format of commands, results, snapshots and digests that this version understands. */
-export const storeFormat = 3;
+export const storeFormat = 4;

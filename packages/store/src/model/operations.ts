@@ -75,6 +75,12 @@ export interface PutOperation {
   readonly value: Bytes;
   /** The lease to attach the key to. @default none: the key is detached from its current lease */
   readonly lease?: LeaseId | undefined;
+  /**
+   * Gives the key an implicit lease with this time to live, instead of a `lease`. Needs format 4.
+   *
+   * @internal
+   */
+  readonly ttlMs?: number | undefined;
   readonly keepValue?: boolean | undefined;
   readonly keepLease?: boolean | undefined;
   /** Whether to return what the key was before. */
@@ -112,7 +118,16 @@ export type Operation =
  * it.
  */
 export type OperationResult =
-  | { readonly kind: "put"; readonly previous: KeyValue | undefined }
+  | {
+      readonly kind: "put";
+      readonly previous: KeyValue | undefined;
+      /**
+       * The lease that a put with `ttlMs` has begun.
+       *
+       * @internal
+       */
+      readonly lease?: LeaseId;
+    }
   | { readonly kind: "delete"; readonly count: number; readonly previous: readonly KeyValue[] }
   | (RangeResult & { readonly kind: "range" })
   | {
@@ -130,6 +145,19 @@ export function mayChange(operation: Operation, range: KeyRange): boolean {
   }
   const changes = (inner: Operation): boolean => mayChange(inner, range);
   return operation.success.some(changes) || operation.failure.some(changes);
+}
+
+/** Whether `operation` has a put that `matches`, on any of its branches. */
+export function hasPut(operation: Operation, matches: (put: PutOperation) => boolean): boolean {
+  if (operation.kind !== "transaction") return operation.kind === "put" && matches(operation);
+  for (const inner of operation.success) if (hasPut(inner, matches)) return true;
+  for (const inner of operation.failure) if (hasPut(inner, matches)) return true;
+  return false;
+}
+
+/** Whether `put` gives its key an implicit lease. */
+export function hasTtl(put: PutOperation): boolean {
+  return put.ttlMs !== undefined;
 }
 
 /** As in etcd, its deletes without an upper end may include keys that it puts. Needs format 3. */

@@ -54,13 +54,14 @@ function checkSeries(puts: readonly Operation[]): void {
     put.key === first.key &&
     (put.lease ?? noLease) === (first.lease ?? noLease) &&
     (put.keepLease === true) === (first.keepLease === true) &&
+    put.ttlMs === first.ttlMs &&
     put.keepValue !== true &&
     put.previous !== true;
   if (!puts.every(isAlike)) throw invalid("a series has puts that differ only in their values");
 }
 
 /** Checks an increment. */
-export function checkIncrement({ key, by, max = 0, ttlMs = 1 }: Increment): void {
+export function checkIncrement({ key, by, max = 0, min = 0, ttlMs, restarts }: Increment): void {
   checkKey(key);
   if (!Number.isSafeInteger(by)) {
     throw invalid(`a counter changes by a safe integer: got ${shownForNumber(by)}`);
@@ -68,7 +69,13 @@ export function checkIncrement({ key, by, max = 0, ttlMs = 1 }: Increment): void
   if (!Number.isSafeInteger(max)) {
     throw invalid(`max must be a safe integer: got ${shownForNumber(max)}`);
   }
-  checkTtl(ttlMs);
+  if (!Number.isSafeInteger(min)) {
+    throw invalid(`min must be a safe integer: got ${shownForNumber(min)}`);
+  }
+  if (ttlMs !== undefined) checkTtl(ttlMs);
+  else if (restarts === true) {
+    throw invalid("an increment that restarts its key's time needs ttlMs");
+  }
 }
 
 /** Whether `operation` changes nothing, on any of its branches. */
@@ -180,10 +187,17 @@ function checkFields(operation: Operation): void {
   }
 }
 
-function checkPut({ key, value, lease = noLease, keepValue, keepLease }: PutOperation): void {
+function checkPut(put: PutOperation): void {
+  const { key, value, lease = noLease, ttlMs, keepValue, keepLease } = put;
   checkKey(key);
   checkValue(value);
   if (keepValue === true && value.length > 0) throw invalid("a put that keeps the value has none");
+  if (ttlMs !== undefined) {
+    checkTtl(ttlMs);
+    if (lease !== noLease || keepLease === true) {
+      throw invalid("a put with ttlMs has no other lease");
+    }
+  }
   if (lease === noLease) return;
   checkLeaseId(lease);
   if (keepLease === true) throw invalid("a put that keeps the lease names none");

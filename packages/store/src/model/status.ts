@@ -13,7 +13,18 @@ export interface StoreStatus {
   readonly restoredRevision?: Revision | undefined;
   readonly keyCount: number;
   readonly leaseCount: number;
+  /** The windows of rate limits. Undefined until the group uses format 4. */
+  readonly windows?: WindowStatus | undefined;
   /** The number of watches that this member serves. */
   readonly watchCount: number;
   readonly history: HistoryLimits & { readonly count: number; readonly bytes: number };
+}
+
+/** What the open windows of rate limits take. */
+interface WindowStatus {
+  readonly count: number;
+  /** Their memory, in bytes. */
+  readonly bytes: number;
+  /** How many windows the group has dropped before their end, because they took too much memory. */
+  readonly droppedCount: number;
 }

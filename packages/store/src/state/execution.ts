@@ -23,11 +23,14 @@ export class Execution {
   readonly #state: State;
   readonly #index: LogIndex;
   readonly #slicer: TimeSlicer;
+  readonly #startMs: number;
   /** The transactions whose comparisons hold. */
   #succeeding: Set<TransactionOperation> | undefined;
   #resultBytes = 0;
 
-  constructor(state: State, index: LogIndex, slicer: TimeSlicer) {
+  /** The implicit leases that it begins count from `startMs`, or are undated if that is `Infinity`. */
+  constructor(state: State, index: LogIndex, slicer: TimeSlicer, startMs: number = Infinity) {
+    this.#startMs = startMs;
     this.#state = state;
     this.#index = index;
     this.#slicer = slicer;
@@ -35,8 +38,9 @@ export class Execution {
 
   /** If this throws a `RaftError`, nothing has changed. */
   *run(operation: Operation): Work<OperationResult> {
-    const { history } = this.#state;
+    const { history, implicit } = this.#state;
     const { end } = history;
+    const { lastNumber } = implicit;
     try {
       if (operation.kind === "transaction") yield* this.#decide(operation);
       return yield* this.#perform(operation);
@@ -45,6 +49,7 @@ export class Execution {
         this.#state.undo();
         if (this.#slicer.spend(4)) yield;
       }
+      implicit.lastNumber = lastNumber;
       throw error;
     }
   }
@@ -82,14 +87,18 @@ export class Execution {
   }
 
   /** Carries out a put as `run` would, but at once, because a put is too short to yield. */
-  put(put: PutOperation): OperationResult {
+  put(put: PutOperation, isWindow = false): OperationResult & { readonly kind: "put" } {
     const state = this.#state;
-    const { keepValue = false, keepLease = false, lease: id = noLease } = put;
+    const { keepValue = false, keepLease = false, lease: id = noLease, ttlMs } = put;
     const before = state.keys.get(put.key);
     const old = live(before);
     if (old === undefined && (keepValue || keepLease)) throw new RaftError("key_not_found", "");
-    const lease = id === noLease ? noLease : state.leases.get(id)?.key;
+    let lease = id === noLease ? noLease : state.granted.get(id)?.key;
     if (lease === undefined) throw new RaftError("lease_not_found", "");
+    if (ttlMs !== undefined) {
+      const number = state.freeLeaseNumber(this.#slicer);
+      lease = state.implicit.add(number, ttlMs, isWindow, this.#startMs + ttlMs);
+    }
     const modRevision = state.revision + 1;
     const entry: KeyValue = {
       // All versions share one string.
@@ -102,10 +111,8 @@ export class Execution {
       index: this.#index,
     };
     this.#slicer.add(effortOf(state.change(before, entry)));
-    return {
-      kind: "put",
-      previous: put.previous === true ? old && this.#returned(old.toEntry()) : undefined,
-    };
+    const previous = put.previous === true ? old && this.#returned(old.toEntry()) : undefined;
+    return ttlMs === undefined ? { kind: "put", previous } : { kind: "put", previous, lease };
   }
 
   *#delete(operation: DeleteOperation): Work<OperationResult> {

@@ -68,8 +68,10 @@ export function* guardLease(
   }
 }
 
-function attachedFrom({ attachments }: View, id: LeaseId, key: string): string | undefined {
-  for (const [first] of attachments.walk({ from: id + key, to: id + endOfKeys })) {
+function attachedFrom(view: View, id: LeaseId, key: string): string | undefined {
+  const implicit = view.implicit.get(id);
+  if (implicit !== undefined) return implicit.key >= key ? implicit.key : undefined;
+  for (const [first] of view.attachments.walk({ from: id + key, to: id + endOfKeys })) {
     if (first !== undefined) return first.key.slice(id.length);
   }
   return undefined;

@@ -1,16 +1,20 @@
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
-import { type KeyValue, noLease, type Revision } from "../model/keys.ts";
+import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
+import { numberedLeaseId } from "../model/lease-id.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
+import { isReservedKey, isReservedLease } from "../model/reserve.ts";
 import type { Keyed } from "../tree/leaf.ts";
 import { PersistentQueue } from "../tree/persistent-queue.ts";
 import { type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
+import { AllLeases } from "./all-leases.ts";
 import { Hash, HashSum } from "./hash.ts";
+import { ImplicitLeases } from "./implicit-leases.ts";
 import { arrayBytesOf, heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, Version } from "./version.ts";
-import { type Lease, pourCheckpoint, type View } from "./view.ts";
+import { type Checkpoint, type Lease, pourCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -20,7 +24,9 @@ const measure: Measure<Version> = {
 /** What a change counts towards the limit of the history, besides its bytes. Part of the format. */
 const changeBytes = 256;
 /** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
-const overhead = { key: 192, attachment: 96, lease: 256 };
+const overhead = { key: 192, attachment: 96, lease: 256, implicitLease: 88 };
+/** What a window takes besides its key: it is an expiring key with a short value. */
+const windowOverhead = overhead.key + overhead.implicitLease + heapBytesOf(8);
 /** With what a member keeps to date it. */
 const checkpointBytes = 304;
 
@@ -33,11 +39,16 @@ export class State implements View {
   limits: HistoryLimits = historyDefault;
   readonly keys: Tree<Version> = new Tree(measure);
   readonly history: PersistentQueue<Change> = new PersistentQueue();
-  readonly leases: Tree<Lease> = new Tree();
+  readonly granted: Tree<Lease> = new Tree();
+  readonly implicit: ImplicitLeases = new ImplicitLeases();
+  readonly leases: View["leases"] = new AllLeases(this.granted, this.implicit);
   readonly attachments: Tree<Keyed> = new Tree();
-  /** The memory of keys and leases that is in the heap, and outside of it. */
-  heapBytes = 0;
+  clock: Checkpoint | undefined;
+  droppedCount = 0;
+  /** The memory of values that is outside the heap. */
   arrayBytes = 0;
+  /** The memory of the keys and leases of locks, leaders and jobs. */
+  reservedBytes = 0;
   /** What the history counts towards its limit. */
   historyBytes = 0;
   readonly #values = new Values();
@@ -45,6 +56,18 @@ export class State implements View {
   /** Of the history, the leases and the administration. */
   readonly #otherSum = new HashSum();
   #admin = blankAdmin;
+  /** The memory in the heap, without that of implicit leases. */
+  #objectBytes = 0;
+
+  /** The memory of keys and leases that is in the heap. */
+  get heapBytes(): number {
+    return this.#objectBytes + overhead.implicitLease * this.implicit.count;
+  }
+
+  /** The memory of the windows of rate limits. */
+  get windowBytes(): number {
+    return windowOverhead * this.implicit.windowCount + this.implicit.windowKeyBytes;
+  }
 
   get admin(): Admin {
     return this.#admin;
@@ -52,6 +75,8 @@ export class State implements View {
 
   /** The state as it is now, for good. Not within a transaction. */
   view(): View {
+    const granted = this.granted.copy();
+    const implicit = this.implicit.copy();
     return {
       format: this.format,
       revision: this.revision,
@@ -61,7 +86,11 @@ export class State implements View {
       keys: this.keys.copy(),
       history: this.history.view(),
       admin: this.#admin,
-      leases: this.leases.copy(),
+      leases: new AllLeases(granted, implicit),
+      granted,
+      implicit,
+      clock: this.clock,
+      droppedCount: this.droppedCount,
       attachments: this.attachments.copy(),
     };
   }
@@ -90,6 +119,7 @@ export class State implements View {
     this.#replace(change.after.key, change.after, change.before);
     this.#countChange(change, -1);
     this.#values.release(change.after);
+    if (change.after.lease !== change.before?.lease) this.implicit.remove(change.after.lease);
   }
 
   /** Whether the oldest change has to go: the history is too long, or part of its revision has gone. */
@@ -129,8 +159,28 @@ export class State implements View {
     this.#countAdmin(1);
   }
 
+  /**
+   * Returns the number for a lease that the store itself begins. It is that of the next revision if
+   * possible, because revisions are not used again, not even after a restore.
+   */
+  freeLeaseNumber(slicer: TimeSlicer): number {
+    let number = Math.max(this.revision, this.implicit.lastNumber) + 1;
+    while (this.granted.weight > 0 && this.granted.get(numberedLeaseId(number)) !== undefined) {
+      number += 1;
+      slicer.add(1);
+    }
+    return number;
+  }
+
+  /** Replaces the implicit lease of `key` with `lease`, which has the same id. */
+  promoteLease(key: ByteString, lease: Lease): void {
+    this.implicit.remove(lease.key);
+    this.addLease(lease);
+    this.#attach(lease.key, key);
+  }
+
   addLease(lease: Lease): void {
-    this.leases.set(lease);
+    this.granted.set(lease);
     this.#countLease(lease, 1);
   }
 
@@ -141,7 +191,7 @@ export class State implements View {
   }
 
   removeLease(lease: Lease): void {
-    this.leases.delete(lease.key);
+    this.granted.delete(lease.key);
     this.#countLease(lease, -1);
   }
 
@@ -155,10 +205,21 @@ export class State implements View {
       const hash = new Hash().word(this.#otherSum.firstHash).word(this.#otherSum.secondHash);
       hash.number(this.revision).number(this.compactedRevision).number(this.grantCount);
       hash.number(this.limits.countMax).number(this.limits.bytesMax);
+      if (this.format > 3) this.#pourImplicit(hash);
       bytes.setInt32(16, hash.firstHash);
       bytes.setInt32(20, hash.secondHash);
     }
     return new Uint8Array(bytes.buffer);
+  }
+
+  #pourImplicit(hash: Hash): void {
+    const { hashes, lastNumber } = this.implicit;
+    hash
+      .word(hashes.firstHash)
+      .word(hashes.secondHash)
+      .number(lastNumber)
+      .number(this.droppedCount);
+    if (this.clock !== undefined) pourCheckpoint(this.clock, hash);
   }
 
   #changeOf(before: Version, after: Version): Change | RepeatedChange {
@@ -180,17 +241,33 @@ export class State implements View {
     const had = from?.lease ?? noLease;
     const has = to?.lease ?? noLease;
     if (had === has) return;
-    if (had !== noLease) this.attachments.delete(had + key);
-    if (has !== noLease) this.attachments.set({ key: has + key });
+    if (had !== noLease) this.#detach(had, key);
+    if (has !== noLease) this.#attach(has, key);
+  }
+
+  #attach(id: LeaseId, key: ByteString): void {
+    if (this.implicit.attach(id, key)) return;
+    this.attachments.set({ key: id + key });
+    this.#objectBytes += overhead.attachment + key.length;
+  }
+
+  /** An implicit lease stays until the change can no longer be undone. */
+  #detach(id: LeaseId, key: ByteString): void {
+    if (this.implicit.has(id)) return;
+    this.attachments.delete(id + key);
+    this.#objectBytes -= overhead.attachment + key.length;
   }
 
   #countKey(version: Version | undefined, sign: number): void {
     if (version === undefined) return;
-    const { key, valueBytes, lease } = version;
+    const { key, valueBytes } = version;
+    const objectBytes = overhead.key + key.length + heapBytesOf(valueBytes);
+    const arrayBytes = arrayBytesOf(valueBytes);
     this.#keySum.count(version, sign);
-    this.heapBytes += sign * (overhead.key + key.length + heapBytesOf(valueBytes));
-    this.arrayBytes += sign * arrayBytesOf(valueBytes);
-    if (lease !== noLease) this.heapBytes += sign * (overhead.attachment + key.length);
+    this.#objectBytes += sign * objectBytes;
+    this.arrayBytes += sign * arrayBytes;
+    if (!isReservedKey(key)) return;
+    this.reservedBytes += sign * (objectBytes + arrayBytes + overhead.attachment + key.length);
   }
 
   #countChange({ before, after }: Change, sign: number): void {
@@ -215,7 +292,9 @@ export class State implements View {
     const hash = new Hash().bytes(key).number(ttlMs).number(serial);
     if (isUnheld === true) hash.word(1);
     if (checkpoint !== undefined) pourCheckpoint(checkpoint, hash);
-    this.heapBytes += sign * (overhead.lease + (checkpoint === undefined ? 0 : checkpointBytes));
+    const bytes = overhead.lease + (checkpoint === undefined ? 0 : checkpointBytes);
+    this.#objectBytes += sign * bytes;
+    if (isReservedLease(key)) this.reservedBytes += sign * bytes;
     this.#otherSum.count(hash, sign);
   }
 }

@@ -9,6 +9,7 @@ import type { Keyed } from "../tree/leaf.ts";
 import type { QueueView } from "../tree/persistent-queue.ts";
 import type { Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
+import type { ImplicitLeaseView } from "./implicit-leases.ts";
 import { type Change, live, type Version } from "./version.ts";
 
 /** What the log says about a lease. */
@@ -85,8 +86,16 @@ export interface View extends StateHead {
   readonly history: QueueView<Change>;
   readonly admin: Admin;
   readonly leases: Readable<Lease>;
+  /** Those of `leases` that were granted, or promoted from implicit ones. @internal */
+  readonly granted: Readable<Lease>;
+  /** The others. @internal */
+  readonly implicit: ImplicitLeaseView;
+  /** The last reading of the group's clock, whose time is its `ageMs`. @internal */
+  readonly clock: Checkpoint | undefined;
+  /** How many windows were dropped before their end. @internal */
+  readonly droppedCount: number;
   /**
-   * One item for each key that has a lease. The item's key is the id of the lease followed by that
+   * One item for each key that has a granted lease. The item's key is the id of the lease followed by that
    * key.
    */
   readonly attachments: Readable<Keyed>;
@@ -155,6 +164,8 @@ export function positionOf({ history }: View, revision: Revision): number {
 
 /** The keys that have the lease `id`, in order. */
 export function* keysOfLease(view: View, id: LeaseId, slicer: TimeSlicer): Work<ByteString[]> {
+  const implicit = view.implicit.get(id);
+  if (implicit !== undefined) return [implicit.key];
   const keys: ByteString[] = [];
   for (const some of view.attachments.walk({ from: id, to: prefixRange(id).end })) {
     for (const { key } of some) keys.push(key.slice(id.length));

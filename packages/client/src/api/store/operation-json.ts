@@ -74,6 +74,7 @@ function putIn(fields: JsonFields): PutOperation {
     key: fields.require("key", fields.bytes("key")),
     value: fields.require("value", fields.buffer("value") ?? (keepValue === true ? "" : undefined)),
     lease: fields.text("lease"),
+    ttlMs: fields.integer("ttlMs", 1),
     keepValue,
     keepLease: fields.boolean("keepLease"),
     previous: fields.boolean("previous"),
@@ -106,9 +107,17 @@ function comparisonIn(fields: JsonFields): Comparison {
 export function operationJson(operation: Operation): object {
   switch (operation.kind) {
     case "put": {
-      const { key, value, lease, keepValue, keepLease, previous } = operation;
+      const { key, value, lease, ttlMs, keepValue, keepLease, previous } = operation;
       return {
-        put: { key: base64(key), value: base64(value), lease, keepValue, keepLease, previous },
+        put: {
+          key: base64(key),
+          value: base64(value),
+          lease,
+          ttlMs,
+          keepValue,
+          keepLease,
+          previous,
+        },
       };
     }
     case "delete":

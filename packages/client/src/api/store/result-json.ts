@@ -75,7 +75,9 @@ export function rangeResultIn(fields: JsonFields): RangeResult {
 export function resultJson(result: OperationResult): object {
   switch (result.kind) {
     case "put":
-      return { put: { previous: result.previous && entryJson(result.previous) } };
+      return {
+        put: { previous: result.previous && entryJson(result.previous), lease: result.lease },
+      };
     case "delete":
       return { delete: { count: result.count, previous: result.previous.map(entryJson) } };
     case "range":
@@ -88,7 +90,10 @@ export function resultJson(result: OperationResult): object {
 /** Takes what an operation did. */
 export function resultIn(fields: JsonFields, depth = 0): OperationResult {
   const [put, get, remove] = ["put", "get", "delete"].map((name) => fields.object(name));
-  if (put !== undefined) return { kind: "put", previous: previousIn(put) };
+  if (put !== undefined) {
+    const lease = put.text("lease");
+    return { kind: "put", previous: previousIn(put), ...(lease !== undefined && { lease }) };
+  }
   if (get !== undefined) return { kind: "range", ...rangeResultIn(get) };
   if (remove !== undefined) {
     const previous = remove.objects("previous")?.map(entryIn) ?? [];

@@ -152,7 +152,9 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
           `@${time.worldMs}ms entry ${entry.index}, revision ${state.revision}: ${textOf(command)}`,
       );
       coverage.countKnown(`store-${command.kind}${state === before ? "-in-vain" : ""}`);
-      if (state.revision > before.revision + 1 && before.format > 1) coverage.count("store-series");
+      if (command.kind === "write" && state.revision > before.revision + 1) {
+        coverage.count("store-series");
+      }
       if (state.format > before.format && state.keys.length > 0) {
         coverage.count("store-upgrade-with-keys");
       }

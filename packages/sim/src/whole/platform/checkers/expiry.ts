@@ -50,12 +50,14 @@ export class ExpiryChecker {
   }
 
   stepped({ command, before, state }: Step): void {
-    if (command.kind !== "expire" || state === before) return;
+    if ((command.kind !== "expire" && command.kind !== "expire-keys") || state === before) return;
     const nowMs = this.#conditions.now();
-    this.#expiredMs.set(command.id, nowMs);
-    this.#checkPromise(command.id);
-    for (const { key, lease } of before.keys) {
-      const timed = lease === command.id ? this.#keys.get(key) : undefined;
+    if (command.kind === "expire") {
+      this.#expiredMs.set(command.id, nowMs);
+      this.#checkPromise(command.id);
+    }
+    for (const { key } of before.keys.filter((one) => !state.keys.includes(one))) {
+      const timed = this.#keys.get(key);
       if (timed === undefined || this.#conditions.hadWrongTime(timed.calledMs)) continue;
       const earlyMs = timed.calledMs + timed.ttlMs - nowMs;
       // The age of a key may be measured between the times of day of two machines.

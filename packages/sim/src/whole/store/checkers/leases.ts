@@ -30,7 +30,7 @@ export class LeaseChecker {
 
   /** The reference store has a new step. */
   stepped({ command, before, state, time }: Step): void {
-    if (command.kind !== "expire") return;
+    if (command.kind !== "expire" && command.kind !== "expire-keys") return;
     for (const lease of before.leases) {
       if (!state.leases.includes(lease)) this.#expiredMs.set(lease, time.fastestMs);
     }

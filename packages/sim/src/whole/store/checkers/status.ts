@@ -12,13 +12,16 @@ type Figures = Omit<StoreStatus, "format" | "watchCount"> & {
 
 /** I18: a member that has applied the same entries as the model has the same figures. */
 export function checkStatus(node: NodeId, status: Figures, state: State): void {
-  const told = textOf({ ...status, format: status.format.used, watchCount: undefined });
+  const windows = status.windows && { ...status.windows, bytes: undefined };
+  const told = textOf({ ...status, windows, format: status.format.used, watchCount: undefined });
+  const count = state.implicit.filter(({ isWindow }) => isWindow).length;
   const expected = textOf({
     format: state.format,
     revision: state.revision,
     compactedRevision: state.compactedRevision,
     keyCount: state.keys.length,
     leaseCount: state.leases.length,
+    windows: state.format > 3 ? { count, droppedCount: state.droppedCount } : undefined,
     history: { ...state.limits, ...historyOf(state) },
   });
   if (told !== expected) {

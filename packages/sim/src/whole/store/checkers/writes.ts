@@ -53,7 +53,7 @@ export class WriteChecker {
       return;
     }
     const { index, revision, result, isReplay } = told;
-    const given = textOf({ revision, result });
+    const given = textOf({ revision, result }, (name) => name === "leftMs");
     const free = write.step === undefined ? this.#freeSince(write.place) : [write.step];
     const own = free.filter((step) => step.index === index && nameOf(step.command) === write.name);
     const step = own.find((each) => answerOf(each) === given);
@@ -78,6 +78,8 @@ export class WriteChecker {
     });
     for (const [place, step] of this.#reference.steps.entries()) {
       if (!step.isAsked || step.result instanceof Refusal || this.#taken.has(step)) continue;
+      // A member adds these steps by itself.
+      if (step.command.kind === "clock" || step.command.kind === "promote") continue;
       const name = nameOf(step.command);
       const found = unknown.findIndex((write) => write.name === name && write.place <= place);
       if (found < 0) {
@@ -110,7 +112,7 @@ function answerOf({ state: { revision }, result }: Step): string {
 /** The same for a request and for its command in the log, either of which may spell out defaults. */
 function nameOf(command: Command): string {
   return textOf(command, (name, field) => {
-    if (name === "max") return false;
+    if (name === "max" || name === "min") return false;
     if (name === "lease") return field === "";
     return name === "sortBy" ? field === "key" : field === false || field === 0;
   });

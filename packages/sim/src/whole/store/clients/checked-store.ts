@@ -1,26 +1,27 @@
 import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
-import type {
-  AccessChange,
-  Caller,
-  GuardedStore,
-  HistoryLimits,
-  Increment,
-  LeaseId,
-  LeaseState,
-  Operation,
-  RangeRequest,
-  RawPage,
-  RawStore,
-  RawWatch,
-  RawWriteOptions,
-  RawWritten,
-  Revision,
-  ScanRequest,
-  Step,
-  StoreMember,
-  StoreReadOptions,
-  WatchRequest,
+import {
+  type AccessChange,
+  type Caller,
+  type GuardedStore,
+  type HistoryLimits,
+  type Increment,
+  type LeaseId,
+  type LeaseState,
+  type Operation,
+  type RangeRequest,
+  type RawPage,
+  type RawStore,
+  type RawWatch,
+  type RawWriteOptions,
+  type RawWritten,
+  type Revision,
+  type ScanRequest,
+  type Step,
+  type StoreMember,
+  type StoreReadOptions,
+  type WatchRequest,
+  isSeries,
 } from "@quorate/store";
 import { checkAccess, type Demand } from "../checkers/access.ts";
 import type { Called } from "../checkers/call.ts";
@@ -112,6 +113,8 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
       yield next.value;
     }
   }
+
+  takesTtl(): void {}
 
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#write({ kind: "write", operation }, options, () =>
@@ -239,8 +242,24 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
       if (told instanceof RaftError || (idempotency !== undefined && told.isReplay)) return;
       if (request.kind === "grant") leases.assured(called, request.id, request.ttlMs);
       const { result } = told;
-      if (request.kind !== "increment" || result === undefined || !("lease" in result)) return;
+      if (result === undefined) return;
+      if (request.kind === "write") assure(called, request.operation, result);
+      if (request.kind !== "increment" || !("isNewLease" in result)) return;
       if (result.isNewLease) leases.assured(called, result.lease, request.ttlMs ?? 0);
+    };
+    const assure = (called: Called, operation: Operation, result: Written["result"]): void => {
+      if (result === undefined || !("kind" in result)) return;
+      if (operation.kind === "put" && result.kind === "put" && result.lease !== undefined) {
+        leases.assured(called, result.lease, operation.ttlMs ?? 0);
+      } else if (operation.kind === "transaction" && result.kind === "transaction") {
+        const branch = result.succeeded ? operation.success : operation.failure;
+        // Of a series, only the last lease outlives the step.
+        for (const [place, inner] of branch.entries()) {
+          if (!isSeries(operation) || place === branch.length - 1) {
+            assure(called, inner, result.results[place]);
+          }
+        }
+      }
     };
     return this.connection.call({ what: request, options, make, check });
   }

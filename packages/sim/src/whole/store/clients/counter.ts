@@ -17,7 +17,8 @@ async function increment(client: Client): Promise<void> {
     key: draw.pick(keys),
     by: draw.pick([1, 1, -3, 0, Number.MAX_SAFE_INTEGER]),
     max: draw.pick([undefined, undefined, 2, -1]),
-    ttlMs: draw.pick([undefined, draw.between(1, 4 * electionMs)]),
+    min: draw.pick([undefined, undefined, undefined, 0]),
+    ...draw.pick([{}, { ttlMs: draw.between(1, 4 * electionMs), restarts: draw.chance(200) }]),
   }));
   const isRepeated = draw.chance(300);
   for (let round = 0; round < 3; round++) {

@@ -118,13 +118,16 @@ export class Requests {
   put(lease?: LeaseId): PutOperation {
     const draw = this.#draw;
     const keepValue = draw.chance(50);
+    const keepLease = lease === undefined && draw.chance(80);
+    const mayExpire = lease === undefined && !keepLease && this.#store.state.format > 3;
     return {
       kind: "put",
       key: draw.pick(keys),
       value: keepValue ? "" : this.#value(),
       lease,
+      ttlMs: mayExpire ? this.#sometimes(200, draw.between(1, draw.pick([10, 1000]))) : undefined,
       keepValue,
-      keepLease: lease === undefined && draw.chance(80),
+      keepLease,
       previous: draw.chance(300),
     };
   }

@@ -143,6 +143,7 @@ async function meddle(client: Client): Promise<void> {
   const id = requests.lease();
   await store.lease(id, { ...client.options(), keys: draw.chance(700) });
   await store.leases(draw.pick(["", id]), draw.between(1, 4), client.options());
+  if (draw.chance(300)) await store.renew(id, client.options());
   if (draw.chance(500)) return;
   const ttlMs = draw.between(1, 5 * client.electionMs);
   await Promise.all([store.revoke(id), store.grant(id, ttlMs)].map(outcomeOf));

@@ -10,9 +10,10 @@ import {
   type PlainCommand,
   type Step,
 } from "@quorate/store";
+import { afterTimeStep, promoted, promotedFor, without } from "./implicit.ts";
 import { NaiveRights } from "./rights.ts";
 import { checkChange, rulesAfter } from "./rules.ts";
-import { type Lease, Refusal, type State } from "./state.ts";
+import { orRefusal, Refusal, type State } from "./state.ts";
 import { isInvalid, NaiveTransaction } from "./transaction.ts";
 
 /** What an entry, or a part of one, asks of the store. */
@@ -31,13 +32,19 @@ export function carryOut(state: State, command: Command, entry: EntryId): Effect
   }
   if (command.kind === "administer") checkChange(command.change);
   checkRights(state, command);
-  if (command.kind === "write") return write(state, command.operation, entry.index);
+  if (command.kind === "write") {
+    const ready = promotedFor(state, command.operation);
+    const effect = orRefusal(() => write(ready, command.operation, entry.index));
+    if (effect instanceof Refusal) throw Object.assign(effect, { state: ready });
+    return effect;
+  }
   if (command.kind === "increment") return increment(state, command, entry.index);
   return { state: withinLimits(stateAfter(state, command, entry)) };
 }
 
-function write(state: State, operation: Operation, index: LogIndex): Effect {
+function write(state: State, operation: Operation, index: LogIndex, isWindow = false): Effect {
   const transaction = new NaiveTransaction(state, index);
+  transaction.makesWindows = isWindow;
   const result = transaction.run(operation);
   if (!isSeries(operation) || result.kind !== "transaction" || !result.succeeded) {
     return { state: withinLimits(transaction.state), result };
@@ -48,12 +55,13 @@ function write(state: State, operation: Operation, index: LogIndex): Effect {
   };
 }
 
-function increment(state: State, { key, by, max, ttlMs }: Increment, index: LogIndex): Effect {
+function increment(state: State, asked: Increment, index: LogIndex): Effect {
+  const { key, by, min = -Infinity, max = Infinity, ttlMs, restarts } = asked;
   const { value: text = "0", lease = "" } = state.keys.find((each) => each.key === key) ?? {};
   const before = Number(text);
   const isCounter = String(before) === text && Number.isSafeInteger(before);
   const value = Number(isCounter ? BigInt(before) + BigInt(by) : NaN);
-  if (!Number.isSafeInteger(value) || value > (max ?? Infinity)) {
+  if (!Number.isSafeInteger(value) || value > max || value < min) {
     const result = {
       succeeded: false,
       value: isCounter ? before : undefined,
@@ -62,7 +70,14 @@ function increment(state: State, { key, by, max, ttlMs }: Increment, index: LogI
     };
     return { state, result };
   }
-  const isNewLease = ttlMs !== undefined && lease === "";
+  const isNewLease = ttlMs !== undefined && (lease === "" || restarts === true);
+  if (state.format > 3) {
+    const timing = isNewLease ? { ttlMs } : { lease };
+    const put = { kind: "put", key, value: String(value), ...timing } as const;
+    const after = write(state, put, index, max !== Infinity).state;
+    const id = after.keys.find((each) => each.key === key)?.lease ?? "";
+    return { state: after, result: { succeeded: true, value, lease: id, isNewLease } };
+  }
   const id = isNewLease ? ((0x7fn << 56n) | BigInt(state.revision + 1)).toString(16) : lease;
   const granted = isNewLease
     ? stateAfter(state, { kind: "grant", id, ttlMs }, { term: 0, index })
@@ -118,16 +133,24 @@ function stateAfter(
     case "grant": {
       if (lease !== undefined) throw new Refusal("lease_exists");
       const serial = state.grantCount + 1;
-      const leases = [...state.leases, { id: command.id, ttlMs: command.ttlMs, serial }];
-      return { ...state, leases, grantCount: serial };
+      const leases = [...state.leases, { id: command.id, ttlMs: command.ttlMs }];
+      const serials = new Map(state.serials).set(command.id, serial);
+      return { ...state, leases, serials, grantCount: serial };
     }
     case "revoke":
       if (lease === undefined) throw new Refusal("lease_not_found");
-      return without(state, lease, index);
-    case "expire":
-      return lease?.serial === command.serial && term === command.term
-        ? without(state, lease, index)
-        : state;
+      return without(promoted(state, lease.id), lease.id, index);
+    case "expire": {
+      const isMeant = lease !== undefined && state.serials.get(lease.id) === command.serial;
+      return isMeant && term === command.term ? without(state, lease.id, index) : state;
+    }
+    case "promote":
+      return promoted(state, command.id);
+    case "clock":
+    case "date":
+    case "expire-keys":
+    case "drop-windows":
+      return afterTimeStep(state, command, { term, index }, withinLimits);
     // These change nothing but when a leader decides to expire a lease.
     case "checkpoint":
     case "renewed":
@@ -145,7 +168,7 @@ function afterBump(state: State, bumpedIndex: LogIndex, wallMs: number): State {
   const isFounding = bumpedIndex === 1 && state.revision === 1 && state.grantCount === 0;
   const compactedRevision = isFounding ? state.compactedRevision : revision;
   const moments = [...state.moments, { revision, keys: state.keys, changes: [] }];
-  return { ...state, revision, compactedRevision, moments, bumpedIndex };
+  return { ...state, revision, compactedRevision, moments, bumpedIndex, epoch: revision };
 }
 
 function afterPlain(state: State, command: PlainCommand, index: LogIndex): State {
@@ -156,12 +179,6 @@ function afterPlain(state: State, command: PlainCommand, index: LogIndex): State
     return { ...key, createRevision: key.index, modRevision: key.index, version: 1 };
   });
   return { ...state, keys };
-}
-
-function without(state: State, lease: Lease, index: LogIndex): State {
-  const transaction = new NaiveTransaction(state, index);
-  transaction.delete((key) => key.lease === lease.id);
-  return { ...transaction.state, leases: state.leases.filter((each) => each !== lease) };
 }
 
 /** How much history a store has, as `HistoryLimits` counts it. */

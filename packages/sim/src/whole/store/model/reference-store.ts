@@ -75,7 +75,7 @@ export class ReferenceStore {
       const before = this.state;
       const effect = orRefusal(() => carryOut(before, command, entry));
       const { state, result } =
-        effect instanceof Refusal ? { state: before, result: effect } : effect;
+        effect instanceof Refusal ? { state: effect.state ?? before, result: effect } : effect;
       const step = { index, command, isAsked, time: this.now(), before, state, result };
       this.steps.push(step);
       return step;

@@ -23,8 +23,15 @@ export interface Moment {
 export interface Lease {
   readonly id: LeaseId;
   readonly ttlMs: number;
-  /** The number of its grant. */
-  readonly serial: number;
+}
+
+/** A lease that was never granted, and ends with its only key. */
+export interface ImplicitLease {
+  readonly lease: Lease;
+  readonly number: number;
+  readonly isWindow: boolean;
+  /** By the group's clock, or `Infinity` while it is undated. */
+  readonly endsAt: number;
 }
 
 /** Somebody who can log in. */
@@ -62,6 +69,16 @@ export interface State {
   readonly moments: readonly Moment[];
   readonly leases: readonly Lease[];
   readonly grantCount: number;
+  /** The number of the latest grant of each id. */
+  readonly serials: ReadonlyMap<LeaseId, number>;
+  /** Those of `leases` that are implicit, in the order of their numbers. */
+  readonly implicit: readonly ImplicitLease[];
+  readonly lastNumber: number;
+  readonly droppedCount: number;
+  /** The time that the entry at `index` has given. It holds for the rest of that entry. */
+  readonly clock: { readonly index: number; readonly timeMs: number } | undefined;
+  /** The revision after the latest bump, or 0. */
+  readonly epoch: Revision;
   /** The index that the latest bump has named, or 0. */
   readonly bumpedIndex: number;
   readonly limits: HistoryLimits;
@@ -77,15 +94,23 @@ export const firstState: State = {
   moments: [],
   leases: [],
   grantCount: 0,
+  serials: new Map(),
+  implicit: [],
+  lastNumber: 0,
+  droppedCount: 0,
+  clock: undefined,
+  epoch: 0,
   bumpedIndex: 0,
   limits: { countMax: 100_000, bytesMax: 16 * 1024 * 1024 },
   rules: { isEnabled: false, revision: 1, secret: "", users: [], roles: [] },
 };
 
-/** The model refuses a request, and changes nothing. */
+/** The model refuses a request, and changes no key. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
   readonly code: ErrorCode;
+  /** The state afterwards, if the request has promoted a lease before it failed. */
+  state: State | undefined;
 
   constructor(code: ErrorCode) {
     super(code);

@@ -10,7 +10,7 @@ import {
   type RawChange,
 } from "@quorate/store";
 import { has, order, rangeOf } from "./range.ts";
-import { type Key, Refusal, type State } from "./state.ts";
+import { type ImplicitLease, type Key, Refusal, type State } from "./state.ts";
 
 const absent = { value: "", createRevision: 0, modRevision: 0, version: 0, lease: "" };
 const orders = { "=": [0], "!=": [-1, 1], "<": [-1], ">": [1] };
@@ -20,7 +20,10 @@ export class NaiveTransaction {
   readonly #before: State;
   readonly #index: LogIndex;
   readonly #changes: RawChange[] = [];
+  readonly #begun: ImplicitLease[] = [];
   #keys: readonly Key[];
+  /** Whether the keys that it gives a time to live are windows. */
+  makesWindows = false;
 
   constructor(before: State, index: LogIndex) {
     this.#before = before;
@@ -33,7 +36,15 @@ export class NaiveTransaction {
     const [before, keys, changes] = [this.#before, this.#keys, this.#changes];
     if (changes.length === 0) return before;
     const revision = before.revision + 1;
-    return { ...before, revision, keys, moments: [...before.moments, { revision, keys, changes }] };
+    const moments = [...before.moments, { revision, keys, changes }];
+    const all = [...before.implicit, ...this.#begun];
+    const implicit = all.filter(({ lease }) => keys.some((key) => key.lease === lease.id));
+    const ended = all.filter((one) => !implicit.includes(one)).map(({ lease }) => lease);
+    const leases = [...before.leases, ...this.#begun.map(({ lease }) => lease)].filter(
+      (lease) => !ended.includes(lease),
+    );
+    const lastNumber = this.#begun.at(-1)?.number ?? before.lastNumber;
+    return { ...before, revision, keys, moments, leases, implicit, lastNumber };
   }
 
   /** Throws a `Refusal`. */
@@ -43,7 +54,9 @@ export class NaiveTransaction {
         return { kind: "range", ...rangeOf(this.#before, operation, this.#keys) };
       case "put": {
         const previous = this.#put(operation);
-        return { kind: "put", previous: operation.previous === true ? previous : undefined };
+        const lease = operation.ttlMs === undefined ? undefined : this.#begun.at(-1)?.lease.id;
+        const told = operation.previous === true ? previous : undefined;
+        return { kind: "put", previous: told, ...(lease !== undefined && { lease }) };
       }
       case "delete": {
         const gone = this.delete(({ key }) => has(operation, key));
@@ -70,7 +83,7 @@ export class NaiveTransaction {
     return gone;
   }
 
-  #put({ key, value, lease = "", keepValue, keepLease }: PutOperation): Key | undefined {
+  #put({ key, value, lease = "", ttlMs, keepValue, keepLease }: PutOperation): Key | undefined {
     const previous = this.#keys.find((each) => each.key === key);
     const { leases, revision } = this.#before;
     if (previous === undefined && (keepValue === true || keepLease === true)) {
@@ -80,19 +93,32 @@ export class NaiveTransaction {
       throw new Refusal("lease_not_found");
     }
     const old = previous ?? absent;
+    const kept = keepLease === true ? old.lease : lease;
     const entry: Key = {
       key,
       value: keepValue === true ? old.value : byteStringOf(value),
       createRevision: previous?.createRevision ?? revision + 1,
       modRevision: revision + 1,
       version: old.version + 1,
-      lease: keepLease === true ? old.lease : lease,
+      lease: ttlMs === undefined ? kept : this.#begin(ttlMs),
       index: this.#index,
     };
     const others = this.#keys.filter((each) => each !== previous);
     this.#keys = [...others, entry].sort((a, b) => order(a.key, b.key));
     this.#changes.push({ kind: "put", entry, previous });
     return previous;
+  }
+
+  #begin(ttlMs: number): string {
+    const { revision, lastNumber, leases, clock } = this.#before;
+    const idOf = (number: number): string => ((0x7fn << 56n) | BigInt(number)).toString(16);
+    const isTaken = (number: number): boolean => leases.some(({ id }) => id === idOf(number));
+    let number = Math.max(revision, this.#begun.at(-1)?.number ?? lastNumber) + 1;
+    while (isTaken(number)) number += 1;
+    const lease = { id: idOf(number), ttlMs };
+    const endsAt = clock?.index === this.#index ? clock.timeMs + ttlMs : Infinity;
+    this.#begun.push({ lease, number, isWindow: this.makesWindows, endsAt });
+    return lease.id;
   }
 
   #holds(comparison: Comparison): boolean {
@@ -131,7 +157,8 @@ function clash(one: Operation, other: Operation): boolean {
   });
 }
 
-function writesOf(operation: Operation): readonly (PutOperation | DeleteOperation)[] {
+/** The puts and deletes on all branches of `operation`. */
+export function writesOf(operation: Operation): readonly (PutOperation | DeleteOperation)[] {
   if (operation.kind === "range") return [];
   if (operation.kind !== "transaction") return [operation];
   return [...operation.success, ...operation.failure].flatMap(writesOf);

@@ -1,0 +1,209 @@
+import { expected, none, RaftError } from "@quorate/core";
+import { Alerts, routinely, type Scope, type Timer, WaitQueue } from "@quorate/runtime";
+import type { Step } from "../format/command.ts";
+import type { Group } from "../group/group.ts";
+import type { StoreMachine } from "../machine/machine.ts";
+import { endedKeyCountMax } from "../model/limits.ts";
+import type { Clocks } from "./clocks.ts";
+import type { GroupClock } from "./group-clock.ts";
+import type { KeyTimes } from "./key-times.ts";
+
+/** How long leases stay undated, in milliseconds, so that many share the entry that dates them. */
+const datingMs = 250;
+/** The least time between two entries that end keys, unless more keys are due, in milliseconds. */
+const gapMs = 20;
+/** How long to wait after a failure, in milliseconds. */
+const retryMs = 50;
+/** How often the leader looks whether its time of day has jumped, in milliseconds. */
+const lookMs = 10_000;
+/** How long windows must stay within their budget before another warning is given, in milliseconds. */
+const calmMs = 600_000;
+
+/** The dependencies of `KeyExpiry`. */
+export interface KeyExpiryParts {
+  readonly group: Group;
+  readonly machine: StoreMachine;
+  readonly times: KeyTimes;
+  readonly clocks: Clocks;
+  readonly groupClock: GroupClock;
+  readonly untilBumped: () => Promise<void>;
+  /** Returns how much memory the windows of rate limits may take, in bytes. */
+  readonly windowBytesMax: () => number;
+  readonly warn: ((error: RaftError) => void) | undefined;
+}
+
+/**
+ * Ends the keys whose time to live is over, while this member leads. See docs/internals/store.md.
+ *
+ * It works in rounds, each of which proposes at most one command. That command has a reading of the
+ * group's clock, dates the leases that have no end yet, ends the keys that are due, and drops
+ * windows if they take too much memory. Between rounds, a timer is set for `dueAt`.
+ */
+export class KeyExpiry {
+  readonly #parts: KeyExpiryParts;
+  readonly #alerts: Alerts<"budget">;
+  /** Those who wait until leases are dated. Nothing is put off while there are any. */
+  readonly #waiters = new WaitQueue();
+  #timer: Timer | undefined;
+  #timerAt = Infinity;
+  #isWorking = false;
+  /** No round begins before this time, unless somebody waits for it. */
+  #restsUntil = 0;
+  /** Whether the voters, or their clocks, may have changed since they were last read. */
+  #isInDoubt = false;
+
+  constructor(parts: KeyExpiryParts) {
+    this.#parts = parts;
+    this.#alerts = new Alerts({ clearsAfterMs: calmMs }, parts.group.clock);
+  }
+
+  /** When the next round is due, on this member's clock. */
+  get dueAt(): number {
+    const { group, machine, times, groupClock, windowBytesMax } = this.#parts;
+    if (group.ledTerm === none || machine.format < 4) return Infinity;
+    const { implicit } = machine;
+    // The only voter sets its clock in advance, so that its first expiring key takes one entry too.
+    if (!groupClock.isSet) return implicit.count > 0 || group.isSoleVoter ? 0 : Infinity;
+    if (implicit.count === 0) return Infinity;
+    const datingAt = (times.undated[0]?.at ?? Infinity) + datingMs;
+    if (this.#waiters.count > 0 && datingAt < Infinity) return 0;
+    if (this.#isInDoubt || machine.windowBytes > windowBytesMax()) return this.#restsUntil;
+    const endAt = Math.min(groupClock.momentOf(implicit.endsAtBound), times.undatedDueAt);
+    return Math.max(this.#restsUntil, Math.min(datingAt, endAt));
+  }
+
+  /** Call this when the role, the members or the connections may have changed. */
+  observe(): void {
+    this.#isInDoubt = true;
+    this.onApplied();
+  }
+
+  /** Call this when entries were applied. */
+  onApplied(): void {
+    this.#waiters.notify();
+    this.#plan();
+  }
+
+  /** Whether this member leads, and a key whose time was over at `time` may still exist. */
+  hasOverdue(time: number): boolean {
+    const { group, machine, groupClock } = this.#parts;
+    if (group.ledTerm === none || machine.implicit.count === 0) return false;
+    return !groupClock.isSet || groupClock.momentOf(machine.implicit.endsAtBound) <= time;
+  }
+
+  /** Whether this member leads, and has applied leases whose beginning the log does not have yet. */
+  get hasUndated(): boolean {
+    const { group, machine, times } = this.#parts;
+    return group.ledTerm !== none && machine.implicit.count > 0 && times.undated.length > 0;
+  }
+
+  /**
+   * Dates the leases that exist now at once, for a process that may be about to end. Resolves when that
+   * is done, this member no longer leads, or the time of `scope` is over.
+   */
+  async untilDated(scope: Scope): Promise<void> {
+    const { machine, times } = this.#parts;
+    const { lastNumber } = machine.implicit;
+    const isDone = (): true | undefined =>
+      !this.hasUndated || (times.undated[0]?.first ?? Infinity) > lastNumber || undefined;
+    const waiting = scope.until("the leases to be dated", this.#waiters, isDone);
+    this.#plan();
+    await waiting.catch(expected);
+  }
+
+  #plan(): void {
+    if (this.#isWorking) return;
+    const { group, machine } = this.#parts;
+    const { dueAt } = this;
+    const isIdle = dueAt === Infinity && (group.ledTerm === none || machine.implicit.count === 0);
+    // A timer that is too early does no harm, so most entries need no new one.
+    if (!isIdle && this.#timer !== undefined && this.#timerAt <= dueAt) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    if (isIdle) return;
+    const now = group.clock.now();
+    if (dueAt <= now) return void this.#work();
+    this.#timerAt = Math.min(dueAt, now + lookMs);
+    // A test clock may skip this timer, because it stops by itself at `dueAt`. See `SkippedRenewals`.
+    this.#timer = routinely(group.clock.setTimer(this.#timerAt - now, () => this.#onTimer()));
+    this.#timer.keepAlive?.(false);
+  }
+
+  #onTimer(): void {
+    this.#timer = undefined;
+    this.#isInDoubt ||= this.#parts.clocks.hasJumped;
+    this.#plan();
+  }
+
+  async #work(): Promise<void> {
+    const { group, groupClock, untilBumped } = this.#parts;
+    this.#isWorking = true;
+    // Yield first, so that the work does not run inside the state machine or an event of the replica.
+    await Promise.resolve();
+    try {
+      await untilBumped();
+      await (groupClock.isSet ? this.#round() : groupClock.set());
+    } catch (error) {
+      expected(error);
+      await group.sleep(retryMs);
+    }
+    this.#isWorking = false;
+    this.#plan();
+  }
+
+  async #round(): Promise<void> {
+    const { group, machine, clocks, groupClock } = this.#parts;
+    const isInDoubt = this.#isInDoubt;
+    this.#isInDoubt = false;
+    if (isInDoubt || !clocks.isAtHand()) await clocks.read();
+    const reading = groupClock.reading();
+    const now = group.clock.now();
+    if (reading === undefined) return group.sleep(retryMs);
+    const steps = [...this.#datings(now), ...this.#endings(now), ...this.#drops()];
+    if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return;
+    const { count } = machine.implicit;
+    await group.propose([reading, ...steps]);
+    const isBehind = count > 0 && groupClock.momentOf(machine.implicit.earliestEnd()) <= now;
+    const hasEnded = steps.some(({ kind }) => kind === "expire-keys");
+    this.#restsUntil = hasEnded && !isBehind ? now + gapMs : 0;
+  }
+
+  /** Leases are dated in every command that is proposed anyway, and otherwise when that is due. */
+  #datings(now: number): Step[] {
+    const { times, groupClock } = this.#parts;
+    if (this.dueAt > now) return [];
+    return times.undated.map(({ first, last, at }) => {
+      return { kind: "date", first, last, startMs: Math.ceil(groupClock.timeAt(at)) };
+    });
+  }
+
+  #endings(now: number): Step[] {
+    const { machine, times, groupClock } = this.#parts;
+    const untilMs = Math.floor(groupClock.timeAt(now));
+    const isDue = machine.implicit.earliestEnd() <= untilMs || times.undatedDueAt <= now;
+    return isDue ? [{ kind: "expire-keys", untilMs, countMax: endedKeyCountMax }] : [];
+  }
+
+  /** Drops somewhat more windows than it must, so that not every new one causes an entry. */
+  #drops(): Step[] {
+    const { machine, windowBytesMax, warn } = this.#parts;
+    const { windowBytes, implicit } = machine;
+    const bytesMax = windowBytesMax();
+    if (windowBytes <= bytesMax) return [];
+    const surplusCount = Math.ceil(implicit.windowCount * (1 + 1 / 32 - bytesMax / windowBytes));
+    const countMax = Math.min(surplusCount, endedKeyCountMax);
+    const untilMs = implicit.endOfWindows(countMax);
+    if (untilMs === undefined) return [];
+    if (this.#alerts.note("budget")) warn?.(overBudget(implicit.windowCount, bytesMax));
+    return [{ kind: "drop-windows", untilMs, countMax }];
+  }
+}
+
+function overBudget(count: number, bytesMax: number): RaftError {
+  return new RaftError(
+    "quota_exceeded",
+    `the ${count} open windows of rate limits take more than their budget of ${bytesMax} bytes, so ` +
+      "those nearest to their end are dropped, and their callers begin anew. Use shorter windows " +
+      "or fewer keys, or give the members more memory",
+  );
+}

@@ -1,0 +1,344 @@
+import { at } from "@quorate/core";
+import type { ByteString } from "../model/bytes.ts";
+import type { LeaseId } from "../model/keys.ts";
+import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
+import { Hash, HashSum } from "./hash.ts";
+
+/**
+ * The lease that a key gets from its time to live. It needs no grant, has only that key, and ends
+ * as soon as the key is deleted or gets another lease.
+ */
+export interface ImplicitLease {
+  /** The number that its id is made of. Later leases have greater numbers. */
+  readonly number: number;
+  readonly key: ByteString;
+  readonly ttlMs: number;
+  /** Whether the key is the window of a rate limit, which may be dropped before its time. */
+  readonly isWindow: boolean;
+  /** When it ends by the group's clock, or `Infinity` until the leader has dated it. */
+  readonly endsAt: number;
+}
+
+/** The part of `ImplicitLeases` that changes nothing. */
+export type ImplicitLeaseView = Pick<
+  ImplicitLeases,
+  "count" | "lastNumber" | "has" | "get" | "from"
+>;
+
+/** Consecutive leases, in slots. An object for each lease would take three times the memory. */
+interface Chunk {
+  /** The only table that may change it in place. */
+  readonly owner: object;
+  /** For each slot: the number, twice the time to live plus 1 for a window, and the end. */
+  fields: number[];
+  /** The key of each slot, or undefined once its lease has ended. */
+  keys: (ByteString | undefined)[];
+  count: number;
+  /** The earliest end of its leases, or `NaN` if that has to be found again. */
+  endsAtMin: number;
+}
+
+const fieldCount = 3;
+const slotCountMax = 256;
+/** A chunk is rebuilt when a smaller share of its slots is in use. */
+const usedShareMin = 2 / 3;
+
+/**
+ * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
+ * id and to find those that are due, since each chunk knows its earliest end. Copying the table
+ * takes constant time, as it does for a `Tree`.
+ */
+export class ImplicitLeases {
+  count = 0;
+  windowCount = 0;
+  /** The total length of the keys of all windows. */
+  windowKeyBytes = 0;
+  /** The greatest number that a lease has ever had. */
+  lastNumber = 0;
+  /** No lease ends before this time. `earliestEnd` makes the bound exact. */
+  endsAtBound: number = Infinity;
+  readonly hashes: HashSum = new HashSum();
+  #owner: object = {};
+  #chunks: Chunk[] = [];
+  #ownsChunks = true;
+  /** The lease that was found last, and where it is. A lease is often used right after it was found. */
+  #foundId: LeaseId | undefined;
+  #place = 0;
+  #slot = 0;
+
+  copy(): ImplicitLeaseView {
+    const copy = new ImplicitLeases();
+    copy.#chunks = this.#chunks;
+    copy.count = this.count;
+    copy.lastNumber = this.lastNumber;
+    this.#owner = {};
+    this.#ownsChunks = false;
+    return copy;
+  }
+
+  has(id: LeaseId): boolean {
+    if (id === this.#foundId) return true;
+    const number = this.count === 0 ? 0 : numberOfLease(id);
+    if (number === 0) return false;
+    const place = this.#placeFor(number);
+    const chunk = at(this.#chunks, place);
+    const slot = slotFor(chunk, number);
+    if (chunk.keys[slot] === undefined || numberAt(chunk, slot) !== number) return false;
+    this.#noteFound(id, place, slot);
+    return true;
+  }
+
+  get(id: LeaseId): ImplicitLease | undefined {
+    return this.has(id) ? leaseAt(at(this.#chunks, this.#place), this.#slot) : undefined;
+  }
+
+  /** Yields the leases from the number `first` on, a few at a time. */
+  *from(first: number): Generator<readonly ImplicitLease[], undefined> {
+    const chunks = this.#chunks;
+    for (let place = this.#placeFor(first); place < chunks.length; place++) {
+      const chunk = at(chunks, place);
+      const leases: ImplicitLease[] = [];
+      for (let slot = slotFor(chunk, first); slot < chunk.keys.length; slot++) {
+        if (chunk.keys[slot] !== undefined) leases.push(leaseAt(chunk, slot));
+      }
+      yield leases;
+    }
+  }
+
+  /** Adds a lease with a greater number than all others, and returns its id. `attach` gives it its key. */
+  add(number: number, ttlMs: number, isWindow: boolean, endsAt: number): LeaseId {
+    const chunk = this.#own(this.#placeWithRoom());
+    chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
+    const slot = chunk.keys.push("") - 1;
+    chunk.count += 1;
+    this.#countSlot(chunk, slot, 1);
+    this.#noteEnd(chunk, endsAt);
+    this.lastNumber = number;
+    const id = numberedLeaseId(number);
+    this.#noteFound(id, this.#chunks.length - 1, slot);
+    return id;
+  }
+
+  /** Records that `key` has the lease `id`. Returns false if that is no implicit lease. */
+  attach(id: LeaseId, key: ByteString): boolean {
+    if (!this.has(id)) return false;
+    const chunk = this.#own(this.#place);
+    const grownBytes = key.length - (chunk.keys[this.#slot]?.length ?? 0);
+    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += grownBytes;
+    chunk.keys[this.#slot] = key;
+    return true;
+  }
+
+  /** Removes the lease `id`, if it is an implicit one. */
+  remove(id: LeaseId): void {
+    if (!this.has(id)) return;
+    const chunk = this.#own(this.#place);
+    const slot = this.#slot;
+    this.#foundId = undefined;
+    this.#countSlot(chunk, slot, -1);
+    if (endAt(chunk, slot) === chunk.endsAtMin) chunk.endsAtMin = NaN;
+    chunk.keys[slot] = undefined;
+    chunk.count -= 1;
+    // The number of a lease that a failed transaction has begun is used again.
+    const isLast = slot === chunk.keys.length - 1;
+    if (isLast) [chunk.keys.length, chunk.fields.length] = [slot, fieldCount * slot];
+    if (chunk.count <= usedShareMin * chunk.keys.length) this.#rebuild(this.#place);
+  }
+
+  /**
+   * Lets the leases from the number `first` to `last` that have no end yet count from `startMs`.
+   * Returns how many slots it has looked at.
+   */
+  date(first: number, last: number, startMs: number): number {
+    let lookedCount = 0;
+    for (let place = this.#placeFor(first); place < this.#chunks.length; place++) {
+      const chunk = this.#own(place);
+      for (let slot = slotFor(chunk, first); slot < chunk.keys.length; slot++, lookedCount++) {
+        if (numberAt(chunk, slot) > last) return lookedCount;
+        if (chunk.keys[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
+        const endsAt = startMs + ttlAt(chunk, slot);
+        this.#countSlot(chunk, slot, -1);
+        chunk.fields[fieldCount * slot + 2] = endsAt;
+        this.#countSlot(chunk, slot, 1);
+        this.#noteEnd(chunk, endsAt);
+      }
+    }
+    return lookedCount;
+  }
+
+  /** Returns the first `countMax` leases, by their numbers, that end no later than `untilMs`. */
+  endingBy(untilMs: number, countMax: number, onlyWindows: boolean): ImplicitLease[] {
+    const leases: ImplicitLease[] = [];
+    for (const chunk of this.#chunks) {
+      if (earliestEndOf(chunk) > untilMs) continue;
+      for (let slot = 0; slot < chunk.keys.length; slot++) {
+        if (leases.length === countMax) return leases;
+        if (chunk.keys[slot] === undefined || endAt(chunk, slot) > untilMs) continue;
+        if (!onlyWindows || isWindowAt(chunk, slot)) leases.push(leaseAt(chunk, slot));
+      }
+    }
+    return leases;
+  }
+
+  /** Returns the earliest end of all leases, or `Infinity` if none is dated. */
+  earliestEnd(): number {
+    let endsAt = Infinity;
+    for (const chunk of this.#chunks) endsAt = Math.min(endsAt, earliestEndOf(chunk));
+    return (this.endsAtBound = endsAt);
+  }
+
+  /** Returns the time by which `count` windows end, or all that are dated. Undefined if none is. */
+  endOfWindows(count: number): number | undefined {
+    let ends: number[] = [];
+    let boundMs = Infinity;
+    const keepEarliest = (): number[] => ends.sort((one, other) => one - other).slice(0, count);
+    for (const chunk of this.#chunks) {
+      if (earliestEndOf(chunk) >= boundMs) continue;
+      for (let slot = 0; slot < chunk.keys.length; slot++) {
+        const isCandidate = chunk.keys[slot] !== undefined && isWindowAt(chunk, slot);
+        if (isCandidate && endAt(chunk, slot) < boundMs) ends.push(endAt(chunk, slot));
+      }
+      if (ends.length < 2 * count) continue;
+      ends = keepEarliest();
+      boundMs = at(ends, count - 1);
+    }
+    return keepEarliest().at(-1);
+  }
+
+  #noteFound(id: LeaseId, place: number, slot: number): void {
+    this.#foundId = id;
+    this.#place = place;
+    this.#slot = slot;
+  }
+
+  #noteEnd(chunk: Chunk, endsAt: number): void {
+    if (endsAt < chunk.endsAtMin) chunk.endsAtMin = endsAt;
+    if (endsAt < this.endsAtBound) this.endsAtBound = endsAt;
+  }
+
+  #countSlot(chunk: Chunk, slot: number, sign: number): void {
+    const endsAt = endAt(chunk, slot);
+    const hash = new Hash().number(numberAt(chunk, slot)).number(ttlAt(chunk, slot));
+    if (endsAt !== Infinity) hash.number(endsAt);
+    this.count += sign;
+    if (isWindowAt(chunk, slot)) {
+      hash.word(1);
+      this.windowCount += sign;
+      this.windowKeyBytes += sign * (chunk.keys[slot]?.length ?? 0);
+    }
+    this.hashes.count(hash, sign);
+  }
+
+  /** The place of the last chunk that begins with `number` or a lesser one, or else 0. */
+  #placeFor(number: number): number {
+    const chunks = this.#chunks;
+    let low = 1;
+    for (let high = chunks.length; low < high;) {
+      const middle = (low + high) >> 1;
+      if (number < numberAt(at(chunks, middle), 0)) high = middle;
+      else low = middle + 1;
+    }
+    return low - 1;
+  }
+
+  #placeWithRoom(): number {
+    const last = this.#chunks.at(-1);
+    if (last !== undefined && last.keys.length < slotCountMax) return this.#chunks.length - 1;
+    const chunks = this.#ownChunks();
+    // Arrays that have grown have room to spare, which their copies lack.
+    if (last !== undefined) chunks[chunks.length - 1] = this.#copyOf(last);
+    return chunks.push(this.#newChunk([], [])) - 1;
+  }
+
+  /** Leaves the unused slots out of the chunk at `place`, and joins it to a neighbour if both are small. */
+  #rebuild(place: number): void {
+    const chunks = this.#ownChunks();
+    const { count } = at(chunks, place);
+    const fits = (other: Chunk | undefined): boolean =>
+      other !== undefined && count + other.count <= slotCountMax / 2;
+    const first = place > 0 && fits(chunks[place - 1]) ? place - 1 : place;
+    const end = first === place && fits(chunks[place + 1]) ? place + 2 : place + 1;
+    const fields: number[] = [];
+    const keys: ByteString[] = [];
+    for (const chunk of chunks.slice(first, end)) {
+      for (let slot = 0; slot < chunk.keys.length; slot++) {
+        const key = chunk.keys[slot];
+        if (key === undefined) continue;
+        keys.push(key);
+        for (let field = 0; field < fieldCount; field++) fields.push(fieldAt(chunk, slot, field));
+      }
+    }
+    if (keys.length === 0) chunks.splice(first, end - first);
+    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), keys.slice()));
+  }
+
+  #own(place: number): Chunk {
+    const chunk = at(this.#chunks, place);
+    if (chunk.owner === this.#owner) return chunk;
+    return (this.#ownChunks()[place] = this.#copyOf(chunk));
+  }
+
+  #ownChunks(): Chunk[] {
+    if (!this.#ownsChunks) this.#chunks = this.#chunks.slice();
+    this.#ownsChunks = true;
+    return this.#chunks;
+  }
+
+  #copyOf({ fields, keys, count, endsAtMin }: Chunk): Chunk {
+    return { owner: this.#owner, fields: fields.slice(), keys: keys.slice(), count, endsAtMin };
+  }
+
+  #newChunk(fields: number[], keys: ByteString[]): Chunk {
+    return { owner: this.#owner, fields, keys, count: keys.length, endsAtMin: NaN };
+  }
+}
+
+function earliestEndOf(chunk: Chunk): number {
+  if (!Number.isNaN(chunk.endsAtMin)) return chunk.endsAtMin;
+  let endsAt = Infinity;
+  for (let slot = 0; slot < chunk.keys.length; slot++) {
+    if (chunk.keys[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
+  }
+  return (chunk.endsAtMin = endsAt);
+}
+
+/** The first slot whose number is not less than `number`. */
+function slotFor(chunk: Chunk, number: number): number {
+  let low = 0;
+  for (let high = chunk.keys.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (numberAt(chunk, middle) < number) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function leaseAt(chunk: Chunk, slot: number): ImplicitLease {
+  return {
+    number: numberAt(chunk, slot),
+    key: chunk.keys[slot] ?? "",
+    ttlMs: ttlAt(chunk, slot),
+    isWindow: isWindowAt(chunk, slot),
+    endsAt: endAt(chunk, slot),
+  };
+}
+
+function fieldAt({ fields }: Chunk, slot: number, field: number): number {
+  return fields[fieldCount * slot + field] ?? 0;
+}
+
+function numberAt(chunk: Chunk, slot: number): number {
+  return fieldAt(chunk, slot, 0);
+}
+
+function ttlAt(chunk: Chunk, slot: number): number {
+  return Math.floor(fieldAt(chunk, slot, 1) / 2);
+}
+
+function isWindowAt(chunk: Chunk, slot: number): boolean {
+  return (fieldAt(chunk, slot, 1) & 1) === 1;
+}
+
+function endAt(chunk: Chunk, slot: number): number {
+  return fieldAt(chunk, slot, 2);
+}
