@@ -1,15 +1,19 @@
 // A real S3 server for the long tests, and the client that talks to it. Both are installed when they are
 // first needed, and kept until the next `npm ci`.
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { outputOf, run } from "../child.ts";
-import { root } from "../tree.ts";
+import { outputOf } from "../child.ts";
 import type { ProcessGroup } from "./group.ts";
+import { condaProgram, installed } from "./installed.ts";
 
-const serverVersion = "2025.01.20.14.49.07";
+const minio = {
+  name: "minio-server",
+  version: "2025.01.20.14.49.07",
+  program: "minio",
+  variable: "MINIO_BIN",
+};
 const clientVersion = "3.1194.0";
-const cache = join(root, "node_modules/.cache/s3");
 
 /** A running MinIO with one empty bucket. */
 export interface Minio {
@@ -20,7 +24,7 @@ export interface Minio {
 
 /** Starts MinIO on the loopback interface, on a port that the system picks. */
 export async function startMinio(processes: ProcessGroup): Promise<Minio> {
-  const program = process.env["MINIO_BIN"] ?? join(await installedServer(), "minio");
+  const program = await condaProgram(minio);
   const [home, bucket] = [processes.directory(), "backups"];
   const [user, password] = [randomBytes(8).toString("hex"), randomBytes(16).toString("hex")];
   mkdirSync(join(home, "data", bucket), { recursive: true });
@@ -62,7 +66,7 @@ export function confinedTo(
 
 /** Resolves with a directory whose `node_modules` has `@aws-sdk/client-s3`. */
 export function installedClient(): Promise<string> {
-  return installed(`client-${clientVersion}`, async (folder) => {
+  return installed(`s3-client-${clientVersion}`, async (folder) => {
     const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
     await outputOf("npm", [
       "install",
@@ -73,42 +77,4 @@ export function installedClient(): Promise<string> {
     ]);
     return folder;
   });
-}
-
-function installedServer(): Promise<string> {
-  return installed(`minio-${serverVersion}`, async (folder) => {
-    const prefix = join(folder, "environment");
-    const channel = ["--override-channels", "--channel", "conda-forge"];
-    const wanted = ["--yes", "--prefix", prefix, ...channel, `minio-server=${serverVersion}`];
-    for (const tool of ["micromamba", "mamba", "conda"]) {
-      if (!(await run(tool, ["--version"])).ok) continue;
-      await outputOf(tool, ["create", ...wanted]);
-      return join(prefix, "bin");
-    }
-    throw new Error(
-      "MinIO comes from conda-forge: install micromamba, or name a MinIO in MINIO_BIN",
-    );
-  });
-}
-
-const installations = new Map<string, Promise<string>>();
-
-/** `install` fills an empty folder, and says which part of it to keep. Other processes may do the same. */
-function installed(name: string, install: (folder: string) => Promise<string>): Promise<string> {
-  const place = join(cache, name);
-  async function ensure(): Promise<string> {
-    if (existsSync(place)) return place;
-    mkdirSync(cache, { recursive: true });
-    const folder = mkdtempSync(join(cache, "new-"));
-    try {
-      const kept = await install(folder);
-      if (!existsSync(place)) renameSync(kept, place);
-      return place;
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
-    }
-  }
-  const result = installations.get(name) ?? ensure();
-  installations.set(name, result);
-  return result;
 }

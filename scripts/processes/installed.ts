@@ -1,0 +1,68 @@
+// Programs and libraries that only long tests need. Each is installed when it is first needed, and kept
+// until the next `npm ci`.
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { outputOf, run } from "../child.ts";
+import { root } from "../tree.ts";
+
+const cache = join(root, "node_modules/.cache/installed");
+
+/** A package of conda-forge, and the program in it that is wanted. */
+export interface CondaPackage {
+  readonly name: string;
+  readonly version: string;
+  readonly program: string;
+  /** The environment variable that may name a copy of the program, so that nothing is installed. */
+  readonly variable: string;
+}
+
+/** Resolves with the path of the program. */
+export async function condaProgram({
+  name,
+  version,
+  program,
+  variable,
+}: CondaPackage): Promise<string> {
+  const given = process.env[variable];
+  if (given !== undefined) return given;
+  // The whole environment is kept, since a program finds its shared libraries relative to itself.
+  const environment = await installed(`${name}-${version}`, async (folder) => {
+    const prefix = join(folder, "environment");
+    const channel = ["--override-channels", "--channel", "conda-forge"];
+    const wanted = ["--yes", "--prefix", prefix, ...channel, `${name}=${version}`];
+    for (const tool of ["micromamba", "mamba", "conda"]) {
+      if (!(await run(tool, ["--version"])).ok) continue;
+      await outputOf(tool, ["create", ...wanted]);
+      return prefix;
+    }
+    throw new Error(
+      `${program} comes from conda-forge: install micromamba, or give its path in ${variable}`,
+    );
+  });
+  return join(environment, "bin", program);
+}
+
+const installations = new Map<string, Promise<string>>();
+
+/** `install` fills an empty folder, and says which part of it to keep. Other processes may do the same. */
+export function installed(
+  name: string,
+  install: (folder: string) => Promise<string>,
+): Promise<string> {
+  const place = join(cache, name);
+  async function ensure(): Promise<string> {
+    if (existsSync(place)) return place;
+    mkdirSync(cache, { recursive: true });
+    const folder = mkdtempSync(join(cache, "new-"));
+    try {
+      const kept = await install(folder);
+      if (!existsSync(place)) renameSync(kept, place);
+      return place;
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  }
+  const result = installations.get(name) ?? ensure();
+  installations.set(name, result);
+  return result;
+}
