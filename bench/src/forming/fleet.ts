@@ -3,59 +3,37 @@ import { mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/app/testing";
 import { assert } from "@quorate/core";
-import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
+import { ProcessGroup } from "@quorate/scripts/processes";
+import { TaskProcess } from "../task-process.ts";
 import type { Launch, Said, Task } from "./instance-process.ts";
 
-/** The longest time that a process may take to answer, in milliseconds. */
-const answerMsMax = 300_000;
-
-/** A process with a store, which handles no signal. */
-export class StoreProcess {
-  /** Resolves with the milliseconds from its start until its first write was done. */
-  readonly ready: Promise<number>;
-  readonly #child: Subprocess;
-
+/** A process with a store, which handles no signal. It is ready once its first write is done. */
+export class StoreProcess extends TaskProcess<Task> {
   constructor(
     processes: ProcessGroup,
     launch: Launch,
     onWrite: (writeMs: number) => void = () => {},
   ) {
-    const startMs = performance.now();
-    const program = new URL("instance-process.js", import.meta.url);
-    // To read the machine's authorities doubles the time in which Node.js starts.
-    const env = { NODE_EXTRA_CA_CERTS: "" };
-    this.#child = processes.fork([...process.execArgv, "--expose-gc", program], { env });
-    this.#child.send(launch);
-    this.#child.onMessage((said: Said) => {
+    super(processes, new URL("instance-process.js", import.meta.url), launch);
+    this.child.onMessage((said: Said) => {
       if ("writeMs" in said) onWrite(said.writeMs);
     });
-    this.ready = this.#answer().then(() => performance.now() - startMs);
-  }
-
-  ask(task: Task, ...given: number[]): Promise<readonly number[]> {
-    this.#child.send([task, ...given]);
-    return this.#answer();
   }
 
   /** Resolves with the milliseconds from `signal` until the process has ended. */
   async stop(signal: NodeJS.Signals): Promise<number> {
     const startMs = performance.now();
-    await this.#child.stop(signal);
+    await this.child.stop(signal);
     return performance.now() - startMs;
   }
 
   /** Has the process call `process.exit()`, and resolves with the milliseconds until it has ended. */
   async exit(): Promise<number> {
     const startMs = performance.now();
-    this.#child.send(["exit"]);
-    const { status } = await this.#child.exited;
+    this.child.send(["exit"]);
+    const { status } = await this.child.exited;
     assert(status === 0, "the process exits with status 0");
     return performance.now() - startMs;
-  }
-
-  async #answer(): Promise<readonly number[]> {
-    type Answer = Extract<Said, { answer: unknown }>;
-    return (await this.#child.nextMessage<Answer>((said) => "answer" in said, answerMsMax)).answer;
   }
 }
 

@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { writeHeapSnapshot } from "node:v8";
 import { type MemberStore, openStore } from "@quorate/app";
 import { assert } from "@quorate/core";
+import type { Answer } from "../task-process.ts";
 import { type ThreadTask, threadTasks } from "../thread/tasks.ts";
 import { dataBytesIn } from "./heap.ts";
 
@@ -31,7 +32,7 @@ export interface Launch {
 export type Task = keyof typeof tasks | ThreadTask;
 
 /** What it says: an answer, or at any time how long a write took, in milliseconds. */
-export type Said = { readonly answer: readonly number[] } | { readonly writeMs: number };
+export type Said = Answer | { readonly writeMs: number };
 
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
 const { dataDir, group } = await new Promise<Launch>((resolve) => process.once("message", resolve));

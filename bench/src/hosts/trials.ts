@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { processorSecondsOf } from "../processor-time.ts";
 import type { ReplicaGroup } from "../replica-group.ts";
 import { residentBytesOf } from "../process-memory.ts";
 import { numbersTo, restingLeads } from "./hosts.ts";
@@ -76,14 +77,6 @@ export async function writeRate(
   const loads = await Promise.all(hosts.ids.map((id) => hosts.ask(id, command, "load")));
   const writes = loads.reduce((sum, { result }) => sum + result.writes, 0);
   return writes / Math.max(...loads.map(({ result }) => result.seconds));
-}
-
-/** Of all threads of the process `pid`. NaN on other systems than Linux. */
-function processorSecondsOf(pid: number): number {
-  if (process.platform !== "linux") return Number.NaN;
-  const nanosecondsOf = (thread: string): number =>
-    Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10);
-  return readdirSync(`/proc/${pid}/task`).reduce((sum, id) => sum + nanosecondsOf(id), 0) / 1e9;
 }
 
 /** The space that everything in `dir` takes, in whole blocks. */

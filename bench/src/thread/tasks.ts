@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout as delay, setImmediate } from "node:timers/promises";
 import type { MemberStore } from "@quorate/app";
 import { at } from "@quorate/core";
+import { blockRepeatedly, callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
 import type { Task } from "../store/tasks.ts";
 import { type Call, calls } from "./calls.ts";
@@ -19,16 +19,12 @@ export function threadTasks(store: MemberStore): Record<ThreadTask, Task> {
       return [Number(role === "leader"), term, voters.length];
     },
     call: (place = 0, clients = 1, ms = 0) => keepCalling(store, at(calls, place), clients, ms),
-    pace: (perSecond = 0, ms = 0) => pace(store, perSecond, ms),
-    /** Blocks for 200 ms in every 500, without using a core. */
-    async block(ms = 0) {
-      const sleeper = new Int32Array(new SharedArrayBuffer(4));
-      for (let passedMs = 0; passedMs < ms; passedMs += 500) {
-        await delay(300);
-        Atomics.wait(sleeper, 0, 0, 200);
-      }
-      return [];
-    },
+    pace: (perSecond = 0, ms = 0) =>
+      callAtRate(() => store.increment("paced"), {
+        perSecond,
+        isOver: (passedMs) => passedMs >= ms,
+      }),
+    block: (ms = 0) => blockRepeatedly(ms).then(() => []),
     job: (slotMs = 0, ms = 0) => runJob(store, new Date(slotMs), ms),
     resident: async () => [process.memoryUsage.rss()],
     /** The processor time so far of this thread and of the whole process, and the time. */
@@ -48,37 +44,15 @@ async function keepCalling(
   clients: number,
   ms: number,
 ): Promise<number[]> {
-  const times: number[] = [];
+  const keys = Array.from({ length: clients }, (_, number) => `clients/${number}`);
   const startMs = performance.now();
-  const client = async (_: unknown, number: number): Promise<void> => {
-    const key = `clients/${number}`;
-    let turnMs = startMs;
-    for (let nowMs = startMs; nowMs < startMs + ms; nowMs = performance.now()) {
-      await make(store, key);
-      times.push(performance.now() - nowMs);
-      // A member on this thread must go on sending its heartbeats.
-      if (isLocal && nowMs - turnMs > 20) turnMs = await setImmediate(nowMs);
-    }
-  };
-  await Promise.all(Array.from({ length: clients }, client));
+  const times = await callInLoops((client) => make(store, at(keys, client)), {
+    clients,
+    ms,
+    isLocal,
+  });
   const rate = (1000 * times.length) / (performance.now() - startMs);
   return [new Samples(times).median, rate];
-}
-
-/** Starts calls at a fixed rate, so that a stall delays all that fall into it. Returns the time of each. */
-async function pace(store: MemberStore, perSecond: number, ms: number): Promise<number[]> {
-  const times: Promise<number>[] = [];
-  const timed = async (): Promise<number> => {
-    const calledMs = performance.now();
-    await store.increment("paced");
-    return performance.now() - calledMs;
-  };
-  const startMs = performance.now();
-  for (let passedMs = 0; passedMs < ms; passedMs = performance.now() - startMs) {
-    while (times.length <= (passedMs * perSecond) / 1000) times.push(timed());
-    await delay(1000 / perSecond);
-  }
-  return Promise.all(times);
 }
 
 /** Runs a job at `slot` that only this instance has, and that computes for `ms`. */
