@@ -1,8 +1,9 @@
 /** A measured figure, with its floor from the same run. */
-export interface Figure {
+export interface Figure extends CallCosts {
   /**
-   * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, or
-   * a comparison of the store's own thread with the caller's.
+   * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
+   * comparison of the store's own thread with the caller's or of the store with Redis, or about keys that
+   * expire together.
    */
   readonly group:
     | "elections"
@@ -12,7 +13,9 @@ export interface Figure {
     | "messages"
     | "counts"
     | "growth"
-    | "thread";
+    | "thread"
+    | "redis"
+    | "expiry";
   /** What was measured, in which setting. */
   readonly name: string;
   readonly value: number;
@@ -31,6 +34,14 @@ export interface Figure {
   readonly better: "less" | "more";
 }
 
+/** What else is known about the calls behind a value. */
+export interface CallCosts {
+  /** The processor time of all processes for a call, in microseconds. */
+  readonly processorUs?: number;
+  /** The calls that have failed. They are no part of the value. */
+  readonly failedCount?: number;
+}
+
 /** The best possible value of a figure, in the same unit. */
 export interface Floor {
   readonly name: string;
@@ -45,11 +56,13 @@ export interface Target {
 }
 
 /** The result of another system, in the same unit. */
-export interface PeerValue {
+export interface PeerValue extends CallCosts {
   readonly name: string;
   readonly value: number;
   /** The lowest and the highest of the rounds. */
   readonly spread?: readonly [number, number];
+  /** How many times as good as this peer the product must be. */
+  readonly ratioMin?: number;
 }
 
 /** How far a figure is from its floor: 1 is the floor itself, 2 is twice as bad. */

@@ -24,6 +24,9 @@ import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log, measureInOrder } from "./progress.ts";
+import { measureRedis, type RedisPlan, redisRows } from "./redis/measure-redis.ts";
+import { buildIn } from "./redis/systems.ts";
+import { formatExpiry, formatRedis } from "./redis/table.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
@@ -38,6 +41,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
+                            [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -46,6 +50,8 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --whole      the whole, in a process for each replica
   --failover   how long a group cannot write after it has lost its leader, with default options
   --counts     what an entry costs in allocations, copies, syncs, calls and frames
+  --redis      rate limits, locks, expiring keys and reads of three instances, beside plain and replicated
+               Redis; starts redis-server from the PATH, or the program in REDIS_BIN
   --catch-up   followers that are up to 10,000,000 entries, 200 terms or a snapshot of 1 GiB behind
   --growth     cost per entry as the log and the group grow, and memory as time goes by
   --store      the store beside a bare replica; its reads and watches; 1,000,000 keys and leases
@@ -59,13 +65,18 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
   --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
   --spread     the work and memory of each of 3, 9, 27 and 81 hosts, counted in the simulator
-               Without any of these: the first four.
+               Without any of these: the first five.
+  --seconds N  how long one measurement of --redis takes (4; with --quick 0.5)
+  --keys N     how many keys expire together in --redis (1000000; with --quick 10000)
+  --alone      with --redis: only Quorate's side, with the processor time of a call
+  --against DIR with --redis: the same, in turns with the built checkout of Quorate in DIR
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --hosts: builds
                the others first, and takes turns with them
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
                with --thread: only these of ${threadParts.join(",")}
+               with --redis: only these of ${redisRows.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
   --json FILE  where the figures go for machines (bench/results/latest.json)
@@ -107,7 +118,9 @@ interface Choice {
   readonly http: boolean;
   readonly hosts: boolean;
   readonly spread: boolean;
-  /** The peers to measure, or the parts of `thread`. */
+  readonly redis: boolean;
+  readonly redisPlan: RedisPlan;
+  /** The peers to measure, the parts of `thread`, or the rows of `redis`. */
   readonly only: readonly string[];
   /** How long memory is observed. */
   readonly minutes: number;
@@ -136,6 +149,11 @@ async function main(): Promise<void> {
       http: { type: "boolean", default: false },
       hosts: { type: "boolean", default: false },
       spread: { type: "boolean", default: false },
+      redis: { type: "boolean", default: false },
+      seconds: { type: "string" },
+      keys: { type: "string" },
+      alone: { type: "boolean", default: false },
+      against: { type: "string" },
       minutes: { type: "string", default: "1" },
       peers: { type: "boolean", default: false },
       server: { type: "boolean", default: false },
@@ -170,14 +188,17 @@ async function main(): Promise<void> {
   console.log(`For machines: ${path}`);
 }
 
-/** A table for the figures that have floors, and one for those of the store's thread. */
+/** A table for the figures that have floors, and one for each group that has its own form. */
 function formatAlone(figures: readonly Figure[]): string {
-  const ofThread = figures.filter(({ group }) => group === "thread");
-  const others = figures.filter(({ group }) => group !== "thread");
-  return [
-    ...(others.length > 0 ? [formatFigures(others)] : []),
-    ...(ofThread.length > 0 ? [formatThread(ofThread)] : []),
-  ].join("\n\n");
+  const own = { thread: formatThread, redis: formatRedis, expiry: formatExpiry };
+  const tables = [
+    { format: formatFigures, rows: figures.filter(({ group }) => !(group in own)) },
+    ...Object.entries(own).map(([name, format]) => ({
+      format,
+      rows: figures.filter(({ group }) => group === name),
+    })),
+  ];
+  return tables.flatMap(({ format, rows }) => (rows.length > 0 ? [format(rows)] : [])).join("\n\n");
 }
 
 /** A table for each part, and one for the figures that also have a floor. */
@@ -190,7 +211,11 @@ function formatBeside(parts: readonly PeerFigures[]): string {
 }
 
 /** The values from the command line. */
-interface Values extends Omit<Choice, "minutes" | "only"> {
+interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan"> {
+  readonly seconds?: string;
+  readonly keys?: string;
+  readonly alone: boolean;
+  readonly against?: string;
   readonly only?: string;
   readonly peers: boolean;
   readonly etcd: boolean;
@@ -203,23 +228,22 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
   }
   const choice = choiceOf(values);
   if (values.peers) return measureBeside(choice);
-  return [{ figures: await measureAlone(choice), missing: [] }];
+  return [await measureAlone(choice)];
 }
 
-/** Decides what to measure: by default, the core, the whole product and the counts. */
+/** Decides what to measure: by default, the core, the whole product, the counts and Redis. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
   const isService = store || locks || jobs || forming || values.backup || thread || http;
-  const isAlone = counts || catchUp || growth || typed || skeleton || spread || isService;
+  const isAlone =
+    counts || catchUp || growth || typed || skeleton || spread || values.redis || isService;
   if (values.peers && isAlone) {
     throw new Error("--peers is about --core, --whole, --failover, --server and --hosts alone");
   }
   if (server && !values.peers) throw new Error("--server needs --peers");
   const only = onlyOf(values);
   const isAll = !(core || whole || failover || server || values.hosts || isAlone);
-  const minutes = Number(values.minutes);
-  if (!(minutes > 0)) throw new Error(`--minutes takes a number above 0, not ${values.minutes}`);
   return {
     ...values,
     core: isAll || core,
@@ -228,15 +252,44 @@ function choiceOf(values: Values): Choice {
     server: isAll || server,
     only,
     counts: isAll || counts,
-    minutes,
+    redis: isAll || values.redis,
+    redisPlan: redisPlanOf(values, isAll && !values.peers, only),
+    minutes: positive("minutes", values.minutes),
   };
 }
 
-/** The peers or the parts that `--only` names: by default, all. */
-function onlyOf({ only, peers, thread }: Values): readonly string[] {
-  const words = thread ? threadParts : peerWords;
+function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
+  const { redis, seconds, keys, alone, against } = values;
+  if (!redis && (alone || against !== undefined)) {
+    throw new Error("--alone and --against need --redis");
+  }
+  if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
+    throw new Error("--seconds and --keys need --redis");
+  }
+  const keyCount = positive("keys", keys ?? (values.quick ? "10000" : "1000000"));
+  if (!Number.isInteger(keyCount)) throw new Error(`--keys takes a whole number, not ${keyCount}`);
+  return {
+    only: redis ? only : redisRows,
+    seconds: positive("seconds", seconds ?? (values.quick ? "0.5" : "4")),
+    keyCount,
+    redis:
+      alone || against !== undefined ? undefined : (process.env["REDIS_BIN"] ?? "redis-server"),
+    against: against === undefined ? undefined : buildIn(against),
+  };
+}
+
+function positive(option: string, text: string): number {
+  const number = Number(text);
+  if (number > 0 && Number.isFinite(number)) return number;
+  throw new Error(`--${option} takes a number above 0, not ${text}`);
+}
+
+/** The peers, the parts or the rows that `--only` names: by default, all. */
+function onlyOf({ only, peers, thread, redis }: Values): readonly string[] {
+  const words =
+    thread || redis ? [...(thread ? threadParts : []), ...(redis ? redisRows : [])] : peerWords;
   if (only === undefined) return words;
-  if (!peers && !thread) throw new Error("--only needs --peers or --thread");
+  if (!peers && !thread && !redis) throw new Error("--only needs --peers, --thread or --redis");
   const chosen = only.split(",");
   const unknown = chosen.find((word) => !words.includes(word));
   if (unknown === undefined) return chosen;
@@ -244,11 +297,11 @@ function onlyOf({ only, peers, thread }: Values): readonly string[] {
 }
 
 /** Measures the five figures, each with its floor, and how they change as logs, groups and time grow. */
-async function measureAlone(choice: Choice): Promise<Figure[]> {
+async function measureAlone(choice: Choice): Promise<PeerFigures> {
   const { quick: isQuick, minutes } = choice;
   const effort = isQuick ? quick : full;
   const entryCount = isQuick ? 64_000 : 640_000;
-  const parts = await measureAll<readonly Figure[]>(choice.dir, [
+  const parts = await measureAll<readonly Figure[] | PeerFigures>(choice.dir, [
     [choice.core, async () => [...measureElections(isQuick ? 200 : 3000), ...measureMessages()]],
     [choice.core, async () => [...measureCoreThroughput(entryCount), ...measureCoreCatchUp()]],
     [choice.core, () => measureCoreRecorder(entryCount)],
@@ -256,6 +309,7 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
     [choice.whole, (dir) => measureWholeOverheads(dir, effort)],
     [choice.failover, (dir) => measureFailover(dir, effort.elections)],
     [choice.counts, (dir) => measureCounts(dir, isQuick)],
+    [choice.redis, (dir) => measureRedis(dir, choice.redisPlan)],
     [choice["catch-up"], (dir) => measureCatchUp(dir, isQuick ? quickCatchUp : fullCatchUp)],
     [choice.growth, (dir) => measureGrowth(dir, isQuick ? quickGrowth : fullGrowth, minutes)],
     [choice.store, (dir) => measureStore(dir, isQuick)],
@@ -271,7 +325,11 @@ async function measureAlone(choice: Choice): Promise<Figure[]> {
     [choice.spread, (dir) => measureSpread(dir, isQuick)],
   ]);
   const order = ["elections", "latency", "throughput", "catch-up", "messages", "counts", "growth"];
-  return parts.flat().sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group));
+  const figures = parts.flatMap((part) => ("figures" in part ? part.figures : part));
+  return {
+    figures: figures.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group)),
+    missing: parts.flatMap((part) => ("missing" in part ? part.missing : [])),
+  };
 }
 
 /** Measures the figures that other systems have, too: first for the core, and then for the whole product. */

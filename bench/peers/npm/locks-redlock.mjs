@@ -19,7 +19,8 @@ async function connected(use) {
 
 async function served(settings, use) {
   const place = ["--bind", "127.0.0.1", "--port", port, "--dir", dir, "--save", ""];
-  const server = spawn("redis-server", [...place, ...settings], { stdio: "ignore" });
+  const program = process.env.REDIS_BIN ?? "redis-server";
+  const server = spawn(program, [...place, ...settings], { stdio: "ignore" });
   await once(server, "spawn");
   const exit = once(server, "exit");
   try {

@@ -37,6 +37,14 @@ export class StoreProcess extends TaskProcess<Task> {
   }
 }
 
+/** What all instances of a fleet have in common. */
+export interface FleetOptions {
+  /** That option of every store. */
+  readonly thread?: boolean | undefined;
+  /** The URL of another build of the package, which they use instead of this one. */
+  readonly library?: string | undefined;
+}
+
 /** The instances of one group, each with an empty folder. They find one another through a file. */
 export class Fleet {
   /** The longest write that any of them has told of since this was last set, in milliseconds. */
@@ -47,7 +55,7 @@ export class Fleet {
   readonly #secret = randomBytes(32).toString("base64url");
   readonly #processes: ProcessGroup;
   readonly #dir: string;
-  readonly #thread: boolean | undefined;
+  readonly #options: FleetOptions;
 
   /**
    * Calls `work` with a fleet below `parent`, and kills what is left of it afterwards. `thread` is that
@@ -58,11 +66,12 @@ export class Fleet {
     work: (fleet: Fleet) => Promise<T>,
     thread?: boolean,
   ): Promise<T> {
-    return ProcessGroup.with((processes) => work(new Fleet(processes, parent, thread)));
+    return ProcessGroup.with((processes) => work(new Fleet(processes, parent, { thread })));
   }
 
-  private constructor(processes: ProcessGroup, parent: string, thread: boolean | undefined) {
-    this.#thread = thread;
+  /** A fleet below `parent` that ends with `processes`. */
+  constructor(processes: ProcessGroup, parent: string, options: FleetOptions) {
+    this.#options = options;
     this.#processes = processes;
     this.#dir = processes.directory(parent);
   }
@@ -84,12 +93,13 @@ export class Fleet {
         this.#processes,
         {
           dataDir,
+          library: this.#options.library,
           group: {
             listen,
             secret: this.#secret,
             listPath,
             isHost,
-            thread: this.#thread,
+            thread: this.#options.thread,
             backups: this.backups,
           },
         },

@@ -2,8 +2,10 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeHeapSnapshot } from "node:v8";
-import { type MemberStore, openStore } from "@quorate/app";
+import type * as Library from "@quorate/app";
+import type { MemberStore } from "@quorate/app";
 import { assert } from "@quorate/core";
+import { type ComparedTask, comparedTasks } from "../redis/store-tasks.ts";
 import type { Answer } from "../task-process.ts";
 import { type ThreadTask, threadTasks } from "../thread/tasks.ts";
 import { dataBytesIn } from "./heap.ts";
@@ -11,6 +13,8 @@ import { dataBytesIn } from "./heap.ts";
 /** The first message to a process. Without `group`, it opens a store of one. */
 export interface Launch {
   readonly dataDir: string;
+  /** The URL of another build of the package, which it uses instead of this one. */
+  readonly library?: string | undefined;
   readonly group?: {
     readonly listen: string;
     readonly secret: string;
@@ -29,13 +33,17 @@ export interface Launch {
 }
 
 /** What a process can be asked to do. */
-export type Task = keyof typeof tasks | ThreadTask;
+export type Task = keyof typeof tasks | ThreadTask | ComparedTask;
 
 /** What it says: an answer, or at any time how long a write took, in milliseconds. */
 export type Said = Answer | { readonly writeMs: number };
 
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
-const { dataDir, group } = await new Promise<Launch>((resolve) => process.once("message", resolve));
+const { dataDir, library, group } = await new Promise<Launch>((resolve) =>
+  process.once("message", resolve),
+);
+// oxlint-disable-next-line typescript/no-unsafe-assignment -- another build has the same interface
+const { openStore }: typeof Library = await import(library ?? "@quorate/app");
 const say = (said: Said): void => void process.send?.(said);
 const shortPast = {
   snapshotEveryCount: 200,
@@ -143,7 +151,7 @@ const tasks = {
   },
 };
 
-const allTasks = { ...tasks, ...threadTasks(store) };
+const allTasks = { ...tasks, ...threadTasks(store), ...comparedTasks(store) };
 process.on("message", ([name, ...given]: [Task, ...number[]]) => {
   void allTasks[name](...given).then((answer) => say({ answer }));
 });

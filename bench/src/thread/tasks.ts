@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { MemberStore } from "@quorate/app";
 import { at } from "@quorate/core";
-import { blockRepeatedly, callAtRate, callInLoops } from "../calling.ts";
+import { callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
 import type { Task } from "../store/tasks.ts";
 import { type Call, calls } from "./calls.ts";
 
 /** The names of the tasks that `threadTasks` returns. */
-export type ThreadTask = "role" | "call" | "pace" | "block" | "job" | "resident" | "busy" | "exit";
+export type ThreadTask = "role" | "call" | "pace" | "job" | "resident" | "busy" | "exit";
 
 /** The tasks of an instance whose thread is compared with the caller's. Times are in milliseconds. */
 export function threadTasks(store: MemberStore): Record<ThreadTask, Task> {
@@ -24,7 +24,6 @@ export function threadTasks(store: MemberStore): Record<ThreadTask, Task> {
         perSecond,
         isOver: (passedMs) => passedMs >= ms,
       }),
-    block: (ms = 0) => blockRepeatedly(ms).then(() => []),
     job: (slotMs = 0, ms = 0) => runJob(store, new Date(slotMs), ms),
     resident: async () => [process.memoryUsage.rss()],
     /** The processor time so far of this thread and of the whole process, and the time. */

@@ -1,0 +1,101 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { at } from "@quorate/core";
+import { ProcessGroup } from "@quorate/scripts/processes";
+import type { Figure } from "../figure.ts";
+import { type MissingPeer, type PeerFigures, reasonOf } from "../peers/peer-figures.ts";
+import { inSteps, log } from "../progress.ts";
+import { measureExpiry } from "./expiry.ts";
+import { type Measure, measureRate, type Row, rows, type Turn } from "./rows.ts";
+import {
+  type Build,
+  type Deployment,
+  quorateSystem,
+  redisSystems,
+  redisVersionOf,
+  type System,
+} from "./systems.ts";
+import { figureOfRow, type Turns } from "./table.ts";
+
+/** What to compare with what, and for how long. */
+export interface RedisPlan {
+  /** The words of the rows. */
+  readonly only: readonly string[];
+  /** The duration of one measurement. */
+  readonly seconds: number;
+  /** The number of keys that expire together. */
+  readonly keyCount: number;
+  /** The program of the Redis server. Without it, only Quorate is measured. */
+  readonly redis: string | undefined;
+  /** Another build of Quorate, which takes turns with this one. */
+  readonly against: Build | undefined;
+}
+
+/** The words of the rows that can be measured alone. */
+export const redisRows: readonly string[] = [...Object.keys(rows), "expiry"];
+
+const roundCount = 3;
+/** Gives the disk time to finish the work of one system before the next one starts. */
+const pauseMs = 200;
+
+/** What an application pays for Quorate inside it, beside the same calls to a Redis next to it. */
+export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFigures> {
+  const ms = 1000 * plan.seconds;
+  const builds = [{ name: "Quorate" }, ...(plan.against === undefined ? [] : [plan.against])];
+  const systems = builds.map(quorateSystem);
+  const missing: MissingPeer[] = [];
+  let chosen = Object.entries(rows).flatMap(([word, row]) =>
+    plan.only.includes(word) ? [row] : [],
+  );
+  if (plan.redis !== undefined && chosen.length > 0) {
+    try {
+      log(`beside Redis ${await redisVersionOf(plan.redis)}`);
+      systems.push(...redisSystems(plan.redis));
+    } catch (error) {
+      missing.push({ name: "Redis", reason: reasonOf(error) });
+      log(`The comparison with Redis is left out: ${reasonOf(error)}`);
+      chosen = [];
+    }
+  }
+  const expiring = plan.only.includes("expiry") ? builds : [];
+  const steps = [
+    ...chosen.map((row) => async () => [await measureRow(dir, row, systems, ms)]),
+    ...expiring.map((build) => () => measureExpiry(dir, build, plan.keyCount, ms)),
+  ];
+  const figures: Figure[] = [];
+  for (const step of inSteps(steps)) figures.push(...(await step()));
+  return { figures, missing };
+}
+
+/** Each row has new processes, so that no key of an earlier row expires during it. */
+function measureRow(
+  dir: string,
+  row: Row,
+  systems: readonly System[],
+  ms: number,
+): Promise<Figure> {
+  return ProcessGroup.with(async (processes) => {
+    const field: (Turns & { readonly deployment: Deployment })[] = [];
+    const takeTurn = async (deployment: Deployment, measure: Measure): Promise<Turn> => {
+      const turn = await measure(deployment, row.call, ms);
+      await Promise.all(deployment.instances.map((each) => each.ask("settle")));
+      await delay(pauseMs);
+      return turn;
+    };
+    for (const system of systems) {
+      const deployment = await system.start(processes, dir);
+      await at(deployment.instances, 0).ask("prepare");
+      // Only many clients make enough calls for V8 to compile their path, and a light load has its own.
+      const warmUps = [await takeTurn(deployment, measureRate)];
+      if (row.measure !== measureRate) warmUps.push(await takeTurn(deployment, row.measure));
+      field.push({ name: system.name, samples: [], warmUps, deployment });
+    }
+    for (let round = 0; round < roundCount; round++) {
+      // Another system goes first in each round.
+      for (const place of field.keys()) {
+        const { samples, deployment } = at(field, (round + place) % field.length);
+        samples.push(await takeTurn(deployment, row.measure));
+      }
+    }
+    return figureOfRow(row, field);
+  });
+}

@@ -1,0 +1,112 @@
+import { at } from "@quorate/core";
+import {
+  type Figure,
+  formatTable,
+  peerRatioOf,
+  type PeerValue,
+  rangeOf,
+  short,
+} from "../figure.ts";
+import { Samples } from "../samples.ts";
+import { type Row, sum, type Turn } from "./rows.ts";
+import { replicatedName } from "./systems.ts";
+
+/** The turns of one system in one row. */
+export interface Turns {
+  readonly name: string;
+  readonly samples: Turn[];
+  /** Of these, only the failed calls count. */
+  readonly warmUps: readonly Turn[];
+}
+
+/** The figure of `row`. The first of `systems` is Quorate, and the others become its peers. */
+export function figureOfRow({ name, unit, ratioMin }: Row, systems: readonly Turns[]): Figure {
+  const values = systems.map(({ name: system, samples, warmUps }): PeerValue => {
+    const { median, min, max } = new Samples(samples.map(({ value }) => value));
+    return {
+      name: system,
+      value: median,
+      spread: [min, max],
+      processorUs: new Samples(samples.map(({ processorUs }) => processorUs)).median,
+      failedCount: sum([...warmUps, ...samples].map(({ failedCount }) => failedCount)),
+      ...(system === replicatedName && ratioMin !== undefined && { ratioMin }),
+    };
+  });
+  const better = unit === "/s" ? "more" : "less";
+  return { ...at(values, 0), group: "redis", name, unit, better, peers: values.slice(1) };
+}
+
+/**
+ * The rows as a table in Markdown, with a line below it for each system that has failed calls in a row.
+ * Beside Redis it has the targets. Otherwise it is for tuning, and has the processor time of a call.
+ */
+export function formatRedis(figures: readonly Figure[]): string {
+  const peers = (at(figures, 0).peers ?? []).map(({ name }) => name);
+  const hasTargets = peers.includes(replicatedName);
+  const last = hasTargets
+    ? [`target, to ${replicatedName}`, "met"]
+    : ["Quorate", ...peers].map((name) => `processor µs a call, ${name}`);
+  const head = [
+    "above 1, Quorate is ahead",
+    "Quorate",
+    ...peers,
+    ...peers.map((name) => `to ${name}`),
+    ...last,
+  ];
+  const rows = figures.map((figure) => {
+    const others = figure.peers ?? [];
+    const all = [figure, ...others];
+    return [
+      `${figure.name}, ${figure.unit === "/s" ? "a second" : figure.unit}`,
+      ...all.map(({ value, spread }) =>
+        Number.isNaN(value) ? "–" : `${short(value)} (${rangeOf(spread)})`,
+      ),
+      ...others.map((peer) => ratioCell(peerRatioOf(figure, peer))),
+      ...(hasTargets
+        ? verdictOf(figure)
+        : all.map(({ processorUs = Number.NaN }) => short(processorUs))),
+    ];
+  });
+  return withFailures(formatTable(head, rows), figures);
+}
+
+/** The figures of keys that expire together, as a table in Markdown. */
+export function formatExpiry(figures: readonly Figure[]): string {
+  const rows = figures.map(({ name, value, unit, target, failedCount }) => [
+    name,
+    `${short(value)} ${unit}`,
+    ...(target === undefined
+      ? ["", ""]
+      : [`≤ ${target.limit} ${unit}`, metCell(value <= target.limit, [failedCount])]),
+  ]);
+  return withFailures(formatTable(["Quorate alone", "one run", "target", "met"], rows), figures);
+}
+
+function ratioCell(ratio: number): string {
+  return Number.isFinite(ratio) ? ratio.toFixed(2) : "–";
+}
+
+/** The cells that name the target, and say whether it is met. */
+function verdictOf(figure: Figure): string[] {
+  const peer = figure.peers?.find(({ name }) => name === replicatedName);
+  if (peer?.ratioMin === undefined) return ["", ""];
+  const ratio = peerRatioOf(figure, peer);
+  const met = metCell(ratio >= peer.ratioMin, [figure.failedCount, peer.failedCount]);
+  // Only Linux tells the processor time of another process.
+  return [`≥ ${peer.ratioMin}`, Number.isNaN(ratio) ? "–" : met];
+}
+
+/** A figure with failed calls on either side proves nothing. */
+function metCell(isMet: boolean, failedCounts: readonly (number | undefined)[]): string {
+  if (failedCounts.some((count = 0) => count > 0)) return "calls failed";
+  return isMet ? "yes" : "no";
+}
+
+function withFailures(table: string, figures: readonly Figure[]): string {
+  const lines = figures.flatMap((figure) =>
+    [{ ...figure, name: "Quorate" }, ...(figure.peers ?? [])].flatMap(({ name, failedCount = 0 }) =>
+      failedCount === 0 ? [] : [`- Failed calls of ${name} in "${figure.name}": ${failedCount}.`],
+    ),
+  );
+  return lines.length === 0 ? table : `${table}\n\n${lines.join("\n")}`;
+}
