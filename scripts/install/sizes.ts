@@ -9,6 +9,7 @@ export interface SizeLimit {
 export const sizeLimits: readonly SizeLimit[] = [
   { specifier: "quorate", name: "findingKey", bytesMax: 431 },
   { specifier: "quorate", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate", name: "nestLimitStore", bytesMax: 25_000 },
   { specifier: "quorate/core", name: "isMember", bytesMax: 431 },
   { specifier: "quorate/core", name: "RaftNode", bytesMax: 80_000 },
   { specifier: "quorate/client", name: "ApiError", bytesMax: 6000 },

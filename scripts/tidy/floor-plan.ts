@@ -130,7 +130,7 @@ export const floorPlan: FloorPlan = {
     "mount/",
     "metrics/",
   ],
-  app: ["start/", "scripts/", "thread/", "./", "test-group/"],
+  app: ["start/", "scripts/", "thread/", "./", "limiters/", "test-group/"],
   cli: [
     "shell/",
     "logging/",

@@ -19,6 +19,11 @@ export { defaultStore, type DefaultStoreOptions } from "./default-store.ts";
 export { openStore } from "./open-store.ts";
 export { connectStore } from "@quorate/client";
 
+// Stores for express-rate-limit, @fastify/rate-limit and @nestjs/throttler.
+export { expressLimitStore } from "./limiters/express.ts";
+export { fastifyLimitStore } from "./limiters/fastify.ts";
+export { nestLimitStore } from "./limiters/nest.ts";
+
 // Values that JSON cannot hold: `store.as(structured)`.
 export { structured } from "@quorate/node";
 

@@ -1,0 +1,138 @@
+import { asError } from "@quorate/core";
+import { countMax, type LimitSource, segmentOf, type Window, Windows } from "./windows.ts";
+
+/** A call of `@fastify/rate-limit` to its store. */
+type FastifyLimitCall = (
+  key: string,
+  callback: (error: Error | null, result?: { current: number; ttl: number }) => void,
+  timeWindow: number,
+  max: number,
+) => void;
+
+/** An instance of the class that `@fastify/rate-limit` takes as its option `store`. */
+interface FastifyLimitStore {
+  readonly incr: FastifyLimitCall;
+  readonly read: FastifyLimitCall;
+  readonly decr: FastifyLimitCall;
+  child(options: object): FastifyLimitStore;
+}
+
+/** The options of the plugin or of a route that concern the store. */
+interface Settings {
+  readonly max?: unknown;
+  readonly timeWindow?: unknown;
+  readonly ban?: number;
+  readonly continueExceeding?: boolean;
+  readonly exponentialBackoff?: boolean;
+  /** This is empty for a limiter that `createRateLimit` or `rateLimit` has made. */
+  readonly routeInfo?: { readonly method?: string | string[]; readonly url?: string };
+}
+
+/**
+ * Creates a store for `@fastify/rate-limit`, with which all instances share their counts. Give each
+ * registration of the plugin a `prefix` that no other keys have. Routes with limits of their own
+ * count apart. Throws `invalid_argument` if an argument is wrong.
+ *
+ * While the group is out of reach, requests fail at once, or pass if the limiter has `skipOnError`.
+ *
+ * @example
+ * ```ts
+ * import rateLimit from "@fastify/rate-limit";
+ * import { fastify } from "fastify";
+ * import { defaultStore, fastifyLimitStore } from "quorate";
+ *
+ * const app = fastify();
+ * await app.register(rateLimit, { max: 100, store: fastifyLimitStore(defaultStore, "hits/") });
+ * await app.listen({ port: 3000 });
+ * ```
+ */
+export function fastifyLimitStore(
+  store: LimitSource,
+  prefix: string,
+): new (options: object) => FastifyLimitStore {
+  const windows = new Windows(store, prefix);
+  return class extends Limiter {
+    constructor(options: object) {
+      super(windows, options, "", new Map());
+      windows.prepare();
+    }
+  };
+}
+
+/** The counts of the plugin as a whole, or of one route. */
+class Limiter implements FastifyLimitStore {
+  readonly #windows: Windows;
+  readonly #settings: Settings;
+  readonly #folder: string;
+  /** How many limiters of this registration have each name. */
+  readonly #nameCounts: Map<string, number>;
+  /** Refusals must be written if they may be refunded, or if a later request may have a higher limit. */
+  #countsAll: boolean;
+
+  constructor(windows: Windows, settings: Settings, folder: string, names: Map<string, number>) {
+    this.#windows = windows;
+    this.#settings = settings;
+    this.#folder = folder;
+    this.#nameCounts = names;
+    const { max, routeInfo } = settings;
+    const isCalledByHand = routeInfo !== undefined && routeInfo.url === undefined;
+    this.#countsAll = typeof max === "function" || isCalledByHand;
+  }
+
+  readonly incr: FastifyLimitCall = (key, callback, windowMs, max) => {
+    answer(callback, this.#hit(this.#pathOf(key), windowMs, max));
+  };
+
+  readonly read: FastifyLimitCall = (key, callback) => {
+    answer(callback, this.#windows.read(this.#pathOf(key)));
+  };
+
+  readonly decr: FastifyLimitCall = (key, callback, windowMs) => {
+    this.#countsAll = true;
+    const path = this.#pathOf(key);
+    const refunded = this.#windows.refund(path, windowMs).then(() => this.#windows.read(path));
+    answer(callback, refunded);
+  };
+
+  /**
+   * A limiter must have the same name in all instances. That is its route, or else its limits. Those
+   * that are alike even so, such as routes that differ in their constraints, are numbered in order.
+   */
+  child(settings: Settings): FastifyLimitStore {
+    const { routeInfo: { method, url } = {}, max, timeWindow } = settings;
+    const limits = [max, timeWindow].map((value) => (typeof value === "number" ? value : "any"));
+    const name = url === undefined ? limits.join(" in ") : `${String(method)} ${url}`;
+    const number = (this.#nameCounts.get(name) ?? 0) + 1;
+    this.#nameCounts.set(name, number);
+    const folder = `${segmentOf(number === 1 ? name : `${number} ${name}`)}/`;
+    return new Limiter(this.#windows, settings, folder, this.#nameCounts);
+  }
+
+  async #hit(path: string, windowMs: number, max: number): Promise<Window> {
+    const { ban = -1, continueExceeding, exponentialBackoff } = this.#settings;
+    const punishes = continueExceeding || exponentialBackoff;
+    const countedMax = this.#countsAll || punishes ? countMax : max + Math.max(0, ban);
+    const window = await this.#windows.hit(path, windowMs, countedMax);
+    const { count } = window;
+    if (!punishes || count <= max || count === 1) return window;
+    const restart = await this.#windows.restart(path, windowMs, { by: 0, min: 1, max: countMax });
+    if (restart?.succeeded !== true) return window;
+    // As in the plugin's own store, a backoff lengthens the wait that is announced, and not the window.
+    const leftMs = continueExceeding ? windowMs : windowMs * 2 ** (count - max - 1);
+    return { count, leftMs: Math.min(leftMs, Number.MAX_SAFE_INTEGER) };
+  }
+
+  #pathOf(key: string): string {
+    return this.#folder + segmentOf(key);
+  }
+}
+
+function answer(
+  callback: Parameters<FastifyLimitCall>[1],
+  call: Promise<Window | undefined>,
+): void {
+  call.then(
+    (window) => callback(null, { current: window?.count ?? 0, ttl: window?.leftMs ?? 0 }),
+    (error: unknown) => callback(asError(error)),
+  );
+}

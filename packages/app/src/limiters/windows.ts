@@ -1,0 +1,215 @@
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { invalid, type Store } from "@quorate/coordinate";
+import { hasCode, shown } from "@quorate/core";
+import { UnfakedClock } from "@quorate/node";
+import {
+  counterIn,
+  type Increment,
+  type Incremented,
+  type LeaseId,
+  noLease,
+  ttlMsMax,
+} from "@quorate/store";
+import type { MemberStore } from "../open-store.ts";
+import { Breaker, type Target } from "./breaker.ts";
+
+/** A store, the promise of one, or a function that gives either, such as `defaultStore`. */
+export type LimitSource = Store | PromiseLike<Store> | (() => Store | PromiseLike<Store>);
+
+/** The state of one visitor's window. */
+export interface Window {
+  readonly count: number;
+  /** How long the window still lasts, in milliseconds. */
+  readonly leftMs: number;
+}
+
+/** A count that no window reaches. A few times as much is still a safe integer. */
+export const countMax = 1e15;
+
+/** With these limits, a prefix and two segments fit into a key. */
+const prefixBytesMax = 512;
+const segmentLengthMax = 200;
+
+/** Limiters with one source share a breaker, so that a request does not wait for each in turn. */
+const breakers = new WeakMap<LimitSource, Breaker>();
+
+/**
+ * Returns `name`, which a visitor may have chosen, as a short part of a key that has no slash.
+ * Different names give different segments. A name that is long, or not printable ASCII, is hashed.
+ */
+export function segmentOf(name: unknown): string {
+  const text = String(name);
+  const escaped = text.replaceAll(/[%/#]/g, (character) => encodeURIComponent(character));
+  if (escaped.length <= segmentLengthMax && /^[ -~]*$/.test(escaped)) return escaped;
+  // Unlike UTF-8, UTF-16 keeps the halves of surrogate pairs apart.
+  return `#${createHash("sha256").update(text, "utf16le").digest("base64url")}`;
+}
+
+/**
+ * The windows of one limiter: what the adapters have in common. A `path` is what follows the prefix
+ * in a key, and is made of at most two segments. All calls go through a breaker.
+ */
+export class Windows {
+  readonly #source: LimitSource;
+  readonly #prefix: string;
+  readonly #breaker: Breaker;
+  /** The refunds and resets that are under way, by path. These promises never reject. */
+  readonly #corrections = new Map<string, Promise<unknown>>();
+  #opening: Promise<Store> | undefined;
+  #store: (Store & Partial<Pick<MemberStore, "replica">>) | undefined;
+
+  readonly #target: Target = {
+    probe: async () => {
+      const { raw } = await this.#open();
+      return raw.increment({ key: this.#bytesOf(""), by: 0, max: Number.MIN_SAFE_INTEGER });
+    },
+    leaderlessMs: () => this.#store?.replica?.status().strain.leaderlessMs ?? 0,
+  };
+
+  /** Throws `invalid_argument`. */
+  constructor(source: LimitSource, prefix: string) {
+    const isSource =
+      typeof source === "function" ||
+      (typeof source === "object" && source !== null && ("then" in source || "get" in source));
+    if (!isSource) {
+      throw invalid(`a limiter takes a store, or a function that gives one: got ${shown(source)}`);
+    }
+    if (typeof prefix !== "string" || prefix === "" || Buffer.byteLength(prefix) > prefixBytesMax) {
+      throw invalid(
+        `a limiter needs a prefix of 1 to ${prefixBytesMax} bytes, such as "hits/": got ${shown(prefix)}`,
+      );
+    }
+    this.#source = source;
+    this.#prefix = prefix;
+    this.#breaker = breakers.get(source) ?? new Breaker(new UnfakedClock());
+    breakers.set(source, this.#breaker);
+    if (typeof source !== "function") this.prepare();
+  }
+
+  /** Begins to open the store, so that the first request finds it open. A failure is left to that request. */
+  prepare(): void {
+    this.#open().catch(() => {});
+  }
+
+  /**
+   * Counts a hit, and returns the count that includes it. Only the first `countedMax` hits of a window
+   * are written, and at least one, so each later hit has the count that follows the last of those.
+   */
+  async hit(path: string, windowMs: number, countedMax: number): Promise<Window> {
+    if (windowMs <= 0) return { count: 1, leftMs: 0 };
+    const limit = countedMax < countMax ? Math.max(1, Math.floor(countedMax)) : countMax;
+    const options = { limit, windowMs: ttlOf(windowMs) };
+    const { count, resetMs } = await this.#call(path, (store) =>
+      store.rateLimit(this.#prefix + path, options),
+    );
+    return { count: Math.max(1, count), leftMs: resetMs };
+  }
+
+  /** Reads a window. Resolves with undefined if there is none. */
+  read(path: string): Promise<Window | undefined> {
+    return this.#call(path, async (store) => {
+      const [entry] = (await store.raw.range({ key: this.#bytesOf(path) })).entries;
+      return entry && windowOf(store, { value: counterIn(entry.value), lease: entry.lease });
+    });
+  }
+
+  /** Takes one hit back, if the window has any. */
+  async refund(path: string, windowMs: number): Promise<void> {
+    const key = this.#bytesOf(path);
+    await this.#correct(path, async ({ raw }) => {
+      if (await unlessTooOld(raw.increment({ key, by: -1, min: 0 }))) return;
+      const [entry] = (await raw.range({ key })).entries;
+      if (entry === undefined || (counterIn(entry.value) ?? 0) <= 0) return;
+      // Another refund, or the end of the window, may come between that read and this write.
+      const step = { key, max: countMax, ttlMs: ttlOf(windowMs) };
+      const { value = 0 } = (await raw.increment({ by: -1, ...step })).result;
+      if (value < 0) await raw.increment({ by: 1, ...step });
+    });
+  }
+
+  /**
+   * Adds `by` to a count and makes its window last `ttlMs` from now, if the sum is between `min` and
+   * `max`. Resolves with undefined if the group is too old for that.
+   */
+  restart(
+    path: string,
+    ttlMs: number,
+    change: Required<Pick<Increment, "by" | "min" | "max">>,
+  ): Promise<Incremented | undefined> {
+    const step = { key: this.#bytesOf(path), ttlMs: ttlOf(ttlMs), restarts: true, ...change };
+    return this.#call(path, async ({ raw }) => (await unlessTooOld(raw.increment(step)))?.result);
+  }
+
+  /** Ends a window. */
+  async reset(path: string): Promise<void> {
+    await this.#correct(path, (store) => store.as("bytes").delete(this.#prefix + path));
+  }
+
+  /** Deletes all keys that have the prefix. */
+  async resetAll(): Promise<void> {
+    await this.#call("", (store) => store.as("bytes").delete({ prefix: this.#prefix }));
+  }
+
+  /** Nobody waits for a refund, and the visitor's next request must not overtake it. */
+  #correct(path: string, work: (store: Store) => Promise<unknown>): Promise<unknown> {
+    const call = this.#breaker.call(this.#target, async () => work(await this.#open()));
+    const all = Promise.allSettled([this.#corrections.get(path), call]).then(() => {
+      if (this.#corrections.get(path) === all) this.#corrections.delete(path);
+    });
+    this.#corrections.set(path, all);
+    return call;
+  }
+
+  #call<T>(path: string, work: (store: Store) => Promise<T>): Promise<T> {
+    const correction = this.#corrections.get(path);
+    return this.#breaker.call(this.#target, async () => {
+      if (correction !== undefined) await correction;
+      return work(this.#store ?? (await this.#open()));
+    });
+  }
+
+  /** A function is called again only if it has failed. */
+  #open(): Promise<Store> {
+    const source = this.#source;
+    this.#opening ??= Promise.resolve()
+      .then(() => (typeof source === "function" ? source() : source))
+      .then(
+        (store) => (this.#store = store),
+        (error: unknown) => {
+          this.#opening = undefined;
+          throw error;
+        },
+      );
+    return this.#opening;
+  }
+
+  #bytesOf(path: string): string {
+    return Buffer.from(this.#prefix + path).toString("latin1");
+  }
+}
+
+/** The libraries take fractions and `Infinity` for times, and the store does not. */
+function ttlOf(ms: number): number {
+  return Math.min(Math.max(1, Math.ceil(ms)), ttlMsMax);
+}
+
+async function windowOf(
+  { raw }: Store,
+  { value = 0, lease }: { readonly value: number | undefined; readonly lease: LeaseId },
+): Promise<Window | undefined> {
+  const state = lease === noLease ? undefined : await raw.lease(lease);
+  return state && { count: Math.max(0, value), leftMs: Math.ceil(state.leftMs) };
+}
+
+/**
+ * Resolves with undefined if an increment is refused for its `min` or `restarts`: by a group that is
+ * still in format 3, or by a server of 0.3.0, which does not know those fields.
+ */
+function unlessTooOld<T>(increment: Promise<T>): Promise<T | undefined> {
+  return increment.catch((error: unknown) => {
+    const isTooOld = hasCode(error, "unsupported_version") || hasCode(error, "invalid_argument");
+    if (isTooOld) return undefined;
+    throw error;
+  });
+}
