@@ -1,6 +1,6 @@
 // express-rate-limit with one count for all instances.
 import type { Options } from "express-rate-limit";
-import type { Store } from "quorate";
+import { expressLimitStore, type Store } from "quorate";
 
 /** The options of a limiter: `app.use(rateLimit(sharedLimit(store, "hits/", 100, 60_000)))`. */
 export function sharedLimit(
@@ -9,14 +9,5 @@ export function sharedLimit(
   limit: number,
   windowMs: number,
 ): Partial<Options> {
-  const hits: Options["store"] = {
-    prefix,
-    async increment(key) {
-      const { count, resetMs } = await store.rateLimit(prefix + key, { limit, windowMs });
-      return { totalHits: Math.max(1, count), resetTime: new Date(Date.now() + resetMs) };
-    },
-    decrement: async (key) => void (await store.increment(prefix + key, -1, { ttlMs: windowMs })),
-    resetKey: async (key) => void (await store.delete(prefix + key)),
-  };
-  return { limit, windowMs, store: hits };
+  return { limit, windowMs, store: expressLimitStore(store, prefix) };
 }

@@ -6,8 +6,10 @@ import { rateLimit } from "express-rate-limit";
 import { fastify } from "fastify";
 import { openStore, type Store } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
-import { sharedLimit } from "../../../examples/services/express-limit.ts";
-import { sharedHits } from "../../../examples/services/fastify-limit.ts";
+import { sharedLimit } from "../../../../examples/services/express-limit.ts";
+import { sharedHits } from "../../../../examples/services/fastify-limit.ts";
+import { expressApp } from "./apps.ts";
+import { visit } from "./beside.ts";
 
 const hour = 3_600_000;
 
@@ -46,4 +48,17 @@ test.each([expressUrl, fastifyUrl])("two servers share their limits: %o", async 
   }
   expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 429, 200, 429]);
   expect(Math.ceil(Number(answers.at(-1)?.headers.get("retry-after")) / 1801)).toBe(2);
+});
+
+test.for([
+  [{ limit: 3 }, [200, 200, 200, 429, 429]],
+  [{ limit: 0 }, [429, 429, 429, 429, 429]],
+  [{ skipFailedRequests: true }, [200, 429, 429, 429, 429]],
+] as const)("the options of sharedLimit can be overridden with %j", async ([more, expected]) => {
+  const store = await openStore({ inMemory: true });
+  onTestFinished(() => store.close());
+  const url = await expressApp({ ...sharedLimit(store, "hits/", 1, hour), ...more });
+  const statuses = [];
+  for (const _ of expected) statuses.push((await visit(url)).status);
+  expect(statuses).toEqual(expected);
 });
