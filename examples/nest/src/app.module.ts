@@ -1,10 +1,21 @@
 import { Module, type OnApplicationShutdown } from "@nestjs/common";
-import { defaultStore } from "quorate";
+import { ThrottlerModule } from "@nestjs/throttler";
+import { defaultStore, nestLimitStore } from "quorate";
 import { HelloController } from "./hello.controller";
 import { InvoicesService } from "./invoices.service";
 import { Mailer } from "./mailer";
 
-@Module({ controllers: [HelloController], providers: [InvoicesService, Mailer] })
+@Module({
+  imports: [
+    // Five times a minute for each address, in all instances together.
+    ThrottlerModule.forRoot({
+      throttlers: [{ limit: 5, ttl: 60_000 }],
+      storage: nestLimitStore(defaultStore, "rate/"),
+    }),
+  ],
+  controllers: [HelloController],
+  providers: [InvoicesService, Mailer],
+})
 export class AppModule implements OnApplicationShutdown {
   async onApplicationShutdown(): Promise<void> {
     await (await defaultStore()).close();
