@@ -70,23 +70,29 @@ function newFlow<Value>(): Flow<Value> {
   };
 }
 
-/** After a pause of the process, code may ask the signal before the timer that aborts it has had its turn. */
+/** The hidden property of a signal that has its `refresh`. */
+const refreshKey = Symbol("refresh");
+
+/**
+ * After a pause of the process, code may ask a signal before the timer that aborts it has had its turn. All
+ * signals share this getter, since V8 keeps each, with all that it encloses, until a full collection.
+ */
+const refreshing: PropertyDescriptor = {
+  get(this: AbortSignal & { readonly [refreshKey]: () => void }): boolean {
+    this[refreshKey]();
+    return Reflect.get(AbortSignal.prototype, "aborted", this);
+  },
+};
+
 function newAbortController(refresh?: () => void): AbortController {
   const controller = new AbortController();
   if (refresh === undefined) return controller;
   const { signal } = controller;
-  Object.defineProperties(signal, {
-    aborted: {
-      get(): boolean {
-        refresh();
-        return Reflect.get(AbortSignal.prototype, "aborted", signal);
-      },
-    },
-    throwIfAborted: {
-      value(): void {
-        if (signal.aborted) throw signal.reason;
-      },
-    },
-  });
+  const throwIfAborted = (): void => {
+    if (signal.aborted) throw signal.reason;
+  };
+  Object.defineProperty(signal, refreshKey, { value: refresh });
+  Object.defineProperty(signal, "aborted", refreshing);
+  Object.defineProperty(signal, "throwIfAborted", { value: throwIfAborted });
   return controller;
 }
