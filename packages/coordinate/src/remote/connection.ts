@@ -6,6 +6,7 @@ import type { Aborter, ExitStage, StorePlatform } from "../front/platform.ts";
 import type { Link, Remote } from "../link/link.ts";
 import { silentSeconds } from "../link/watchdog.ts";
 import { RemoteFacts } from "./facts.ts";
+import { RemoteHolds } from "./holds.ts";
 import { RemoteMember } from "./member.ts";
 import type { ApplicationProtocol, LifeProtocol, Outline } from "./protocol.ts";
 import { RemoteReplica } from "./replica.ts";
@@ -30,6 +31,7 @@ export class MemberConnection<Request> {
   readonly #remote: Remote<LifeProtocol<Request>>;
   readonly #ports: ConnectionPorts;
   readonly #activities: Activities;
+  readonly #holds: RemoteHolds;
   readonly #stopping: Aborter;
   readonly #events: Events;
   readonly #life = new InstanceLife();
@@ -40,7 +42,6 @@ export class MemberConnection<Request> {
   #open: { readonly facts: RemoteFacts; readonly member: RemoteMember } | undefined;
   #letProcessEnd: (() => void) | undefined;
   #lastHandle = 0;
-  #workingCount = 0;
   /** When the member last answered an exiting process. */
   #heardAt: number | undefined;
   #ending: Promise<void> | undefined;
@@ -51,6 +52,7 @@ export class MemberConnection<Request> {
     this.#remote = link.remote();
     this.#ports = ports;
     this.#activities = new Activities(ports.clock);
+    this.#holds = new RemoteHolds(link, ports.clock);
     this.#stopping = ports.newAbortController();
     this.#events = new Events(ports.clock, () => false);
     link.watch((error) => silences.note("silence") && ports.warn(error));
@@ -195,18 +197,11 @@ export class MemberConnection<Request> {
 
   /** Keeps the process alive, and lets the member tell others that want to close what goes on here. */
   readonly #hold = (activity: Activity): (() => void) => {
-    const release = this.#activities.hold(activity);
+    const release = this.#activities.hold("waiting");
     if (activity === "waiting") return release;
-    const handle = ++this.#lastHandle;
-    this.#remote.tell("hold", [handle, activity]);
-    // The work may block this thread before the turn ends.
-    if (++this.#workingCount === 1) this.#link.flush();
-    let isHeld = true;
+    const releaseRemote = this.#holds.add(activity);
     return () => {
-      if (!isHeld) return;
-      isHeld = false;
-      this.#workingCount -= 1;
-      this.#remote.tell("release", [handle]);
+      releaseRemote();
       release();
     };
   };
