@@ -28,7 +28,10 @@ async function group() {
   return { members, a, b, c, done, keyCount: () => done(c.count("_quorate/locks/")) };
 }
 
+let controllerCount = 0;
+
 function newAbortController(refresh?: () => void): AbortController {
+  controllerCount += 1;
   const controller = new AbortController();
   const get = (): boolean => {
     refresh?.();
@@ -85,6 +88,36 @@ test("take and release are two writes, and the lease goes when it is idle", asyn
   expect(spies.map((spy) => spy.mock.calls.length)).toEqual([2, 0, 0, 0]);
   await members.run(5100);
   expect(await done(a.raw.leases("", 10))).toEqual([]);
+});
+
+test("a lock makes no AbortSignal until its signal is read", async () => {
+  const { a, done } = await group();
+  await done(a.withLock("first", () => {}));
+  const madeBefore = controllerCount;
+  const tenure = await done(a.withLock("second", (held) => held));
+  expect(controllerCount).toBe(madeBefore);
+  expect(tenure.signal.reason).toMatchObject({ code: "aborted", reason: "it was released" });
+  expect(controllerCount).toBe(madeBefore + 1);
+});
+
+test("a lock's signal is a property like any other", async () => {
+  const { a, done } = await group();
+  const lock = await done(a.lock("x"));
+  const heir: unknown = Object.create(lock);
+  expect(Object.keys(lock).toSorted()).toEqual(["fence", "key", "release", "signal"]);
+  expect(new Proxy(lock, {}).signal).toBeInstanceOf(AbortSignal);
+  expect({ ...lock }.signal).toBe(lock.signal);
+  expect(heir).toHaveProperty("signal", lock.signal);
+  const { signal } = new AbortController();
+  expect(Object.assign(lock, { signal }).signal).toBe(signal);
+});
+
+test("work that has not read its signal loses the lock in a pause, before any timer", async () => {
+  const { members, a, done } = await group();
+  const holding = a.withLock("x", () => {
+    vi.spyOn(members.clock, "wall").mockReturnValue(members.clock.wall() + 8200);
+  });
+  await expect(done(holding)).rejects.toThrow("was not renewed in time");
 });
 
 test("a release wakes one waiter of many", async () => {

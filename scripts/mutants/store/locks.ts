@@ -70,7 +70,13 @@ export const lockMutants: readonly Mutant[] = [
     rows: ["K29"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: queues, find: "fence: revision", replace: "fence: this.#serial" }],
+    patches: [
+      {
+        file: "packages/coordinate/src/locks/tenure.ts",
+        find: "fence: revision",
+        replace: "fence: Number.parseInt(key.slice(-9), 36)",
+      },
+    ],
     why: "Fences grow only within one process.",
   },
   {

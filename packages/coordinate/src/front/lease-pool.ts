@@ -1,6 +1,7 @@
 import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
 import { Connection } from "./connection.ts";
 import { holdLease, type Lease, relinquish } from "./lease.ts";
+import { Roster } from "./roster.ts";
 
 /**
  * A lease with several users, which is revoked when it is no longer used.
@@ -14,7 +15,7 @@ import { holdLease, type Lease, relinquish } from "./lease.ts";
  */
 export class SharedLease<User extends object = object> {
   readonly lease: Lease;
-  readonly #users = new Set<User>();
+  readonly #users = new Roster<User>();
   readonly #clock: Clock;
   readonly #idleMs: number;
   #idleTimer: Timer | undefined;
@@ -27,16 +28,16 @@ export class SharedLease<User extends object = object> {
     whenAborted(lease.signal, () => this.#idleTimer?.cancel());
   }
 
-  get users(): ReadonlySet<User> {
+  get users(): Pick<Roster<User>, "size" | "all"> {
     return this.#users;
   }
 
   /** Keeps the lease for `user`, until the returned function is called. */
   use(user: User): () => void {
     this.#idleTimer?.cancel();
-    this.#users.add(user);
+    const remove = this.#users.add(user);
     return () => {
-      if (this.#users.delete(user) && this.#users.size === 0) this.#onUnused();
+      if (remove() && this.#users.size === 0) this.#onUnused();
     };
   }
 

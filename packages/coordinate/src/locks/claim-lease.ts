@@ -1,10 +1,16 @@
 import { hasCode } from "@quorate/core";
-import { type Clock, type Routine, routinely, type Timer } from "@quorate/runtime";
-import type { Revision } from "@quorate/store";
+import {
+  type AbortSignalLike,
+  type Clock,
+  type Routine,
+  routinely,
+  type Timer,
+} from "@quorate/runtime";
+import type { ByteString, Revision } from "@quorate/store";
 import { SharedLease } from "../front/lease-pool.ts";
 import type { Lease } from "../front/lease.ts";
 import { onAbort } from "./waits.ts";
-import type { Warnings } from "./warnings.ts";
+import type { Subject, Warnings } from "./warnings.ts";
 
 /** How long an unused lease is kept for the next claim, in milliseconds. */
 const idleMs = 5000;
@@ -12,8 +18,9 @@ const idleMs = 5000;
 const samplesPerTtl = 8;
 
 interface Claimant {
-  /** What is claimed, as messages name it: `the lock "x"`. */
-  readonly subject: string;
+  readonly subject: Subject;
+  /** Called when the lease is lost, or the store begins to close. */
+  abort(reason: unknown): void;
 }
 
 /**
@@ -22,23 +29,30 @@ interface Claimant {
  */
 export class ClaimLease {
   readonly lease: Lease;
-  /**
-   * The latest revision at which the gate of this lease may have been written, as far as this
-   * process knows. `Claim` explains the gate.
-   */
+  /** The key of this lease's gate, which `Claim` explains. */
+  readonly gate: ByteString;
+  /** The latest revision at which the gate may have been written, as far as this process knows. */
   gateRevision: Revision = 0;
   readonly #shared: SharedLease<Claimant>;
   readonly #stalls: StallMeter;
 
-  constructor(clock: Clock, lease: Lease, warnings: Warnings) {
+  constructor(clock: Clock, lease: Lease, warnings: Warnings, closing: AbortSignalLike) {
     this.lease = lease;
+    this.gate = `_quorate/gates/${lease.id}`;
     this.#shared = new SharedLease(clock, lease, idleMs);
     const { ttlMs } = lease;
     this.#stalls = new StallMeter(clock, ttlMs);
+    const abortAll = (reason: unknown): void => {
+      for (const user of this.#shared.users.all()) user.abort(reason);
+    };
+    const unlisten = onAbort(closing, abortAll);
     onAbort(lease.signal, (reason) => {
+      unlisten();
       const blockedMs = this.#stalls.stop();
-      if (this.#shared.users.size === 0 || !hasCode(reason, "unavailable")) return;
-      const subjects = [...new Set([...this.#shared.users].map(({ subject }) => subject))];
+      const users = this.#shared.users.all();
+      abortAll(reason);
+      if (users.length === 0 || !hasCode(reason, "unavailable")) return;
+      const subjects = [...new Set(users.map(({ subject }) => subject()))];
       warnings.onLost({ ttlMs, subjects, blockedMs });
     });
   }
@@ -47,12 +61,16 @@ export class ClaimLease {
   use(user: Claimant): () => void {
     // The lease may have expired while it was unused and the process was blocked. Reading its signal
     // finds that out before there is a user, so that no loss is reported.
-    if (this.lease.signal.aborted) return () => {};
+    const lost = this.lease.signal;
+    if (lost.aborted) {
+      user.abort(lost.reason);
+      return () => {};
+    }
     const release = this.#shared.use(user);
     this.#stalls.start();
     return () => {
       release();
-      if (!this.lease.signal.aborted && this.#shared.users.size === 0) this.#stalls.stop();
+      if (this.#shared.users.size === 0 && !this.lease.signal.aborted) this.#stalls.stop();
     };
   }
 }

@@ -1,5 +1,5 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
-import type { Scope } from "@quorate/runtime";
+import type { AbortSignalLike, Scope } from "@quorate/runtime";
 import {
   type Activity,
   type Bytes,
@@ -12,9 +12,10 @@ import {
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
-import type { Aborter, PlatformSignal } from "../front/platform.ts";
+import { LazySignal } from "../front/lazy-signal.ts";
 import type { ClaimLease } from "./claim-lease.ts";
 import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
+import type { Subject } from "./warnings.ts";
 
 /**
  * How long a claim is held before its key is watched, in milliseconds. Most locks are released
@@ -41,6 +42,8 @@ const unwatchedMs = 100;
  */
 export class Claim {
   readonly key: ByteString;
+  readonly subject: Subject;
+  readonly signal: LazySignal;
   /** Bounds every wait on behalf of this claim. It ends when `signal` aborts. */
   readonly scope: Scope;
   /** The revision at which the key was put, or 0 before that. It serves as the fencing token. */
@@ -49,8 +52,6 @@ export class Claim {
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
   readonly #shared: ClaimLease;
-  readonly #gate: ByteString;
-  readonly #aborter: Aborter;
   readonly #unuse: () => void;
   /** The cleanups to run when the signal aborts. */
   readonly #endings: (() => void)[] = [];
@@ -60,32 +61,27 @@ export class Claim {
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
-  constructor(connection: Connection, shared: ClaimLease, key: ByteString, subject: string) {
+  constructor(connection: Connection, shared: ClaimLease, key: ByteString, subject: Subject) {
     this.key = key;
+    this.subject = subject;
     this.#keys = [key];
     this.#connection = connection;
     this.#shared = shared;
-    this.#gate = `_quorate/gates/${shared.lease.id}`;
     // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
     // timer runs.
-    this.#aborter = connection.platform.newAbortController(() => void shared.lease.signal);
+    this.signal = new LazySignal(() => void shared.lease.signal);
     this.scope = connection.scope(this.signal);
-    this.#unuse = shared.use({ subject });
-    this.endWith(shared.lease.signal);
-  }
-
-  get signal(): PlatformSignal {
-    return this.#aborter.signal;
+    this.#unuse = shared.use(this);
   }
 
   /** Aborts the signal. The key stays until `release`, so that the holder has time to stop. */
   abort(reason: unknown): void {
-    this.#end(reason);
+    this.#end(() => reason);
     this.onGone?.();
   }
 
   /** Aborts the claim when `signal` aborts, until the returned function is called. */
-  endWith(signal: PlatformSignal): () => void {
+  endWith(signal: AbortSignalLike): () => void {
     const unlisten = onAbort(signal, (reason) => this.abort(reason));
     this.#endings.push(unlisten);
     return unlisten;
@@ -161,7 +157,7 @@ export class Claim {
     // The release counts as work, so that members which are shutting down keep a majority until it
     // is committed.
     const end = platform.hold?.("working");
-    this.#end(new RaftError("aborted", "it was released", { outcome: "not-applied" }));
+    this.#end(releasedError);
     this.#releasing ??= this.#connection
       .scope()
       .within(partingMs, this.#remove())
@@ -170,9 +166,9 @@ export class Claim {
     return this.#releasing;
   }
 
-  #end(reason: unknown): void {
+  #end(makeReason: () => unknown): void {
     for (const end of this.#endings.splice(0)) end();
-    this.#aborter.abort(reason);
+    this.signal.abort(makeReason);
   }
 
   /**
@@ -184,7 +180,7 @@ export class Claim {
     for (;;) {
       checkSignal(this.signal);
       const operand = shared.gateRevision + 1;
-      const isOpen: Comparison = { key: this.#gate, target: "modRevision", is: "<", operand };
+      const isOpen: Comparison = { key: shared.gate, target: "modRevision", is: "<", operand };
       const { result, revision } = await this.#connection
         .write(transaction([isOpen], [operation]), {})
         .catch((error: unknown) => {
@@ -229,10 +225,10 @@ export class Claim {
 
   async #delete(): Promise<void> {
     const connection = this.#connection;
-    const { lease } = this.#shared;
+    const { lease, gate } = this.#shared;
     const deletes = this.#keys.map((key): Operation => ({ kind: "delete", key }));
     const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
-    const shut: Operation = { kind: "put", key: this.#gate, value: "null", lease: lease.id };
+    const shut: Operation = { kind: "put", key: gate, value: "null", lease: lease.id };
     const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
     try {
       await connection.write(operation, {});
@@ -252,6 +248,10 @@ export class Claim {
 /** Returns the error for a claim whose key no longer exists. */
 export function deletedError(): RaftError {
   return new RaftError("lease_not_found", "its key was deleted, or its lease has ended");
+}
+
+function releasedError(): RaftError {
+  return new RaftError("aborted", "it was released", { outcome: "not-applied" });
 }
 
 function transaction(comparisons: readonly Comparison[], success: readonly Operation[]): Operation {

@@ -1,16 +1,23 @@
 import { isDiskFull, isError, RaftError, shown } from "@quorate/core";
-import { type CallOptions, checkCallOptions, type Timer } from "@quorate/runtime";
-import type { ByteString, LeaseId } from "@quorate/store";
+import {
+  type AbortSignalLike,
+  type CallOptions,
+  checkCallOptions,
+  type Timer,
+} from "@quorate/runtime";
+import type { Activity, ByteString, LeaseId } from "@quorate/store";
 import { checkInteger, invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
 import { keyOf } from "../front/keys.ts";
 import { LeasePool } from "../front/lease-pool.ts";
+import { LazySignal } from "../front/lazy-signal.ts";
 import type { PlatformSignal } from "../front/platform.ts";
+import { Roster } from "../front/roster.ts";
 import { ClaimLease } from "./claim-lease.ts";
 import { Claim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
 import { backoff, checkSignal, onAbort } from "./waits.ts";
-import { type ClaimProgress, Warnings } from "./warnings.ts";
+import { type ClaimProgress, type Subject, Warnings } from "./warnings.ts";
 
 const nameBytesMax = 256;
 const ttlMsMin = 100;
@@ -31,9 +38,10 @@ const lookUpMsMax = 500;
 
 /** Describes a claim to `Claims.make`. */
 export interface ClaimRequest {
-  /** What is claimed, as messages name it: `the lock "x"`. */
-  readonly subject: string;
+  readonly subject: Subject;
   readonly ttlMs: number;
+  /** What the process is doing while it holds the claim. */
+  readonly activity: Activity;
   keyFor(lease: LeaseId): ByteString;
   /** Puts the key, and waits until the claim is held. If it returns false, the claim is released. */
   establish(claim: Claim): Promise<boolean>;
@@ -59,8 +67,9 @@ export class Claims {
   readonly reaper: Reaper;
   readonly warnings: Warnings;
   readonly #leases: LeasePool<ClaimLease>;
-  readonly #working = new Set<Promise<unknown>>();
-  #waitingCount = 0;
+  readonly #working = new Roster<Promise<unknown>>();
+  /** The signals that end the calls which wait for a claim. */
+  readonly #waiting = new Roster<LazySignal>();
 
   constructor(connection: Connection) {
     const { clock } = connection.platform;
@@ -71,11 +80,13 @@ export class Claims {
     this.warnings = new Warnings(connection.platform);
     this.#leases = new LeasePool(
       connection,
-      (lease) => new ClaimLease(clock, lease, this.warnings),
+      (lease) => new ClaimLease(clock, lease, this.warnings, closer.signal),
     );
     connection.onClose(async () => {
-      closer.abort(new RaftError("closed", "the store is closed"));
-      await connection.scope().within(windDownMs, Promise.allSettled(this.#working));
+      const error = new RaftError("closed", "the store is closed");
+      closer.abort(error);
+      for (const wait of this.#waiting.all()) wait.abort(() => error);
+      await connection.scope().within(windDownMs, Promise.allSettled(this.#working.all()));
       await this.#leases.revokeAll();
     });
     void this.reaper.sweepEarlierRuns(closer.signal);
@@ -93,27 +104,23 @@ export class Claims {
     return `_quorate/${kind}/${escapedName(bytes)}/`;
   }
 
-  /** Runs `work`, which should end once `signal` aborts, and lets a closing store wait for it. */
-  async run<T>(
-    subject: string,
-    signal: PlatformSignal,
-    work: () => T | PromiseLike<T>,
-  ): Promise<T> {
+  /** Runs `work`, which should end once its claim aborts, and lets a closing store wait for it. */
+  async run<T>({ subject, signal }: Claim, work: () => T | PromiseLike<T>): Promise<T> {
     const { platform } = this.connection;
     const working = Promise.resolve(work());
-    this.#working.add(working);
+    const leave = this.#working.add(working);
     let endHold: (() => void) | undefined;
     let timer: Timer | undefined;
     const unlisten = onAbort(signal, () => {
       endHold = platform.hold?.("stopping");
       timer = platform.clock.setTimer(windDownMs, () =>
-        this.warnings.onSignalIgnored(subject, windDownMs),
+        this.warnings.onSignalIgnored(subject(), windDownMs),
       );
     });
     try {
       return await working;
     } finally {
-      this.#working.delete(working);
+      leave();
       unlisten();
       timer?.cancel();
       endHold?.();
@@ -133,26 +140,26 @@ export class Claims {
     const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
     if (refusal !== undefined) throw refusal;
     checkInteger("ttlMs", request.ttlMs, ttlMsMin);
-    if (this.#waitingCount >= waitingCountMax) {
+    if (this.#waiting.size >= waitingCountMax) {
       throw new RaftError("busy", `${waitingCountMax} calls wait for locks: try again later`);
     }
-    const wait = platform.newAbortController();
+    const wait = new LazySignal();
     const progress: ClaimProgress = { claim: undefined, failure: undefined };
     let timedOut: (() => Promise<RaftError>) | undefined;
     const giveUp = (code: "unavailable" | "aborted", how: string, cause: unknown): void => {
-      if (wait.signal.aborted) return;
+      if (wait.aborted) return;
       const { claim, failure } = progress;
       const isFull = isDiskFull(failure) && (claim?.revision ?? 0) === 0;
       const obstacle = isFull ? { text: `: ${failure.reason}` } : request.obstacle();
       const errorWith = (text: string): RaftError =>
-        new RaftError(code, `${how} for ${request.subject}${text}`, {
+        new RaftError(code, `${how} for ${request.subject()}${text}`, {
           outcome: "not-applied",
           cause,
         });
       if (obstacle.lookUp !== undefined && (code === "unavailable" || isTimeout(cause))) {
         timedOut = () => this.#lookUp(obstacle, limitMs).then(errorWith);
       }
-      wait.abort(errorWith(obstacle.text));
+      wait.abort(() => errorWith(obstacle.text));
     };
     const expire = (): void =>
       giveUp("unavailable", `waited ${shown(limitMs)} ms`, progress.failure);
@@ -162,19 +169,18 @@ export class Claims {
         : platform.clock.setTimer(limitMs, expire);
     const endHold = platform.hold?.("waiting");
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
-    const leave = onAbort(this.closing, (reason) => wait.abort(reason));
-    this.#waitingCount += 1;
+    const leave = this.#waiting.add(wait);
+    if (this.closing.aborted) wait.abort(() => this.closing.reason);
     const tryOnce = (): Promise<Claim | undefined> =>
-      this.#try(request, wait.signal, progress).catch((error: unknown) => {
+      this.#try(request, wait, progress).catch((error: unknown) => {
         progress.failure = error;
         throw error;
       });
     try {
-      return await this.connection.scope(wait.signal).retry(tryOnce, backoff);
+      return await this.connection.scope(wait).retry(tryOnce, backoff);
     } catch (error) {
       throw timedOut === undefined ? error : await timedOut();
     } finally {
-      this.#waitingCount -= 1;
       timer.cancel();
       endHold?.();
       unlisten();
@@ -194,7 +200,7 @@ export class Claims {
 
   async #try(
     request: ClaimRequest,
-    signal: PlatformSignal,
+    signal: AbortSignalLike,
     progress: ClaimProgress,
   ): Promise<Claim | undefined> {
     checkSignal(this.closing);
@@ -219,9 +225,8 @@ export class Claims {
       throw error;
     }
     unlisten();
-    claim.endWith(this.closing);
     claim.guard();
-    claim.hold("waiting");
+    claim.hold(request.activity);
     this.warnings.onPlaced();
     return claim;
   }

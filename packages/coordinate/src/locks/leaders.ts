@@ -6,7 +6,9 @@ import { Challengers } from "./challengers.ts";
 import type { Claim } from "./claim.ts";
 import type { Claims } from "./claims.ts";
 import type { LeadOptions, Work } from "./coordination.ts";
+import { OwnNote } from "./places.ts";
 import { type QueueRequest, Queues } from "./queues.ts";
+import { tenureOf } from "./tenure.ts";
 import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
 
 const leadFields: Fields = { priority: "whole", ttlMs: "other", signal: "other" };
@@ -29,7 +31,7 @@ export class Leaders {
   }
 
   async lead<T>(name: string, work: Work<T>, options: LeadOptions): Promise<T | undefined> {
-    const { closing, reaper } = this.#claims;
+    const { closing, connection, reaper } = this.#claims;
     const prefix = this.#claims.prefixOf("leaders", name);
     if (typeof work !== "function") {
       throw invalid(`lead takes a name, a function, and then options: got ${shown(work)}`);
@@ -38,9 +40,17 @@ export class Leaders {
     const { priority = 0, ttlMs = 5000, signal } = options;
     if (signal !== undefined && !isSignal(signal)) throw invalid("signal must be an AbortSignal");
     checkSignal(closing);
-    const note = { priority, process: reaper.self };
-    const subject = `the lead of ${shown(name)}`;
-    const request = { subject, prefix, holders: 1, ttlMs, waits: true, note };
+    const note = new OwnNote(connection.platform, { priority, process: reaper.self });
+    const subject = (): string => `the lead of ${shown(name)}`;
+    const request: QueueRequest = {
+      subject,
+      prefix,
+      holders: 1,
+      ttlMs,
+      activity: "waiting",
+      waits: true,
+      note,
+    };
     const challengers = new Challengers(priority);
     for (;;) {
       let claim: Claim | undefined;
@@ -55,8 +65,8 @@ export class Leaders {
       try {
         await this.#giveWay(claim, request, challengers);
         checkSignal(claim.signal);
-        const tenure = this.#queues.tenureOf(claim);
-        const result = await this.#claims.run(subject, claim.signal, () => work(tenure));
+        const tenure = tenureOf(connection.platform, claim);
+        const result = await this.#claims.run(claim, () => work(tenure));
         checkSignal(claim.signal);
         return result;
       } catch (error) {
@@ -84,7 +94,7 @@ export class Leaders {
       reaper.reap(page.entries, signal).catch(() => {});
       const alive = page.entries.filter((entry) => !reaper.isGone(entry));
       const waitMs = challengers.waitMs(alive, clock.now());
-      if (challengers.restartCount >= crashLoopCount) warnings.onCrashLoop(request.subject);
+      if (challengers.restartCount >= crashLoopCount) warnings.onCrashLoop(request.subject());
       if (waitMs === 0) {
         claim.abort(new RaftError("transferring", "a process with a higher priority takes over"));
       }

@@ -2,9 +2,12 @@ import { assert, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import { disposable, type Flow } from "../front/platform.ts";
+import type { Claim } from "./claim.ts";
 import type { Claims } from "./claims.ts";
 import type { Lock, LockOptions, Work } from "./coordination.ts";
-import { Queues } from "./queues.ts";
+import { OwnNote } from "./places.ts";
+import { type QueueRequest, Queues } from "./queues.ts";
+import { tenureOf } from "./tenure.ts";
 import { checkSignal } from "./waits.ts";
 
 const holdersMax = 1000;
@@ -23,6 +26,8 @@ export class Locks {
   /** The calls of `withLock` from whose work the running code descends. */
   readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
   readonly #suspects = new Alerts(reentryAlerts);
+  /** The notes so far, by their number of holders, which is negative for locks with a `ttlMs`. */
+  readonly #notes = new Map<number, OwnNote>();
 
   constructor(claims: Claims) {
     this.#claims = claims;
@@ -30,36 +35,38 @@ export class Locks {
     this.#flow = claims.connection.platform.newFlow?.();
   }
 
-  async lock(name: string, options: LockOptions, call: Call = "lock"): Promise<Lock> {
-    const lock = await this.#take(name, options, call);
-    assert(lock !== undefined, "who waits is not turned away");
-    return lock;
+  async lock(name: string, options: LockOptions): Promise<Lock> {
+    const claim = await this.#take(name, options, "lock");
+    assert(claim !== undefined, "who waits is not turned away");
+    return this.#lockOf(claim);
   }
 
-  tryLock(name: string, options: LockOptions): Promise<Lock | undefined> {
-    return this.#take(name, options, "tryLock");
+  async tryLock(name: string, options: LockOptions): Promise<Lock | undefined> {
+    const claim = await this.#take(name, options, "tryLock");
+    return claim && this.#lockOf(claim);
   }
 
   async withLock<T>(name: string, work: Work<T>, options: LockOptions): Promise<T> {
     if (typeof work !== "function") {
       throw invalid(`withLock takes a name, a function, and then options: got ${shown(work)}`);
     }
-    const lock = await this.lock(name, options, "withLock");
+    const claim = await this.#take(name, options, "withLock");
+    assert(claim !== undefined, "who waits is not turned away");
     const call = { name, isRunning: true };
     const outer = this.#flow?.current()?.filter(({ isRunning }) => isRunning) ?? [];
-    const run = (): Promise<T> => this.#claims.run(subjectOf(name), lock.signal, () => work(lock));
+    const run = (): Promise<T> => this.#claims.run(claim, () => work(this.#lockOf(claim)));
     try {
-      checkSignal(lock.signal);
+      checkSignal(claim.signal);
       const result = await (this.#flow?.run([...outer, call], run) ?? run());
-      checkSignal(lock.signal);
+      checkSignal(claim.signal);
       return result;
     } finally {
       call.isRunning = false;
-      await lock.release();
+      await claim.release();
     }
   }
 
-  async #take(name: string, options: LockOptions, call: Call): Promise<Lock | undefined> {
+  #take(name: string, options: LockOptions, call: Call): Promise<Claim | undefined> {
     const waits = call !== "tryLock";
     const prefix = this.#claims.prefixOf("locks", name);
     if (typeof options === "function") throw invalid("to run a function, use withLock(name, work)");
@@ -68,21 +75,34 @@ export class Locks {
     if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
     }
-    // With an explicit `ttlMs`, the key names no process, so it stays for that time even if the
-    // process ends.
-    const process = options.ttlMs === undefined ? this.#claims.reaper.self : undefined;
-    const note = { holders, process };
-    const request = { subject: subjectOf(name), prefix, holders, ttlMs, waits, note };
-    const suspicion = waits ? this.#suspectReentry(name) : undefined;
-    const claim = await this.#queues
-      .take(request, { signal, timeoutMs })
-      .finally(() => suspicion?.cancel());
-    if (claim === undefined) return undefined;
+    const note = this.#noteOf(holders, options.ttlMs !== undefined);
+    const subject = (): string => `the lock ${shown(name)}`;
     // A caller of `lock` without a time limit is likely to hold the lock indefinitely, like a
     // leader. That does not count as work for which a shutdown waits.
-    if (call !== "lock" || timeoutMs !== Infinity) claim.hold("working");
+    const activity = call === "lock" && timeoutMs === Infinity ? "waiting" : "working";
+    const request: QueueRequest = { subject, prefix, holders, ttlMs, activity, waits, note };
+    const suspicion = waits ? this.#suspectReentry(name) : undefined;
+    const taking = this.#queues.take(request, { signal, timeoutMs });
+    return suspicion === undefined ? taking : taking.finally(() => suspicion.cancel());
+  }
+
+  #noteOf(holders: number, hasTtl: boolean): OwnNote {
+    const id = hasTtl ? -holders : holders;
+    let note = this.#notes.get(id);
+    if (note === undefined) {
+      // With an explicit `ttlMs`, the key names no process, so it stays for that time even if the
+      // process ends.
+      const process = hasTtl ? undefined : this.#claims.reaper.self;
+      note = new OwnNote(this.#claims.connection.platform, { holders, process });
+      this.#notes.set(id, note);
+    }
+    return note;
+  }
+
+  #lockOf(claim: Claim): Lock {
     const release = (): Promise<void> => claim.release();
-    return disposable({ ...this.#queues.tenureOf(claim), release }, release);
+    const tenure = tenureOf(this.#claims.connection.platform, claim);
+    return disposable(Object.assign(tenure, { release }), release);
   }
 
   /**
@@ -102,8 +122,4 @@ export class Locks {
       platform.warn?.(new RaftError("unavailable", message));
     });
   }
-}
-
-function subjectOf(name: string): string {
-  return `the lock ${shown(name)}`;
 }

@@ -1,9 +1,9 @@
-// This file decodes what the key of a holder or a waiter records about its process.
+// This file encodes and decodes what the key of a holder or a waiter records about its process.
 import { shortened, shown } from "@quorate/core";
 import { type ByteString, type KeyValue, noLease } from "@quorate/store";
 import { integer, lenient, objectOf, text } from "@quorate/wire";
 import type { StorePlatform } from "../front/platform.ts";
-import { parsed } from "./json.ts";
+import { jsonOf, parsed } from "./json.ts";
 import type { LockPlace } from "./status.ts";
 import { timeText } from "./time-text.ts";
 
@@ -25,6 +25,24 @@ const noteShape = objectOf<Note>({
   holders: lenient(integer),
   priority: lenient(integer),
 });
+
+/** What this process says about itself in the keys that it puts into a queue. */
+export class OwnNote {
+  /** The value of such a key. */
+  readonly value: ByteString;
+  readonly #fields: object;
+
+  /** The name of this process is added to `fields`. */
+  constructor({ jobs }: StorePlatform, fields: object) {
+    this.#fields = { ...fields, by: jobs?.process };
+    this.value = jsonOf(this.#fields);
+  }
+
+  /** Returns the value for a holder that got its turn at the time of day `since`. */
+  valueSince(since: number): ByteString {
+    return jsonOf({ ...this.#fields, since });
+  }
+}
 
 /** Returns the place that `entry` represents in the queue whose keys begin with `prefix`. */
 export function placeOf(platform: StorePlatform, prefix: ByteString, entry: KeyValue): LockPlace {

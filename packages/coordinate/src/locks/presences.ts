@@ -46,8 +46,9 @@ export class Presences {
     // process ends.
     const process = options.ttlMs === undefined ? claims.reaper.self : undefined;
     const request: ClaimRequest = {
-      subject: `a place in ${shown(name)}`,
+      subject: () => `a place in ${shown(name)}`,
       ttlMs,
+      activity: "waiting",
       keyFor: () => key,
       establish: async (claim) => {
         // The process is recorded first, so that any reader who sees the presence also finds its
@@ -80,7 +81,7 @@ export class Presences {
     const staying = stay(await claims.make(request, { signal, timeoutMs })).catch(
       (error: unknown) => {
         if (!leaving.signal.aborted && !hasCode(error, "closed")) {
-          claims.warnings.onGivenUp(request.subject, error);
+          claims.warnings.onGivenUp(request.subject(), error);
         }
       },
     );

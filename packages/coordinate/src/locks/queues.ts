@@ -11,10 +11,8 @@ import {
 } from "@quorate/store";
 import { partingMs } from "../front/lease.ts";
 import { type Claim, deletedError } from "./claim.ts";
-import type { Claims, Obstacle } from "./claims.ts";
-import type { Tenure } from "./coordination.ts";
-import { jsonOf } from "./json.ts";
-import { holdersText, placeOf } from "./places.ts";
+import type { ClaimRequest, Claims, Obstacle } from "./claims.ts";
+import { holdersText, type OwnNote, placeOf } from "./places.ts";
 import { backoff, changed } from "./waits.ts";
 
 /** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
@@ -26,14 +24,10 @@ const headCount = 16;
 const notedWaitMs = 1000;
 
 /** A request to be among the first `holders` of the keys with `prefix`. */
-export interface QueueRequest {
-  /** What is requested, as messages name it: `the lock "x"`. */
-  readonly subject: string;
+export interface QueueRequest extends Pick<ClaimRequest, "subject" | "ttlMs" | "activity"> {
   readonly prefix: ByteString;
   readonly holders: number;
-  readonly ttlMs: number;
-  /** The value of the key, to which the name of this process is added. */
-  readonly note: object;
+  readonly note: OwnNote;
   readonly waits: boolean;
 }
 
@@ -82,12 +76,8 @@ export class Queues {
       `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
     const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
     const obstacle = (): Obstacle => this.#obstacle(request);
-    const { subject, ttlMs } = request;
-    return this.#claims.make({ subject, ttlMs, keyFor, establish, obstacle }, options);
-  }
-
-  tenureOf({ signal, revision, key }: Claim): Tenure {
-    return { signal, fence: revision, key: this.#claims.connection.platform.decodeText(key) };
+    const { subject, ttlMs, activity } = request;
+    return this.#claims.make({ subject, ttlMs, activity, keyFor, establish, obstacle }, options);
   }
 
   #obstacle(request: QueueRequest): Obstacle {
@@ -130,30 +120,30 @@ export class Queues {
   }
 
   async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
-    const all = prefixRange(request.prefix);
-    const isEmpty: Comparison = { target: "version", is: "=", operand: 0, ...all };
-    const { clock, jobs } = this.#claims.connection.platform;
-    const note = { ...request.note, by: jobs?.process };
+    const { prefix, holders, note, waits } = request;
+    const { key, end } = prefixRange(prefix);
+    const { clock } = this.#claims.connection.platform;
+    const isEmpty: Comparison = { key, end, target: "version", is: "=", operand: 0 };
     const askedMs = clock.now();
-    const results = await claim.put(
-      jsonOf(note),
-      request.waits || request.holders > 1 ? [] : [isEmpty],
-      [{ kind: "range", ...all, descending: true, limit: 1, keysOnly: true, count: "also" }],
-    );
+    const results = await claim.put(note.value, waits || holders > 1 ? [] : [isEmpty], [
+      { kind: "range", key, end, descending: true, limit: 1, keysOnly: true, count: "also" },
+    ]);
     if (results === undefined) return this.#retry(request, claim);
     const [found] = results;
     assert(found?.kind === "range" && found.count !== undefined, "the queue was counted");
-    const isFree = found.count <= request.holders;
-    if (!isFree && !request.waits) return this.#retry(request, claim);
+    const isFree = found.count <= holders;
+    if (!isFree && !waits) return this.#retry(request, claim);
     const place: QueuePosition = { claim, isHeld: false };
-    const turn = this.#lineUp(request, place);
+    const isFirst = this.#lineUp(request, place);
     if (!isFree) {
-      await claim.scope.wait("its turn", turn);
+      if (!isFirst) {
+        await claim.scope.wait("its turn", new Promise<void>((wake) => (place.wake = wake)));
+      }
       await this.#advance(request, claim, at(found.entries, 0).key);
     }
     place.isHeld = true;
     if (!isFree && clock.now() - askedMs >= notedWaitMs) {
-      claim.amend(jsonOf({ ...note, since: Math.floor(clock.wall()) }));
+      claim.amend(note.valueSince(Math.floor(clock.wall())));
     }
     return true;
   }
@@ -179,12 +169,13 @@ export class Queues {
   }
 
   /**
-   * Adds `place` to this store's line, and resolves when fewer than `holders` of that line are
-   * ahead of it.
+   * Adds `place` to this store's line, and returns whether fewer than `holders` of that line are
+   * ahead of it. If not, it is woken once that is so.
    */
-  #lineUp(request: QueueRequest, place: QueuePosition): Promise<void> {
-    const line = this.#lines.get(lineOf(request)) ?? [];
-    this.#lines.set(lineOf(request), line);
+  #lineUp(request: QueueRequest, place: QueuePosition): boolean {
+    const name = lineOf(request);
+    const line = this.#lines.get(name) ?? [];
+    this.#lines.set(name, line);
     const aheadCount = line.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
     line.splice(aheadCount, 0, place);
     let isInLine = true;
@@ -193,13 +184,10 @@ export class Queues {
       isInLine = false;
       line.splice(line.indexOf(place), 1);
       line[request.holders - 1]?.wake?.();
-      if (line.length === 0) this.#lines.delete(lineOf(request));
+      if (line.length === 0) this.#lines.delete(name);
     };
     place.claim.onGone = leave;
-    return new Promise((resolve) => {
-      place.wake = resolve;
-      if (aheadCount < request.holders) resolve();
-    });
+    return aheadCount < request.holders;
   }
 
   /**

@@ -1,7 +1,14 @@
 import { isDiskFull, messageOf, RaftError } from "@quorate/core";
-import { type AlertOptions, type AlertRule, Alerts, routinely, type Timer } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  type AlertOptions,
+  type AlertRule,
+  Alerts,
+  routinely,
+  type Timer,
+} from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
-import type { PlatformSignal, StorePlatform } from "../front/platform.ts";
+import type { StorePlatform } from "../front/platform.ts";
 
 /** Keys contain names that users choose, so their number is limited. */
 const bounded: AlertOptions = { keyCountMax: 1000, whenFull: "forget-all" };
@@ -11,9 +18,12 @@ const lossRule: AlertRule = { afterCount: 2, clearsAfterMs: 3_600_000 };
 const checkMs = 5000;
 const missCountMax = 3;
 
+/** Returns what is claimed, as messages name it: `the lock "x"`. Most claims appear in no message. */
+export type Subject = () => string;
+
 /** How far a call has come: its latest claim, and why the one before failed. */
 export interface ClaimProgress {
-  claim: { readonly revision: Revision; readonly signal: PlatformSignal } | undefined;
+  claim: { readonly revision: Revision; readonly signal: AbortSignalLike } | undefined;
   failure: unknown;
 }
 
@@ -54,7 +64,7 @@ export class Warnings {
    * Warns if a call stays without a key in the store, until the timer is cancelled. All calls share one
    * alert.
    */
-  unlessPlaced(subject: string, progress: ClaimProgress): Timer {
+  unlessPlaced(subject: Subject, progress: ClaimProgress): Timer {
     const { clock } = this.#platform;
     let missCount = 0;
     const isPlaced = ({ claim }: ClaimProgress): boolean =>
@@ -73,7 +83,7 @@ export class Warnings {
           ? ""
           : "; check that a majority of the group runs and can be reached";
         const message =
-          `this process has tried for ${missCountMax * checkMs} ms to ask for ${subject}: ${why}. ` +
+          `this process has tried for ${missCountMax * checkMs} ms to ask for ${subject()}: ${why}. ` +
           `It keeps trying${remedy}`;
         this.#warnOnce("unplaced", message, failure);
       }
