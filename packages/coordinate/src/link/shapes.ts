@@ -1,7 +1,10 @@
 import type {
+  Comparison,
   Increment,
   Incremented,
   KeyValue,
+  Operation,
+  OperationResult,
   PutOperation,
   RangeRequest,
   RawPage,
@@ -15,6 +18,54 @@ interface Items {
 
 /** Makes an object of the next values, one for each of its fields. */
 export type Maker = (items: Items) => object;
+
+/** The operations that take and release a lock, and their results. */
+const lockShapes: readonly Maker[] = [
+  (items): Operation => ({
+    kind: items.next<"transaction">(),
+    comparisons: items.next(),
+    success: items.next(),
+    failure: items.next(),
+  }),
+  (items): Comparison => ({
+    key: items.next(),
+    target: items.next<"modRevision">(),
+    is: items.next(),
+    operand: items.next<number>(),
+  }),
+  (items): Operation => ({
+    kind: items.next<"range">(),
+    key: items.next(),
+    end: items.next(),
+    descending: items.next(),
+    limit: items.next(),
+    keysOnly: items.next(),
+    count: items.next(),
+  }),
+  (items): PutOperation => ({
+    kind: items.next(),
+    key: items.next(),
+    value: items.next(),
+    lease: items.next(),
+  }),
+  (items): Operation => ({ kind: items.next<"delete">(), key: items.next() }),
+  (items): OperationResult => ({
+    kind: items.next<"transaction">(),
+    succeeded: items.next(),
+    results: items.next(),
+  }),
+  (items): OperationResult => ({
+    kind: items.next<"range">(),
+    entries: items.next(),
+    more: items.next(),
+    count: items.next(),
+  }),
+  (items): OperationResult => ({
+    kind: items.next<"delete">(),
+    count: items.next<number>(),
+    previous: items.next<KeyValue[]>(),
+  }),
+];
 
 /**
  * The objects of the most frequent calls, with their fields in the order that the store gives them. A batch
@@ -74,6 +125,7 @@ export const commonShapes: readonly Maker[] = [
     isNewLease: items.next(),
     leftMs: items.next(),
   }),
+  ...lockShapes,
 ];
 
 /** The keys of each of the common shapes. */

@@ -94,16 +94,16 @@ export class Claim {
   }
 
   /**
-   * Puts the key if `comparisons` hold, and returns the results of `reads`, which follow the put in
-   * the same transaction. Returns undefined if a comparison fails.
+   * Puts the key if `comparisons` hold, and returns the results of `reads` and of the put, which
+   * follows them in the same transaction. Returns undefined if a comparison fails.
    */
   put(
     value: Bytes,
     comparisons: readonly Comparison[] = [],
     reads: readonly Operation[] = [],
-  ): Promise<OperationResult[] | undefined> {
+  ): Promise<readonly OperationResult[] | undefined> {
     const put: Operation = { kind: "put", key: this.key, value, lease: this.#shared.lease.id };
-    const putting = this.#pass(transaction(comparisons, [put, ...reads]));
+    const putting = this.#pass(comparisons, [...reads, put]);
     this.#putting = putting;
     return this.scope.wait("the put", putting);
   }
@@ -113,9 +113,7 @@ export class Claim {
    * write it.
    */
   async annotate(key: ByteString, value: Bytes): Promise<void> {
-    const putting = this.#pass(
-      transaction([], [{ kind: "put", key, value, lease: this.#shared.lease.id }]),
-    );
+    const putting = this.#pass([], [{ kind: "put", key, value, lease: this.#shared.lease.id }]);
     this.#putting = putting;
     this.#keys.push(key);
     await this.scope.wait("the put", putting).catch((error: unknown) => {
@@ -172,17 +170,24 @@ export class Claim {
   }
 
   /**
-   * Applies `operation` on condition that the gate is unchanged, and repeats it if another claim
-   * has written the gate. The write cannot be aborted, because `release` needs to know its outcome.
+   * Applies `operations` if `comparisons` hold and the gate is unchanged, and tries again if another
+   * claim has written the gate. The write cannot be aborted, because `release` needs to know its
+   * outcome.
    */
-  async #pass(operation: Operation): Promise<OperationResult[] | undefined> {
+  async #pass(
+    comparisons: readonly Comparison[],
+    operations: readonly Operation[],
+  ): Promise<readonly OperationResult[] | undefined> {
     const shared = this.#shared;
+    // Comparisons get a transaction of their own, so that their failure differs from that of the gate.
+    const isNested = comparisons.length > 0;
+    const success = isNested ? [transaction(comparisons, operations)] : operations;
     for (;;) {
       checkSignal(this.signal);
       const operand = shared.gateRevision + 1;
       const isOpen: Comparison = { key: shared.gate, target: "modRevision", is: "<", operand };
       const { result, revision } = await this.#connection
-        .write(transaction([isOpen], [operation]), {})
+        .write(transaction([isOpen], success), {})
         .catch((error: unknown) => {
           const isRefused = error instanceof RaftError && error.outcome === "not-applied";
           if (!isRefused) this.#state = "unknown";
@@ -191,12 +196,13 @@ export class Claim {
         });
       shared.gateRevision = Math.max(shared.gateRevision, revision);
       assert(result.kind === "transaction", "a result has the kind of its operation");
-      const [inner] = result.results;
-      if (inner?.kind !== "transaction") continue;
+      if (!result.succeeded) continue;
+      const inner = isNested ? at(result.results, 0) : result;
+      assert(inner.kind === "transaction", "a result has the kind of its operation");
       if (!inner.succeeded) return undefined;
       this.#state = "present";
       this.revision = revision;
-      return inner.results.slice(1);
+      return inner.results;
     }
   }
 

@@ -124,14 +124,16 @@ export class Queues {
     const { key, end } = prefixRange(prefix);
     const { clock } = this.#claims.connection.platform;
     const isEmpty: Comparison = { key, end, target: "version", is: "=", operand: 0 };
+    // Counting takes a second walk through the keys, which only a semaphore needs.
+    const count = holders > 1 ? "also" : undefined;
     const askedMs = clock.now();
     const results = await claim.put(note.value, waits || holders > 1 ? [] : [isEmpty], [
-      { kind: "range", key, end, descending: true, limit: 1, keysOnly: true, count: "also" },
+      { kind: "range", key, end, descending: true, limit: 1, keysOnly: true, count },
     ]);
     if (results === undefined) return this.#retry(request, claim);
-    const [found] = results;
-    assert(found?.kind === "range" && found.count !== undefined, "the queue was counted");
-    const isFree = found.count <= holders;
+    const [ahead] = results;
+    assert(ahead?.kind === "range", "the queue was read");
+    const isFree = (ahead.count ?? ahead.entries.length) < holders;
     if (!isFree && !waits) return this.#retry(request, claim);
     const place: QueuePosition = { claim, isHeld: false };
     const isFirst = this.#lineUp(request, place);
@@ -139,7 +141,8 @@ export class Queues {
       if (!isFirst) {
         await claim.scope.wait("its turn", new Promise<void>((wake) => (place.wake = wake)));
       }
-      await this.#advance(request, claim, at(found.entries, 0).key);
+      const last = at(ahead.entries, 0).key;
+      await this.#advance(request, claim, last > claim.key ? last : claim.key);
     }
     place.isHeld = true;
     if (!isFree && clock.now() - askedMs >= notedWaitMs) {
@@ -191,8 +194,8 @@ export class Queues {
   }
 
   /**
-   * Waits until fewer than `holders` keys are older than the key of `claim`. No older key sorts
-   * after `last`.
+   * Waits until fewer than `holders` keys are older than the key of `claim`. Neither that key nor an
+   * older one sorts after `last`.
    */
   async #advance(queue: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
     const { connection, reaper } = this.#claims;
