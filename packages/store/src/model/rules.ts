@@ -42,6 +42,7 @@ export function checkOperation(operation: Operation): void {
   if (totalOf(operation, operationCountMax) > operationTotalMax) throw tooMany();
   checkFields(operation);
   if (isSeries(operation)) checkSeries(operation.success);
+  if (writeCountOf(operation) < 2) return;
   writesOf(isSeries(operation) ? { ...operation, success: [] } : operation, mayOverlap(operation));
 }
 
@@ -153,14 +154,20 @@ export function checkChoice(name: string, value: string, choices: readonly strin
 function totalOf(operation: Operation, room: number): number {
   if (operation?.kind !== "transaction") return 0;
   const { comparisons, success, failure } = operation;
-  if (![comparisons, success, failure].every((list) => Array.isArray(list))) {
+  if (!isList(comparisons) || !isList(success) || !isList(failure)) {
     throw invalid("a transaction has three arrays: comparisons, success and failure");
   }
   const longest = Math.max(comparisons.length, success.length, failure.length);
   if (longest > room) throw tooMany();
   let total = comparisons.length;
-  for (const inner of [...success, ...failure]) total += 1 + totalOf(inner, room - longest);
+  for (const branch of [success, failure]) {
+    for (const inner of branch) total += 1 + totalOf(inner, room - longest);
+  }
   return total;
+}
+
+function isList(value: unknown): boolean {
+  return Array.isArray(value);
 }
 
 function checkOptional(name: string, value = 0): void {
@@ -180,7 +187,8 @@ function checkFields(operation: Operation): void {
       break;
     case "transaction":
       for (const comparison of operation.comparisons) checkComparison(comparison);
-      for (const inner of [...operation.success, ...operation.failure]) checkFields(inner);
+      for (const inner of operation.success) checkFields(inner);
+      for (const inner of operation.failure) checkFields(inner);
       break;
     default:
       throw invalid("the kind of an operation must be put, delete, range or transaction");
@@ -231,6 +239,16 @@ function checkLength(name: string, { length }: Bytes, bytesMax: number): void {
 }
 
 type Write = KeyRange & { readonly kind: "put" | "delete" };
+
+/** How many puts and deletes can happen together in `operation`. */
+function writeCountOf(operation: Operation): number {
+  if (operation.kind !== "transaction") return operation.kind === "range" ? 0 : 1;
+  return Math.max(operation.success.reduce(addWrites, 0), operation.failure.reduce(addWrites, 0));
+}
+
+function addWrites(count: number, operation: Operation): number {
+  return count + writeCountOf(operation);
+}
 
 /** The writes of a branch so far. */
 interface Earlier {

@@ -119,13 +119,18 @@ export class Execution {
     const state = this.#state;
     const previous: KeyValue[] = [];
     let count = 0;
-    yield* eachKey(state, operation, this.#slicer, (old) => {
+    const remove = (old: Version): boolean => {
       state.change(old, tombstone(old.key, state.revision + 1, this.#index));
       this.#slicer.add(4);
       count += 1;
       if (operation.previous === true) previous.push(this.#returned(old.toEntry()));
       return true;
-    });
+    };
+    if (operation.end !== undefined) yield* eachKey(state, operation, this.#slicer, remove);
+    else {
+      const old = live(state.keys.get(operation.key));
+      if (old !== undefined) remove(old);
+    }
     return { kind: "delete", count, previous };
   }
 
@@ -163,15 +168,30 @@ export function* allHold(
   slicer: TimeSlicer,
 ): Work<boolean> {
   let holds = true;
-  for (const comparison of transaction.comparisons) holds &&= yield* held(view, comparison, slicer);
+  for (const comparison of transaction.comparisons) {
+    holds &&=
+      comparison.end === undefined
+        ? holdsFor(live(view.keys.get(comparison.key)), comparison, slicer)
+        : yield* held(view, comparison, slicer);
+    if (slicer.spend(0.5)) yield;
+  }
   return holds;
 }
 
+function holdsFor(
+  version: Version | undefined,
+  comparison: Comparison,
+  slicer: TimeSlicer,
+): boolean {
+  if (version === undefined) return comparison.target !== "value" && isMet(comparison, absent);
+  slicer.add(comparison.target === "value" ? effortOf(version) : 0);
+  return isMet(comparison, version);
+}
+
 function* held(view: View, comparison: Comparison, slicer: TimeSlicer): Work<boolean> {
-  let holds = comparison.target !== "value" && isMet(comparison, absent);
+  let holds = holdsFor(undefined, comparison, slicer);
   yield* eachKey(view, comparison, slicer, (version) => {
-    slicer.add(comparison.target === "value" ? effortOf(version) : 0);
-    holds = isMet(comparison, version);
+    holds = holdsFor(version, comparison, slicer);
     return holds;
   });
   return holds;

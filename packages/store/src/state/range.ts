@@ -67,11 +67,7 @@ export function* eachKey(
   const { modRevisionMin = 0 } = range;
   const skips = (part: Summary): boolean =>
     (part.weight === 0 && part.stamp <= revision) || part.stamp < modRevisionMin;
-  const parts =
-    range.end === undefined
-      ? [[view.keys.get(range.key)]]
-      : view.keys.walk({ from: range.key, to: range.end, descending, skips });
-  for (const some of parts) {
+  for (const some of view.keys.walk({ from: range.key, to: endOf(range), descending, skips })) {
     for (const one of some) {
       const version = versionAt(view, one, revision, slicer);
       if (version !== undefined && !visit(version)) return;

@@ -46,7 +46,7 @@ export class Tree<Item extends Keyed> {
   readonly #measure: Measure<Item>;
   #owner: object = {};
   #root: Node<Item>;
-  /** The places on the way to `#sought`, from the root down: a key is often set right after it was read. */
+  /** The places on the way to `#sought`, from the root down: a key often changes right after it was read. */
   readonly #path: number[] = [];
   #sought: string | undefined;
 
@@ -96,9 +96,10 @@ export class Tree<Item extends Keyed> {
   }
 
   delete(key: string): void {
+    if (key !== this.#sought) this.get(key);
     this.#sought = undefined;
     this.#root = this.#own(this.#root);
-    this.#delete(this.#root, key);
+    this.#delete(this.#root, key, 0);
     if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
   }
 
@@ -134,19 +135,18 @@ export class Tree<Item extends Keyed> {
   }
 
   /** Returns by how much the weight fell. */
-  #delete(node: Node<Item>, key: string): number {
+  #delete(node: Node<Item>, key: string, depth: number): number {
+    const place = this.#path[depth] ?? 0;
     let loss: number;
     if (node.children === undefined) {
-      const place = placeFor(node, key);
       const old = itemAt(node, place, key);
       if (old === undefined) return 0;
       loss = this.#measure.weightOf(old);
       removeItem(node, place);
     } else {
-      const place = childFor(node, key);
       const child = this.#own(at(node.children, place));
       node.children[place] = child;
-      loss = this.#delete(child, key);
+      loss = this.#delete(child, key, depth + 1);
       if (widthOf(child) < widthMax / 4) {
         this.#join(node.keys, node.children, Math.max(1, place));
       }
@@ -231,26 +231,40 @@ export class Tree<Item extends Keyed> {
   }
 }
 
-/** `hasFrom` and `hasTo` say whether these ends of the range may be within `node`. */
+/** `hasFrom` and `hasTo` say whether these ends of the range may be within `top`. */
 function* walkBelow<Item extends Keyed>(
-  node: Node<Item>,
+  top: Node<Item>,
   walk: Walk,
   hasFrom: boolean,
   hasTo: boolean,
 ): Generator<readonly Item[], undefined> {
-  if (walk.skips?.(node, !hasFrom && !hasTo) === true) return;
-  if (node.children === undefined) {
-    const start = hasFrom ? placeFor(node, walk.from) : 0;
-    const items = node.items.slice(start, hasTo ? placeFor(node, walk.to) : undefined);
-    yield walk.descending === true ? items.reverse() : items;
+  const { from, to, descending = false } = walk;
+  // A short range lies within one child at most levels, which then need no generator of their own.
+  for (let node = top; walk.skips?.(node, !hasFrom && !hasTo) !== true;) {
+    const { keys, items, children } = node;
+    if (children === undefined) {
+      const start = hasFrom ? placeFor(node, from) : 0;
+      if (start === items.length || (hasTo && at(items, start).key >= to)) return;
+      const some = items.slice(start, hasTo ? placeFor(node, to) : undefined);
+      yield descending ? some.reverse() : some;
+      return;
+    }
+    const first = hasFrom ? childFor(node, from) : 0;
+    if (first === keys.length - 1 || (hasTo && to < at(keys, first + 1))) {
+      node = at(children, first);
+      continue;
+    }
+    const last = hasTo ? childFor(node, to) : keys.length - 1;
+    for (let step = 0; step <= last - first; step++) {
+      const place = descending ? last - step : first + step;
+      yield* walkBelow(
+        at(children, place),
+        walk,
+        hasFrom && place === first,
+        hasTo && place === last,
+      );
+    }
     return;
-  }
-  const first = hasFrom ? childFor(node, walk.from) : 0;
-  const last = hasTo ? childFor(node, walk.to) : node.keys.length - 1;
-  for (let step = 0; step <= last - first; step++) {
-    const place = walk.descending === true ? last - step : first + step;
-    const child = at(node.children, place);
-    yield* walkBelow(child, walk, hasFrom && place === first, hasTo && place === last);
   }
 }
 
