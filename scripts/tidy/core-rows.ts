@@ -20,7 +20,7 @@ export const coreRows: readonly Row[] = [
     files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],
   },
   { name: "options as they are given", files: ["given.ts"] },
-  { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts"] },
+  { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts", "outline.ts"] },
   { name: "changes and snapshots", files: ["conf-change.ts", "snapshot.ts"] },
   {
     name: "compound values",

@@ -19,5 +19,6 @@ export {
 } from "./errors.ts";
 export { checkFlag, isOn, shownForNumber, withNumbers } from "./given.ts";
 export { isSafe } from "./ids.ts";
+export { isHollow, Outline } from "./outline.ts";
 export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";
 export { escaped, limitedMessage, shortened, shown } from "./shown.ts";

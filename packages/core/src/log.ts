@@ -1,7 +1,8 @@
 import { assert, at, dropFirst } from "./assert.ts";
-import { type Entry, type EntryId, idOf } from "./entry.ts";
+import { type Entry, entryBytes, type EntryId, idOf } from "./entry.ts";
 import { EntryList } from "./entry-list.ts";
-import type { LogIndex, Term } from "./ids.ts";
+import { type LogIndex, none, type Term } from "./ids.ts";
+import { Outline } from "./outline.ts";
 
 /** Entries handed out for writing, but not yet reported durable. */
 interface Write {
@@ -32,9 +33,14 @@ export interface LogImage {
  *
  * Invariants: base.index ≤ persistedIndex ≤ handedIndex ≤ lastIndex; indexes grow by one from
  * `base`, terms never decrease.
+ *
+ * The oldest entries may have been *evicted*: only their outline is left, and their commands come back
+ * hollow. They are committed and durable, so they are never replaced.
  */
 export class Log {
   #base: EntryId;
+  #outline: Outline;
+  /** The entries after those of the outline. */
   #entries: EntryList;
   #handedIndex: LogIndex;
   #persistedIndex: LogIndex;
@@ -43,14 +49,25 @@ export class Log {
   /** A log whose `entries` follow `base` and are durable. */
   constructor(base: EntryId, entries: readonly Entry[]) {
     this.#base = idOf(base);
+    this.#outline = new Outline(base.index + 1);
     this.#entries = new EntryList(base.index + 1, entries);
     this.#handedIndex = this.lastIndex;
     this.#persistedIndex = this.lastIndex;
   }
 
+  /** Like the constructor, with the evicted entries of `outline` between `base` and `entries`. @internal */
+  static withOutline(base: EntryId, outline: Outline | undefined, entries: readonly Entry[]): Log {
+    if (outline === undefined) return new Log(base, entries);
+    const log = new Log(outline.at(outline.lastIndex), entries);
+    log.#base = idOf(base);
+    log.#outline = outline.copy();
+    return log;
+  }
+
   /** An independent copy of this log. Shares the entries, which never change. */
   copy(): Log {
     const copy = new Log(this.base, []);
+    copy.#outline = this.#outline.copy();
     copy.#entries = this.#entries.copy();
     copy.#handedIndex = this.#handedIndex;
     copy.#persistedIndex = this.#persistedIndex;
@@ -74,7 +91,7 @@ export class Log {
       base: this.base,
       from: start,
       terms,
-      entries: this.#entries.slice(start, this.lastIndex),
+      entries: this.slice(start, this.lastIndex),
       handedIndex: this.#handedIndex,
       persistedIndex: this.#persistedIndex,
       writes: this.#writes.map((write) => ({ ...write })),
@@ -107,7 +124,13 @@ export class Log {
   /** The id of the last entry, or `base`. */
   get last(): EntryId {
     const { lastIndex } = this;
-    return lastIndex === this.#base.index ? this.#base : this.#entries.at(lastIndex);
+    return lastIndex === this.#base.index ? this.#base : this.entryAt(lastIndex);
+  }
+
+  /** The index of the last entry that was evicted, or `none` if the log holds no such entry. @internal */
+  get evictedIndex(): LogIndex {
+    const { lastIndex } = this.#outline;
+    return lastIndex === this.#base.index ? none : lastIndex;
   }
 
   get handedIndex(): LogIndex {
@@ -130,7 +153,12 @@ export class Log {
   termAt(index: LogIndex): Term | undefined {
     if (index === this.base.index) return this.base.term;
     if (index < this.base.index || index > this.lastIndex) return undefined;
-    return this.#entries.termAt(index);
+    return this.#termOf(index);
+  }
+
+  #termOf(index: LogIndex): Term {
+    const outline = this.#outline;
+    return index > outline.lastIndex ? this.#entries.termAt(index) : outline.termAt(index);
   }
 
   /** Whether the log holds the entry that `id` names. */
@@ -140,7 +168,7 @@ export class Log {
 
   /** The entry at `index`, which must exist. */
   entryAt(index: LogIndex): Entry {
-    return this.#entries.at(index);
+    return index > this.#outline.lastIndex ? this.#entries.at(index) : this.#outline.at(index);
   }
 
   /**
@@ -150,19 +178,37 @@ export class Log {
   slice(from: LogIndex, to: LogIndex, bytesMax: number = Number.POSITIVE_INFINITY): Entry[] {
     assert(from >= this.firstIndex && to <= this.lastIndex, "the slice is inside the log");
     if (from > to) return [];
+    if (from <= this.#outline.lastIndex) return this.#sliceFromOutline(from, to, bytesMax);
     return this.#entries.slice(from, this.#entries.lastFitting(from, to, bytesMax));
+  }
+
+  #sliceFromOutline(from: LogIndex, to: LogIndex, bytesMax: number): Entry[] {
+    const entries: Entry[] = [];
+    for (let index = from, bytes = 0; index <= to; index++) {
+      const entry = this.entryAt(index);
+      bytes += entryBytes(entry);
+      if (bytes > bytesMax && index > from) break;
+      entries.push(entry);
+    }
+    return entries;
   }
 
   /** The bytes of the entries after `after` up to and including `to`, as far as the log has them. */
   bytesBetween(after: LogIndex, to: LogIndex): number {
-    return this.#entries.bytesOf(Math.max(after, this.base.index) + 1, to);
+    const outline = this.#outline;
+    let bytes = 0;
+    let next = Math.max(after, this.base.index) + 1;
+    for (; next <= to && next <= outline.lastIndex; next++) bytes += outline.bytesAt(next);
+    return bytes + this.#entries.bytesOf(next, to);
   }
 
   /** Whether a change of members is among the entries after `after` up to and including `to`. */
   hasChange(after: LogIndex, to: LogIndex): boolean {
     // Changes are rare, but are looked for all the time, also among millions of entries yet to be applied.
+    const outline = this.#outline;
+    if (after < outline.lastIndex && outline.hasChange(after, to)) return true;
     const end = Math.min(to, this.#entries.changeIndexMax);
-    for (let index = Math.max(after, this.base.index) + 1; index <= end; index++) {
+    for (let index = Math.max(after, outline.lastIndex) + 1; index <= end; index++) {
       if (this.#entries.kindAt(index) === "conf-change") return true;
     }
     return false;
@@ -173,8 +219,18 @@ export class Log {
     if (index <= this.base.index) return;
     assert(index <= this.#persistedIndex, "only durable entries are compacted");
     const base = idOf(this.entryAt(index));
-    this.#entries.drop(index);
+    if (index > this.#outline.lastIndex) this.#entries.drop(index);
+    this.#outline.drop(index);
     this.#base = base;
+  }
+
+  /** Keeps only the outline of the entries up to and including `index`, which are applied. @internal */
+  evict(index: LogIndex): void {
+    const outline = this.#outline;
+    if (index <= outline.lastIndex) return;
+    assert(index <= this.#persistedIndex, "only durable entries are evicted");
+    while (outline.lastIndex < index) outline.push(this.#entries.at(outline.lastIndex + 1));
+    this.#entries.drop(index);
   }
 
   /**
@@ -189,6 +245,7 @@ export class Log {
   /** Starts afresh after `base`, where a durable snapshot ends. Writes under way no longer count. */
   restore(base: EntryId): void {
     this.#base = idOf(base);
+    this.#outline = new Outline(base.index + 1);
     this.#entries = new EntryList(base.index + 1);
     this.#handedIndex = base.index;
     this.#persistedIndex = base.index;
@@ -205,7 +262,7 @@ export class Log {
     if (high <= low) return this.base;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
-      if (this.#entries.termAt(middle) <= term) low = middle;
+      if (this.#termOf(middle) <= term) low = middle;
       else high = middle - 1;
     }
     return low === this.base.index ? this.base : this.entryAt(low);
@@ -236,6 +293,7 @@ export class Log {
   /** Removes the entry at `from` and all after it. Writes of them that are under way no longer count. */
   #truncate(from: LogIndex): void {
     assert(from >= this.firstIndex, "only what is in the log is removed");
+    assert(from > this.#outline.lastIndex, "what is evicted is never removed");
     this.#entries.truncate(from);
     const end = from - 1;
     this.#handedIndex = Math.min(this.#handedIndex, end);

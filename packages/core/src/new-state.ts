@@ -4,7 +4,7 @@ import { type ConfState, confStateOf, emptyConfState } from "./conf-state.ts";
 import { type Entry, type EntryId, isUpToDate, origin } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { checkFlag, shownForNumber } from "./given.ts";
-import { isSafe, type NodeId, none, termMax } from "./ids.ts";
+import { isSafe, type LogIndex, type NodeId, none, termMax } from "./ids.ts";
 import { Log } from "./log.ts";
 import type { RaftOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
@@ -26,7 +26,7 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
   }
   const storage = startOf(options);
   validateStorage(storage);
-  const log = new Log(storage.base, storage.entries);
+  const log = Log.withOutline(storage.base, storage.outline, storage.entries);
   const snapshotIndex = storage.snapshot?.index ?? 0;
   const appliedIndex = options.appliedIndex ?? snapshotIndex;
   if (!isSafe(appliedIndex) || appliedIndex < snapshotIndex || appliedIndex > log.lastIndex) {
@@ -118,7 +118,8 @@ function follow(before: ConfState, entry: Entry): ConfState {
 }
 
 /** Rejects storage that no correct run can have left behind. */
-function validateStorage({ hardState, snapshot, base, entries }: Storage): void {
+function validateStorage(storage: Storage): void {
+  const { hardState, snapshot, base, outline, entries } = storage;
   const { term, vote, commitIndex } = hardState;
   if (!isSafe(term) || !isSafe(vote) || !isSafe(commitIndex) || term > termMax) {
     throw invalid("the numbers of the hard state must be safe integers of at least 0");
@@ -131,7 +132,7 @@ function validateStorage({ hardState, snapshot, base, entries }: Storage): void 
   if (!isSafe(base.index) || !isSafe(base.term) || (base.index === 0) !== (base.term === 0)) {
     throw invalid("the base of the log has a term and an index, both 0 or neither");
   }
-  let last: EntryId = base;
+  let last: EntryId = outline?.at(outline.lastIndex) ?? base;
   for (const entry of entries) {
     if (entry.index !== last.index + 1) {
       throw invalid(`the log has a hole after entry ${last.index}`);
@@ -141,7 +142,7 @@ function validateStorage({ hardState, snapshot, base, entries }: Storage): void 
     }
     last = entry;
   }
-  if (snapshot !== undefined) validateSnapshot(snapshot, base, entries, term);
+  if (snapshot !== undefined) validateSnapshot(snapshot, idAt(storage, snapshot.index), term);
   if (last.term > term) {
     throw invalid(`the log has reached term ${last.term}, but the hard state only ${term}`);
   }
@@ -150,19 +151,21 @@ function validateStorage({ hardState, snapshot, base, entries }: Storage): void 
   }
 }
 
-/** Checks that the log continues the snapshot: it holds the snapshot's entry, or begins after it. */
-function validateSnapshot(
-  snapshot: Snapshot,
-  base: EntryId,
-  entries: readonly EntryId[],
-  term: number,
-): void {
+/** The entry or the base of `storage` that has `index`, if there is one. */
+function idAt({ base, outline, entries }: Storage, index: LogIndex): EntryId | undefined {
+  if (index === base.index) return base;
+  const beforeIndex = outline?.lastIndex ?? base.index;
+  if (index > base.index && index <= beforeIndex) return outline?.at(index);
+  return entries[index - beforeIndex - 1];
+}
+
+/** Checks that the log continues the snapshot: `own`, its entry or base at that index, is the snapshot's. */
+function validateSnapshot(snapshot: Snapshot, own: EntryId | undefined, term: number): void {
   const problem = snapshotFlaw(snapshot);
   if (problem !== undefined) throw invalid(`the stored snapshot is impossible: ${problem}`);
   if (snapshot.index > 0 && snapshot.confState.voters.length === 0) {
     throw invalid("the stored snapshot has no voters");
   }
-  const own = snapshot.index === base.index ? base : entries[snapshot.index - base.index - 1];
   if (own === undefined || own.term !== snapshot.term) {
     throw invalid(`the log does not hold entry ${snapshot.index}, where the snapshot ends`);
   }

@@ -1,3 +1,4 @@
+import { assert } from "./assert.ts";
 import type { ConfChange } from "./conf-change.ts";
 import type { ConfState } from "./conf-state.ts";
 import { copyState } from "./copy-state.ts";
@@ -288,6 +289,23 @@ export class RaftNode {
   compact(snapshot: Snapshot, index: LogIndex = snapshot.index): void {
     compact(this.#state, snapshot, index);
     this.#changed();
+  }
+
+  /**
+   * Lets go of the commands up to `index`, which must be applied. The node goes on to decide exactly as if it
+   * had them, but wherever it hands them out they are hollow (see `isHollow`), and the driver must put those
+   * of its stored log in their place.
+   *
+   * @internal
+   */
+  evict(index: LogIndex): void {
+    assert(index <= this.#state.appliedIndex, "only applied entries are evicted");
+    this.#state.log.evict(index);
+  }
+
+  /** The index up to which commands are hollow, or `none` if none are. @internal */
+  get evictedIndex(): LogIndex {
+    return this.#state.log.evictedIndex;
   }
 
   /** Whether `ready()` would have anything to do. Cheaper than asking for it. */

@@ -2,6 +2,7 @@ import { confStateOf } from "./conf-state.ts";
 import { type Entry, type EntryId, origin } from "./entry.ts";
 import { type HardState, initialHardState } from "./hard-state.ts";
 import { type NodeId, none } from "./ids.ts";
+import type { Outline } from "./outline.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** What a node starts from: everything that was durable when it last stopped. A plain value. */
@@ -31,6 +32,13 @@ export interface Storage {
    * @internal
    */
   readonly doubted?: EntryId;
+  /**
+   * The committed entries between `base` and `entries`, if they were left on the disk. The node starts as
+   * if it had evicted them. It is never empty.
+   *
+   * @internal
+   */
+  readonly outline?: Outline;
 }
 
 /** The storage of a node that has never run. */

@@ -12,6 +12,7 @@ import type {
   ReadIndex,
   ReadIndexResponse,
 } from "./message.ts";
+import { isHollow } from "./outline.ts";
 import { snapshotFlaw } from "./snapshot.ts";
 import type { RaftState } from "./state.ts";
 
@@ -257,6 +258,8 @@ function sameContent(a: Entry, b: Entry): boolean {
   if (a === b || a.data === b.data) return true;
   const { length } = a.data;
   if (a.kind !== b.kind || length !== b.data.length) return false;
+  // Of an evicted command, only the length is left.
+  if (isHollow(a)) return true;
   for (let offset = 0; offset < length; offset++) {
     if (a.data[offset] !== b.data[offset]) return false;
   }

@@ -28,6 +28,9 @@ const reads = [
   "fingerprint",
   "image",
   "check",
+  // Evicting takes only the data of commands, which no recording has, and changes no decision.
+  "evict",
+  "evictedIndex",
 ];
 
 function methodsOf(node: { readonly prototype: object }): string[] {
@@ -46,7 +49,8 @@ test("what RecordedNode does not note changes nothing", () => {
   for (const name of reads) {
     if (name === "constructor" || name === "advance") continue;
     const value: unknown = Reflect.get(node, name);
-    if (typeof value === "function") Reflect.apply(value, node, name === "entries" ? [1, 1] : []);
+    const args = name === "entries" || name === "evict" ? [1, 1] : [];
+    if (typeof value === "function") Reflect.apply(value, node, args);
   }
   expect(node.image()).toEqual(before);
 });
