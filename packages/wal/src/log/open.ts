@@ -86,6 +86,14 @@ export interface WalOptions {
    */
   readonly coveredBytesMax?: number;
   /**
+   * How much memory the returned entries may take, in bytes. Beyond that, the oldest committed ones are
+   * returned as an outline, and `Wal.read` gives their data.
+   *
+   * @default no limit
+   * @internal
+   */
+  readonly tailBytes?: number | undefined;
+  /**
    * Asked before a segment is created. With true, a log that has none of a later version gets one of version
    * 3, so that 0.1.0 and 0.2.0 can still open it.
    *
@@ -171,10 +179,18 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   const { hardState } = wal;
   const { entries, entriesBase: base } =
     reset === undefined ? log.replay : { entries: nothing, entriesBase: wal.base };
+  const outline = reset === undefined ? log.replay.outline : undefined;
   const doubt = log.doubted && { doubted: log.doubted };
   return {
     wal,
-    storage: { hardState, snapshot: newest?.snapshot, base, entries, ...doubt },
+    storage: {
+      hardState,
+      snapshot: newest?.snapshot,
+      base,
+      entries,
+      ...doubt,
+      ...(outline && { outline }),
+    },
     snapshots,
     reserve,
     members: newest?.members ?? new Uint8Array(0),
@@ -192,7 +208,7 @@ interface Found {
 }
 
 async function find(disk: Disk, options: WalOptions): Promise<Found> {
-  const { identity, coveredBytesMax: bytesMax = Infinity } = options;
+  const { identity, coveredBytesMax: bytesMax = Infinity, tailBytes } = options;
   try {
     // Only what the newest one covers matters now. What is wrong with snapshots is found out later.
     const early =
@@ -203,7 +219,7 @@ async function find(disk: Disk, options: WalOptions): Promise<Found> {
       index: newestOf(early.files)?.stored.snapshot.index ?? none,
       bytesMax,
     };
-    const log = await readLog(disk, { identity, covered });
+    const log = await readLog(disk, { identity, covered, tailBytes });
     const found =
       early !== undefined && areOf(early, log)
         ? early

@@ -4,7 +4,7 @@ import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { doubtsAmong, openDoubt, reachOfTorn } from "./doubt.ts";
 import { closedBatchAmong, removeMarks, setMark } from "./marks.ts";
-import { type Covered, Replay } from "./replay.ts";
+import { type Keeping, Replay } from "./replay.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
 import { type BatchRead, readSegment, SegmentReader } from "../segments/reader.ts";
@@ -60,25 +60,13 @@ export interface TornPlace {
 }
 
 /** How to read a log. */
-export interface LogReading {
+export interface LogReading extends Keeping {
   /**
    * Whose log it must be.
    *
    * @default the owner that its first segment names
    */
   readonly identity?: WalIdentity;
-  /**
-   * Whether `replay` keeps the entries. Without them, a log of any length takes little memory.
-   *
-   * @default true
-   */
-  readonly keepsEntries?: boolean;
-  /**
-   * Which entries are covered by a snapshot, and how many bytes of them `replay` keeps.
-   *
-   * @default none are covered, so all are kept
-   */
-  readonly covered?: Covered | undefined;
   /** Is told what is read, as far as the log is intact. */
   readonly watcher?: LogWatcher | undefined;
 }
@@ -202,11 +190,11 @@ class Recovery implements FoundLog {
   /** How far the log may once have reached, according to its marks and to its torn batches. */
   readonly #doubts: EntryId[] = [];
 
-  constructor(disk: ReadableDisk, { identity, keepsEntries = true, covered, watcher }: LogReading) {
+  constructor(disk: ReadableDisk, { identity, watcher, ...keeping }: LogReading) {
     this.#disk = disk;
     this.#identity = identity;
     this.#watcher = watcher;
-    this.replay = new Replay({ keepsEntries, covered });
+    this.replay = new Replay(keeping);
   }
 
   get segments(): readonly Segment[] {

@@ -8,6 +8,7 @@ import {
   type LogIndex,
   none,
   origin,
+  Outline,
 } from "@quorate/core";
 import type { Batch } from "../segments/batch.ts";
 import { contradiction, LogShape } from "./shape.ts";
@@ -21,24 +22,52 @@ export interface Covered {
   readonly bytesMax: number;
 }
 
+/** Which entries a replay keeps. */
+export interface Keeping {
+  /**
+   * Whether to keep entries at all. Their ids are enough to check a log, which then takes little memory
+   * whatever its length.
+   *
+   * @default true
+   */
+  readonly keepsEntries?: boolean;
+  /**
+   * Which entries are covered by a snapshot, and how many bytes of them to keep.
+   *
+   * @default none are covered, so all are kept
+   */
+  readonly covered?: Covered | undefined;
+  /**
+   * How much memory the entries may take, in bytes, before the oldest committed ones go into the outline.
+   *
+   * @default no limit
+   */
+  readonly tailBytes?: number | undefined;
+}
+
 /** Rebuilds a log from its batches, in the order in which they were written. */
 export class Replay {
   #shape = new LogShape(origin);
   readonly #keepsEntries: boolean;
   readonly #covered: Covered;
+  readonly #tailBytes: number;
+  #outline = new Outline(origin.index + 1);
+  /** The entries after those of the outline. */
   #entries: Entry[] = [];
-  /** The entry before the first in `#entries`. */
+  /** The entry before the first of the outline, or else of `#entries`. */
   #entriesBase: EntryId = origin;
-  /** How much memory those take that are covered. */
+  /** How much memory `#entries` take, and those of them that are covered. */
+  #bytes = 0;
   #coveredBytes = 0;
   #hardState: HardState = initialHardState;
   #number: number | undefined;
 
-  /** Without `keepsEntries`, only the ids of entries are kept: enough to check a log. */
   constructor({
     keepsEntries = true,
     covered = { index: none, bytesMax: 0 },
-  }: { readonly keepsEntries?: boolean; readonly covered?: Covered | undefined } = {}) {
+    tailBytes = Infinity,
+  }: Keeping = {}) {
+    this.#tailBytes = tailBytes;
     this.#keepsEntries = keepsEntries;
     this.#covered = covered;
   }
@@ -52,12 +81,17 @@ export class Replay {
     return this.#shape;
   }
 
-  /** The entries of the log, but for the first ones if a snapshot covers them. */
+  /** The entries of the log, but for the first ones if a snapshot covers them, or `outline` has them. */
   get entries(): readonly Entry[] {
     return this.#entries;
   }
 
-  /** The entry before the first of `entries`. */
+  /** The entries between `entriesBase` and `entries`; undefined if there are none. */
+  get outline(): Outline | undefined {
+    return this.#outline.lastIndex > this.#entriesBase.index ? this.#outline : undefined;
+  }
+
+  /** The entry before the first of `outline`, or else of `entries`. */
   get entriesBase(): EntryId {
     return this.#entriesBase;
   }
@@ -91,13 +125,14 @@ export class Replay {
     if (this.#keepsEntries) this.#replaceEntries(prev, entries);
     this.#hardState = hardState;
     this.#number = number;
+    if (this.#bytes > this.#tailBytes) this.#evict();
     return undefined;
   }
 
   #replaceEntries(prev: EntryId, entries: readonly Entry[]): void {
     // What comes before an entry that replaces a covered one is covered, too.
     if (prev.index < this.#entriesBase.index) this.#dropAll(prev);
-    const keptCount = prev.index - this.#entriesBase.index;
+    const keptCount = prev.index - this.#outline.lastIndex;
     for (const entry of this.#entries.slice(keptCount)) this.#count(entry, -1);
     this.#entries.length = keptCount;
     for (const entry of entries) {
@@ -109,11 +144,14 @@ export class Replay {
 
   #dropAll(base: EntryId): void {
     this.#entries = [];
+    this.#outline = new Outline(base.index + 1);
     this.#entriesBase = base;
+    this.#bytes = 0;
     this.#coveredBytes = 0;
   }
 
   #count({ index, data }: Entry, sign: 1 | -1): void {
+    this.#bytes += sign * (data.length + entryMemoryBytes);
     if (index <= this.#covered.index) this.#coveredBytes += sign * (data.length + entryMemoryBytes);
   }
 
@@ -127,5 +165,18 @@ export class Replay {
       count++;
     }
     this.#entries = this.#entries.slice(count);
+    this.#outline.drop(this.#entriesBase.index);
+  }
+
+  /** Evicts committed entries, which no later batch replaces, until at most half of the limit is left. */
+  #evict(): void {
+    let count = 0;
+    for (const entry of this.#entries) {
+      if (this.#bytes <= this.#tailBytes / 2 || entry.index > this.#hardState.commitIndex) break;
+      this.#count(entry, -1);
+      this.#outline.push(entry);
+      count++;
+    }
+    if (count > 0) this.#entries = this.#entries.slice(count);
   }
 }

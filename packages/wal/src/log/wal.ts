@@ -16,6 +16,8 @@ import type { WalParts } from "./parts.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
+import { readEntries } from "./read.ts";
+import { SerialQueue } from "../files/serial-queue.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import {
@@ -63,6 +65,8 @@ export class Wal {
   #nextNumber: number;
   #buffer = new Uint8Array(0);
   readonly #lifecycle = new Lifecycle("the log");
+  /** Reads take turns with removals: on Windows, a file that is open outlasts the removal of later ones. */
+  readonly #turns = new SerialQueue();
   #isAppending = false;
   #isCompacting = false;
 
@@ -201,6 +205,22 @@ export class Wal {
   }
 
   /**
+   * Reads the entry at `index` from the disk, with some of those that follow it: usually half a mebibyte
+   * at most, but always to the end of its batch. Resolves with undefined if the log does not hold that
+   * entry. May run alongside any call but `close`; entries that are not committed may be replaced meanwhile.
+   *
+   * Rejects with `corrupt` if the disk has lost them, and otherwise like `compact`.
+   * @internal
+   */
+  read(index: LogIndex): Promise<readonly Entry[] | undefined> {
+    return this.#turns.take(async () => {
+      this.#lifecycle.check();
+      if (index <= this.base.index || index > this.lastIndex) return undefined;
+      return await readEntries(this.#disk, this.#segments, index, this.lastIndex);
+    });
+  }
+
+  /**
    * Removes segments that hold only entries up to `index`, entries that were replaced, or what is
    * from before a reset, and returns the new base: at most `index`, unless there was a reset, and
    * lower if a segment also holds later entries. `index` must be committed, and not lie beyond the
@@ -285,17 +305,21 @@ export class Wal {
         const [first] = this.#segments;
         if (first === undefined || !this.frees(index)) break;
         // One by one, oldest first: otherwise a crash might leave a hole between two segments.
-        if (!(keeps && this.#isWorthKeeping(first) && (await this.#kept.keep(first)))) {
-          await this.#orFail(this.#disk.remove(first.name));
-          await this.#orFail(this.#disk.syncDirectory());
-        }
-        this.#segments.shift();
-        this.#shape.compact(lowestOf(this.#segments));
+        await this.#turns.take(() => this.#removeFirst(first, keeps));
       }
       return this.#shape.base;
     } finally {
       this.#isCompacting = false;
     }
+  }
+
+  async #removeFirst(first: Segment, keeps: boolean): Promise<void> {
+    if (!(keeps && this.#isWorthKeeping(first) && (await this.#kept.keep(first)))) {
+      await this.#orFail(this.#disk.remove(first.name));
+      await this.#orFail(this.#disk.syncDirectory());
+    }
+    this.#segments.shift();
+    this.#shape.compact(lowestOf(this.#segments));
   }
 
   /** Whether the log and its snapshot would fit into the free space twice, as far as the disk tells. */

@@ -14,6 +14,15 @@ import {
   type SegmentHeader,
 } from "./segment.ts";
 
+/** Where a batch begins in its segment, and the index of the entry before its first. */
+export interface Signpost {
+  readonly offset: number;
+  readonly prevIndex: LogIndex;
+}
+
+/** How many bytes of batches may follow a signpost before the next batch gets one. */
+const signpostBytes = 512 * 1024;
+
 /** One segment of a log in use: what its file holds. Invariant: `segmentHeaderBytes <= end <= size`. */
 export interface Segment {
   readonly header: SegmentHeader;
@@ -39,6 +48,13 @@ export interface Segment {
    * sectors have a stamp, which is not known of a file that was found at the start.
    */
   readonly isReusable: boolean;
+  /**
+   * Where to begin to read an entry. The first batch has a signpost, and so does each that does not
+   * continue the one before it. @internal
+   */
+  readonly signposts: Signpost[];
+  /** The index at which the log ended after the segment's last batch. @internal */
+  endIndex: LogIndex;
 }
 
 /** The file of a compacted segment, under its temporary name. */
@@ -59,6 +75,8 @@ export function newSegment(header: SegmentHeader, size: number, isReusable = fal
     lowest: undefined,
     highestIndex: none,
     isReusable,
+    signposts: [],
+    endIndex: none,
   };
 }
 
@@ -72,6 +90,12 @@ export function noteBatch(segments: readonly Segment[], batch: Batch, end: numbe
   if (segment.lowest === undefined || prev.index < segment.lowest.index) segment.lowest = prev;
   if (isReset) for (const before of segments) forget(before, prev);
   segment.highestIndex = Math.max(segment.highestIndex, entries.at(-1)?.index ?? none);
+  const last = segment.signposts.at(-1);
+  const continues = last !== undefined && !isReset && prev.index === segment.endIndex;
+  if (!continues || segment.end - last.offset >= signpostBytes) {
+    segment.signposts.push({ offset: segment.end, prevIndex: prev.index });
+  }
+  segment.endIndex = prev.index + entries.length;
   segment.end = end;
 }
 
