@@ -1,8 +1,10 @@
 import type { Disk, DiskFile } from "@quorate/runtime";
 
-/** A disk whose syncs can be held up, and are counted. */
+/** A disk whose syncs and reads can be held up, and are counted. */
 export class HoldingDisk implements Disk {
   holdsSyncs = false;
+  holdsReads = false;
+  heldReadCount = 0;
   syncCount = 0;
   openFileCount = 0;
   /** It does not tell, unless a test sets this. */
@@ -14,9 +16,10 @@ export class HoldingDisk implements Disk {
     this.#inner = inner;
   }
 
-  /** Lets held syncs go on; later ones are not held. */
+  /** Lets held syncs and reads go on; later ones are not held. */
   release(): void {
     this.holdsSyncs = false;
+    this.holdsReads = false;
     const held = this.#held;
     this.#held = [];
     for (const resume of held) resume();
@@ -55,7 +58,12 @@ export class HoldingDisk implements Disk {
     };
     return {
       size: () => file.size(),
-      read: (offset, length) => file.read(offset, length),
+      read: (offset, length) => {
+        if (!this.holdsReads) return file.read(offset, length);
+        this.heldReadCount++;
+        const held = new Promise<void>((resolve) => this.#held.push(resolve));
+        return held.then(() => file.read(offset, length));
+      },
       write: (offset, chunks) => file.write(offset, chunks),
       truncate: (size) => file.truncate(size),
       close: () => {

@@ -33,7 +33,7 @@ const aligned = new AlignedMemory();
 
 /**
  * Fills a file, and writes over its fill from start to end, past the page cache: that takes half the
- * processor time, and a log is read only at a start. Each write is durable when it completes.
+ * processor time, and a log is seldom read. Each write is durable when it completes.
  *
  * The disk takes whole blocks, from aligned memory. So a write begins with what its first block holds
  * already, and ends with fill. A file keeps one short piece of memory, and borrows a longer one for a write

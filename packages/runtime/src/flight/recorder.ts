@@ -26,6 +26,11 @@ const spareBytes = 2 * numberBytesMax;
 /** After how many inputs a state that was too large is tried again. */
 const restCountMax = 65_536;
 
+/** A state describes each entry that is not applied yet. With more evicted ones than this, none is made. */
+const evictedCountMax = 2 ** 18;
+
+type Recorded = Pick<RaftNode, "image" | "lastIndex" | "appliedIndex" | "evictedIndex">;
+
 /** One half of the ring: a state, and the inputs that followed it. */
 interface Half {
   readonly stream: FlightWriter;
@@ -45,7 +50,7 @@ interface Half {
  * is, nothing is recorded until that has passed.
  */
 export class FlightRecorder {
-  readonly #node: Pick<RaftNode, "image" | "lastIndex">;
+  readonly #node: Recorded;
   readonly #halfBytes: number;
   /** How many of the latest entries a state describes one by one. */
   readonly #tailCount: number;
@@ -66,7 +71,7 @@ export class FlightRecorder {
   #runCount = 0;
 
   /** Records the inputs of `node`, using `bytes` of memory in total. */
-  constructor(node: Pick<RaftNode, "image" | "lastIndex">, bytes: number) {
+  constructor(node: Recorded, bytes: number) {
     this.#node = node;
     this.#halfBytes = Math.floor(bytes / 2);
     this.#tailCount = Math.ceil(this.#halfBytes / 32);
@@ -200,6 +205,7 @@ export class FlightRecorder {
       return undefined;
     }
     if (this.#isOffered) return this.#lose(0);
+    if (this.#node.evictedIndex - this.#node.appliedIndex > evictedCountMax) return this.#lose(0);
     const buffer = this.#previous?.stream.bytes ?? new Uint8Array(this.#halfBytes);
     const stream = new FlightWriter(buffer);
     const image = this.#node.image(

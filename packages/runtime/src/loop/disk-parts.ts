@@ -4,19 +4,24 @@ import type { Runs } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import { DiskBudget } from "../disk/budget.ts";
 import { DiskGuard } from "../disk/guard.ts";
+import { LogReader } from "../disk/log-reader.ts";
 import { DiskQueue } from "../disk/queue.ts";
 import type { Leadership } from "../leadership/leadership.ts";
+import type { Outbox } from "../network/outbox.ts";
 import type { Events } from "../observe/events.ts";
 import type { Instrumentation } from "../observe/instrumentation.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
+import type { ApplyQueue } from "../state/apply-queue.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
   readonly runs: Runs;
   readonly diskGuard: DiskGuard;
   readonly events: Events;
+  readonly outbox: Outbox;
+  readonly applyQueue: Pick<ApplyQueue<never, unknown>, "push">;
   readonly leadership: Leadership;
   readonly snapshotter: Snapshotter;
   readonly sender: SnapshotSender;
@@ -38,6 +43,33 @@ export function newDiskQueue<Query, Answer>(
     onPersisted: (number, messages) => loop.onPersisted(number, messages),
     onFailed: (error) => loop.fail(failureOf("storage_failed", error)),
     resume: (work) => loop.resumeAtOnce(work),
+  });
+}
+
+/** Creates the part that evicts old entries from memory, and reads them from the disk again. */
+export function newLogReader<Query, Answer>({
+  options,
+  opened: { node, log },
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): LogReader {
+  return new LogReader(options.logTailBytes, {
+    node,
+    log,
+    send: (append) => {
+      parts.outbox.add([append]);
+      loop.wake();
+    },
+    apply: (entries) => {
+      parts.applyQueue.push(entries);
+      loop.wake();
+    },
+    onGone: () => {
+      parts.snapshotter.followDisk();
+      loop.wake();
+    },
+    onFailed: (error) => loop.fail(failureOf("storage_failed", error)),
+    resume: (work) => loop.resume(work),
   });
 }
 

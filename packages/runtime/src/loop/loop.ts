@@ -397,12 +397,16 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   #handOut(ready: Ready): void {
-    const { outbox, sender, diskQueue, applyQueue, receiver, reads } = this.#parts;
-    const messages = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
+    const { outbox, sender, diskQueue, applyQueue, logReader, receiver, reads } = this.#parts;
+    const selected = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
+    const messages = logReader.sendable(selected);
     outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);
     diskQueue.accept(ready);
-    if (ready.snapshot !== undefined) applyQueue.install(receiver.restorable(ready.snapshot));
-    applyQueue.push(ready.committed);
+    if (ready.snapshot !== undefined) {
+      logReader.onInstall();
+      applyQueue.install(receiver.restorable(ready.snapshot));
+    }
+    if (!logReader.holdsCommitted(ready.committed)) applyQueue.push(ready.committed);
     reads.onReadStates(ready.reads);
   }
 

@@ -33,7 +33,7 @@ import {
 } from "../options/replica.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
 import { StartDisk } from "../start/disk.ts";
-import type { LoopOptions, Opened } from "./opened.ts";
+import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 
 /**
  * Starts a replica from its disk, or as a new member if the disk is empty, and resolves once it
@@ -95,7 +95,7 @@ async function open<Query, Answer>(
     const opened = { network: counted, ...(await begin(complete, wal)) };
     checkWanted(signal);
     disk.release();
-    loop = new ReplicaLoop({ ...complete, network: counted }, opened, wal.storage.entries);
+    loop = new ReplicaLoop({ ...complete, network: counted }, opened, entriesOf(wal.storage));
     await counted.open(loop.receiver, wal.wal.incarnation);
     loop.start();
     return loop;
@@ -134,6 +134,7 @@ function walOptionsOf<Query, Answer>(
     reserveBytes,
     reserveGrows,
     coveredBytesMax: options.snapshotKeepBytesMax,
+    tailBytes: options.logTailBytes,
     keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
   };
@@ -171,8 +172,8 @@ async function begin<Query, Answer>(
  * Throws `log_lost` if the state machine is ahead of the log. The state has then outlived its log,
  * so the node has forgotten its promises.
  */
-function checkHolds({ base, entries }: Storage, appliedIndex: LogIndex): void {
-  const lastIndex = base.index + entries.length;
+function checkHolds({ base, outline, entries }: Storage, appliedIndex: LogIndex): void {
+  const lastIndex = (outline?.lastIndex ?? base.index) + entries.length;
   if (appliedIndex <= lastIndex) return;
   throw new RaftError(
     "log_lost",
@@ -181,10 +182,11 @@ function checkHolds({ base, entries }: Storage, appliedIndex: LogIndex): void {
   );
 }
 
-function membershipAt({ snapshot, entries }: Storage, members: Uint8Array, appliedIndex: number) {
+function membershipAt(storage: Storage, members: Uint8Array, appliedIndex: number) {
+  const { snapshot } = storage;
   assert(snapshot !== undefined, "a log that was opened has a snapshot to start from");
   const start = restoredMembership(snapshot.confState, members);
-  return foldMembership(start, snapshot.index, entries, appliedIndex);
+  return foldMembership(start, snapshot.index, entriesOf(storage), appliedIndex);
 }
 
 /** A uniform integer in `[0, 2^52)`. */

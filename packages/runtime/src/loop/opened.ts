@@ -1,7 +1,8 @@
-import type { Entry, RaftNode } from "@quorate/core";
+import type { Entry, RaftNode, Storage } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
+import type { MemoryGuardDeps } from "../calls/memory-guard.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
@@ -32,7 +33,35 @@ export interface Opened {
 }
 
 /**
- * The entries that were read from the disk, some of which may already be applied. No closure may
- * capture this array, since that would keep the entries in memory.
+ * The entries that were read from the disk, some of which may already be applied, or be hollow. No
+ * closure may capture this, since that would keep the entries in memory.
  */
-export type Entries = readonly Entry[];
+export type Entries = Iterable<Entry>;
+
+/** All entries of `storage`, including those of its outline. They can be iterated any number of times. */
+export function entriesOf({ outline, entries }: Storage): Entries {
+  if (outline === undefined) return entries;
+  return {
+    *[Symbol.iterator]() {
+      for (let index = outline.firstIndex; index <= outline.lastIndex; index++) {
+        yield outline.at(index);
+      }
+      yield* entries;
+    },
+  };
+}
+
+/** The snapshots, and the part of the log that is in memory, whenever they are looked at. */
+export function inMemoryOf({ node, store }: Opened): MemoryGuardDeps {
+  return {
+    store,
+    node: {
+      get firstIndex() {
+        return Math.max(node.firstIndex, node.evictedIndex + 1);
+      },
+      get lastIndex() {
+        return node.lastIndex;
+      },
+    },
+  };
+}

@@ -23,6 +23,7 @@ import { Calls, type CallsDeps, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
+import type { LogReader } from "../disk/log-reader.ts";
 import type { DiskQueue } from "../disk/queue.ts";
 import { Events } from "../observe/events.ts";
 import type { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
@@ -49,8 +50,8 @@ import { digestEveryCountOf } from "../options/digests.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
-import type { Entries, LoopOptions, Opened } from "./opened.ts";
-import { newDiskGuard, newDiskQueue } from "./disk-parts.ts";
+import { type Entries, inMemoryOf, type LoopOptions, type Opened } from "./opened.ts";
+import { newDiskGuard, newDiskQueue, newLogReader } from "./disk-parts.ts";
 import { newIdleGroup } from "./idle-parts.ts";
 import {
   newFastFailover,
@@ -84,6 +85,7 @@ export class ReplicaParts<Query, Answer> {
   readonly shutdown: GracefulShutdown;
   readonly diskGuard: DiskGuard;
   readonly diskQueue: DiskQueue;
+  readonly logReader: LogReader;
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
   readonly calls: Calls;
@@ -158,6 +160,7 @@ export class ReplicaParts<Query, Answer> {
     this.shutdown = newGracefulShutdown(wiring);
     this.diskGuard = newDiskGuard(wiring);
     this.diskQueue = newDiskQueue(wiring, this.#instrumentation);
+    this.logReader = newLogReader(wiring);
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
     this.#forwarding = new Forwarding(network, random);
@@ -171,7 +174,7 @@ export class ReplicaParts<Query, Answer> {
     this.membersCalls = membersCallsOf(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
     this.gate = this.#newGate();
-    this.memory = new MemoryGuard(options, opened, this);
+    this.memory = new MemoryGuard(options, inMemoryOf(opened), this);
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
     const interrupt = (task: ExclusiveTask): void => this.interrupt(task);
@@ -220,6 +223,7 @@ export class ReplicaParts<Query, Answer> {
     this.outbox.onTicks();
     this.heartbeats?.onTicks(count, this.#isCalm);
     this.diskGuard.onTicks(count);
+    this.logReader.onTicks();
     this.memory.onTicks();
     this.gate?.onTicks();
     const unheld = this.#schedule?.onTicks(count) ?? count;
@@ -282,6 +286,7 @@ export class ReplicaParts<Query, Answer> {
       this.receiver.stop(),
       this.diskGuard.stop(),
       this.diskQueue.stop(),
+      this.logReader.stop(),
       this.applyQueue.stop(),
     ]);
   }
@@ -301,6 +306,7 @@ export class ReplicaParts<Query, Answer> {
           this.#wereCommands = !results.includes(undefined);
           if (!this.#wereCommands) this.members.onEntriesApplied(entries);
           this.snapshotter.onEntriesApplied(entries);
+          this.logReader.onEntriesApplied(entries);
           this.proposals.onEntriesApplied(entries, results);
           this.digests.onEntriesApplied(entries);
           this.gate?.onApplied(at(entries, entries.length - 1).term);
@@ -324,6 +330,7 @@ export class ReplicaParts<Query, Answer> {
   #onApplied(index: LogIndex): void {
     const { node } = this.#opened;
     node.applied(index);
+    this.logReader.evict();
     const restored = this.#restored;
     this.#restored = undefined;
     if (restored === undefined) this.members.onApplied();
@@ -404,7 +411,7 @@ export class ReplicaParts<Query, Answer> {
       return this.members.perform(payload, timeoutMs, reply);
     });
     this.calls.define(methods.transferLeadership, transferMethod(this.leadership));
-    this.calls.define(methods.entries, entriesMethod(this.#opened.node), "anyone");
+    this.calls.define(methods.entries, entriesMethod(this.#opened.node, this.logReader), "anyone");
   }
 
   #newGate(): CommandGate | undefined {

@@ -1,5 +1,5 @@
 import { entryMemoryBytes } from "@quorate/core";
-import { atLeastOne, refuse } from "./check.ts";
+import { atLeast, atLeastOne, refuse } from "./check.ts";
 import type { CompleteSnapshotOptions } from "./snapshots.ts";
 
 /** How much memory a replica may use. */
@@ -43,6 +43,20 @@ export interface MemoryOptions {
    * @internal
    */
   readonly onMemoryUse?: ((stateBytes: number, logBytes: number) => void) | undefined;
+
+  /**
+   * How much memory the applied entries of the log may take, in bytes, at least 0. Older ones are read from
+   * the disk when they are needed.
+   *
+   * @default 4 MiB
+   * @internal
+   */
+  readonly logTailBytes?: number | undefined;
+}
+
+/** The option `logTailBytes`, or its default. Throws `invalid_options`. */
+export function logTailBytesOf({ logTailBytes = 4 * 1024 * 1024 }: MemoryOptions): number {
+  return atLeast(0, "logTailBytes", logTailBytes);
 }
 
 /** The options for memory, with all defaults filled in. */

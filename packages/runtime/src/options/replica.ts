@@ -19,6 +19,7 @@ import {
 import { type DigestOptions, validateDigestOptions } from "./digests.ts";
 import {
   type CompleteMemoryOptions,
+  logTailBytesOf,
   type MemoryOptions,
   validateMemoryOptions,
   withinMemory,
@@ -269,6 +270,8 @@ export interface CompleteReplicaOptions<Query, Answer>
   readonly reserveGrows: boolean;
   readonly raft: Omit<RaftOptions, "storage" | "seed" | "appliedIndex" | "join">;
   readonly logCountMax: number | undefined;
+  /** @internal */
+  readonly logTailBytes: number;
   /** The largest accepted command, in bytes. */
   readonly commandBytesMax: number;
   /** How long a follower waits for its leader, in ticks: at least this long, and less than twice as long. */
@@ -346,6 +349,7 @@ export function validateWithoutNetwork<Query, Answer>(
     ...validateLogOptions(options),
     ...memory,
     logCountMax: memory.logCountMax,
+    logTailBytes: logTailBytesOf(options),
     ...withinMemory(validateSnapshotOptions(options), memory),
     ...validateDigestOptions(options),
     raft,

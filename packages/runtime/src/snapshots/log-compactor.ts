@@ -8,7 +8,10 @@ import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 export interface LogCompactorDeps {
   readonly node: RaftNode;
   readonly store: SnapshotStore;
-  readonly log: Pick<Wal, "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex">;
+  readonly log: Pick<
+    Wal,
+    "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex" | "base"
+  >;
   readonly clock: Clock;
   /** Followers that are being sent a snapshot need the log after this index; `Infinity` if there are none. */
   neededIndex(): LogIndex;
@@ -87,7 +90,7 @@ export class LogCompactor {
 
   /**
    * Removes everything that the latest snapshot covers from the log on disk, including what is otherwise
-   * kept for followers: that stays in memory. Resolves when it is done.
+   * kept for followers: of that, only what is in memory stays. Resolves when it is done.
    */
   async compactAll(): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
@@ -97,6 +100,20 @@ export class LogCompactor {
     this.#needsRoom = true;
     this.#working ??= this.#compactDisk();
     await this.#working;
+  }
+
+  /**
+   * Makes the core drop the evicted entries that `compactAll` has removed from the disk, so that a follower
+   * which needs them is sent a snapshot.
+   */
+  followDisk(): void {
+    const { node, store, log } = this.#deps;
+    const snapshot = store.newest?.snapshot;
+    const index = Math.min(log.base.index, node.evictedIndex);
+    if (snapshot === undefined || snapshot.index > node.appliedIndex) return;
+    if (index < node.firstIndex) return;
+    node.compact(snapshot, index);
+    this.#meter.forget(index);
   }
 
   /**
@@ -149,11 +166,14 @@ export class LogCompactor {
   }
 
   async #compactDisk(): Promise<void> {
-    const { log, store } = this.#deps;
+    const { node, log, store } = this.#deps;
     try {
       while (this.#nextIndex !== undefined) {
         // The log on disk may not know yet how much of it is committed.
-        const index = Math.min(this.#nextIndex, log.committedIndex);
+        const committed = Math.min(this.#nextIndex, log.committedIndex);
+        // After a start, entries that have yet to be applied may be nowhere but on the disk.
+        const { appliedIndex, evictedIndex } = node;
+        const index = evictedIndex > appliedIndex ? Math.min(committed, appliedIndex) : committed;
         const { keptBytes } = log;
         const needsRoom = this.#needsRoom;
         this.#nextIndex = undefined;

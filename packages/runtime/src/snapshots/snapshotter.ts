@@ -87,14 +87,18 @@ export class Snapshotter {
   readonly #scope: Scope;
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
-  constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: readonly Entry[] = []) {
+  constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: Iterable<Entry> = []) {
     this.#options = options;
     this.#deps = deps;
     this.#scope = new Scope(deps.clock);
     const { appliedIndex } = deps.node;
-    const applied = log.filter(({ index }) => index <= appliedIndex);
-    this.#compactor = new LogCompactor(options, deps, (applied[0]?.index ?? appliedIndex + 1) - 1);
-    this.onEntriesApplied(applied);
+    const [first] = log;
+    const baseIndex = Math.min(appliedIndex, (first?.index ?? Infinity) - 1);
+    this.#compactor = new LogCompactor(options, deps, baseIndex);
+    for (const entry of log) {
+      if (entry.index > appliedIndex) break;
+      this.onEntriesApplied([entry]);
+    }
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = deps.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
@@ -201,6 +205,11 @@ export class Snapshotter {
   /** Removes what nobody needs any more. Call this when a follower is no longer being sent one. */
   compact(): void {
     this.#compactor.compact();
+  }
+
+  /** Makes the core drop the evicted entries that the disk no longer has. */
+  followDisk(): void {
+    this.#compactor.followDisk();
   }
 
   /** The size of the applied entries after `index`, in bytes, or slightly more. */

@@ -18,7 +18,8 @@ function nodeWith(lengths: readonly number[]): RaftNode {
 
 function answer(node: RaftNode, first: number, last: number, lastTerm: number): Uint8Array {
   let served: Uint8Array | RaftError | undefined;
-  entriesMethod(node)(encodeEntriesRequest({ first, last, lastTerm }), 1000, (result) => {
+  const reader = { fetch: () => expect.unreachable("nothing is evicted") };
+  entriesMethod(node, reader)(encodeEntriesRequest({ first, last, lastTerm }), 1000, (result) => {
     served = result;
   });
   if (!(served instanceof Uint8Array)) throw new Error("nothing was served");

@@ -1,6 +1,7 @@
 import {
   at,
   type Entry,
+  isHollow,
   isSafe,
   type LogIndex,
   none,
@@ -16,6 +17,7 @@ import {
   ProtoReader,
 } from "@quorate/wire";
 import type { Method } from "../calls/call.ts";
+import type { LogReader } from "../disk/log-reader.ts";
 
 /**
  * How one member provides entries that another has lost from its log: as answers to calls, which are
@@ -59,13 +61,30 @@ export function decodeEntriesRequest(payload: Uint8Array): MissingEntries {
 }
 
 /**
- * The method with which any member provides entries that `node` holds in memory. Throws `log_lost` if it
- * does not have them.
+ * The method with which any member provides entries of the log of `node`; `reader` reads those that are
+ * evicted. The method fails with `log_lost` if the log does not have them, and with `busy` if too many such
+ * calls wait for the disk.
  */
-export function entriesMethod(node: Pick<RaftNode, "entries">): Method {
+export function entriesMethod(
+  node: Pick<RaftNode, "entries">,
+  reader: Pick<LogReader, "fetch">,
+): Method {
   return (payload, _, reply) => {
-    reply(encodeEntriesResponse(entriesFor(node, decodeEntriesRequest(payload))));
-    return { end: () => undefined };
+    const entries = entriesFor(node, decodeEntriesRequest(payload));
+    let isAwaited = true;
+    const answer = (whole: readonly Entry[] | undefined): void => {
+      if (!isAwaited) return;
+      if (whole !== undefined) reply(encodeEntriesResponse(whole));
+      else reply(new RaftError("log_lost", "the entries are no longer in this log"));
+    };
+    if (entries.some(isHollow)) reader.fetch(entries, answer);
+    else answer(entries);
+    return {
+      end: () => {
+        isAwaited = false;
+        return undefined;
+      },
+    };
   };
 }
 
@@ -82,7 +101,8 @@ function entriesFor(
   let bytes = 0;
   for (let index = first; index <= last; index++) {
     const entry = entryAt(node, index);
-    bytes += encodedEntryBytes(entry) + entryHeadBytesMax;
+    const plain = isHollow(entry) ? { ...entry, encoded: undefined } : entry;
+    bytes += encodedEntryBytes(plain) + entryHeadBytesMax;
     if (served.length > 0 && bytes > answerBytesMax) break;
     served.push(entry);
   }

@@ -11,7 +11,7 @@ const portionCount = 16;
  * Measures the committed entries that wait for the state machine. They stay in the log until it has applied
  * them, so their number must be limited while it hangs, or is slower than the group.
  *
- * Entries that were already committed when the replica started do not count: they are in memory in any case.
+ * Entries that were already committed when the replica started do not count: most are on the disk only.
  */
 export class ApplyBacklog {
   readonly #node: Progress;

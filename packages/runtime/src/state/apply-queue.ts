@@ -2,6 +2,7 @@ import {
   assert,
   at,
   type Entry,
+  isHollow,
   type LogIndex,
   none,
   RaftError,
@@ -112,6 +113,7 @@ export class ApplyQueue<Query, Answer> {
   /** Queues committed entries, in log order. */
   push(entries: readonly Entry[]): void {
     if (entries.length === 0) return;
+    assert(!isHollow(at(entries, 0)), "commands are applied with their data");
     const last = this.#steps.at(-1);
     if (last?.kind !== "apply") {
       const step: Step = { kind: "apply", entries: entries.slice() };

@@ -59,6 +59,16 @@ export class LogMeter {
     if (kept > 0) this.#marks = this.#marks.slice(kept);
   }
 
+  /** Counts only the entries after `index`, which `indexLeaving` has returned. */
+  restartAfter(index: LogIndex): void {
+    const bytes = this.#bytes - this.bytesAfter(index);
+    const later = this.#marks.filter((mark) => mark.index > index);
+    for (const mark of later) mark.bytes -= bytes;
+    this.#marks = [{ index, bytes: 0 }, ...later];
+    this.#bytes -= bytes;
+    this.#markedBytes = later.at(-1)?.bytes ?? 0;
+  }
+
   /** Starts counting again, after `index`. */
   reset(index: LogIndex): void {
     const first = at(this.#marks, 0);

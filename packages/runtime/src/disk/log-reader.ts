@@ -1,0 +1,281 @@
+import {
+  type AppendEntries,
+  assert,
+  at,
+  type Entry,
+  entryBytes,
+  entryMemoryBytes,
+  isHollow,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  none,
+  RaftError,
+  type RaftNode,
+} from "@quorate/core";
+import type { Wal } from "@quorate/wal";
+import { LogMeter } from "../state/log-meter.ts";
+
+/** What the reader of a log works with. */
+export interface LogReaderDeps {
+  readonly node: Pick<RaftNode, "role" | "term" | "firstIndex" | "evictedIndex" | "evict">;
+  readonly log: Pick<Wal, "read">;
+  /** Sends an append that had to wait for the disk. */
+  send(append: AppendEntries): void;
+  /** Applies committed entries that had to wait for the disk. */
+  apply(entries: readonly Entry[]): void;
+  /** The disk no longer has entries that the core may still count on. */
+  onGone(): void;
+  /** The disk can no longer be trusted. */
+  onFailed(error: unknown): void;
+  /** Runs `work`, which the disk delayed, as a separate event. */
+  resume(work: () => void): void;
+}
+
+/** Work for one follower or for the state machine that waits for the disk, in order. */
+interface Lane<Work> {
+  /** The first is being read. */
+  waiting: Work[];
+  /** The entries that the last read gave beyond what was needed. */
+  ahead: readonly Entry[];
+  /** Whether a read has ended since the last tick. */
+  wasUsed: boolean;
+}
+
+/** The tail is shortened in steps of this share of it. */
+const stepShare = 1 / 4;
+/** How many calls of `fetch` may wait for the disk. */
+export const fetchCountMax = 8;
+
+/**
+ * Keeps only the recent end of the log in memory, and reads the rest from the disk when it is needed.
+ *
+ * The core decides as if it had the whole log, but hands out evicted commands as hollow entries. They are
+ * replaced here, on their way to a follower or to the state machine:
+ *
+ *     appends ────► a lane for each follower ──► outbox
+ *     committed ──► one lane ──────────────────► apply queue
+ *
+ * Only committed entries are evicted, so what is read is right whatever has happened meanwhile. To the
+ * protocol, an append that waits here is delayed, and one that is dropped here is lost. The core limits the
+ * lanes: that of a follower by what may be in flight, and the other by `applyBytesMax`.
+ */
+export class LogReader {
+  readonly #deps: LogReaderDeps;
+  readonly #tailBytes: number;
+  /** Measures the memory of the applied entries. */
+  readonly #meter: LogMeter;
+  readonly #followers = new Map<NodeId, Lane<AppendEntries>>();
+  #applying: Lane<readonly Entry[]> = newLane();
+  /** The reads under way. None of them rejects. */
+  readonly #reads = new Set<Promise<void>>();
+  #fetchCount = 0;
+  #isStopped = false;
+
+  /** `tailBytes` is how much memory the applied entries may take. */
+  constructor(tailBytes: number, deps: LogReaderDeps) {
+    this.#deps = deps;
+    this.#tailBytes = tailBytes;
+    this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
+  }
+
+  /** Counts applied entries. `evict` follows once the core knows of them. */
+  onEntriesApplied(entries: readonly Entry[]): void {
+    for (let place = 0; place < entries.length; place++) {
+      const entry = at(entries, place);
+      this.#meter.add(entry.index, entryBytes(entry) + entryMemoryBytes);
+    }
+  }
+
+  /** Evicts the oldest applied entries, if they take too much memory. */
+  evict(): void {
+    if (this.#meter.bytesAfter(none) <= this.#tailBytes) return;
+    const index = this.#meter.indexLeaving(this.#tailBytes * (1 - stepShare));
+    this.#meter.restartAfter(index);
+    this.#deps.node.evict(index);
+  }
+
+  /** Returns those of `messages` that can be sent now. The others are sent later, or dropped. */
+  sendable(messages: readonly Message[]): readonly Message[] {
+    if (this.#followers.size === 0 && !messages.some(this.#needsDisk)) return messages;
+    return messages.filter((message) => message.kind !== "append-entries" || !this.#holds(message));
+  }
+
+  /** Whether the committed `entries` have to wait for the disk. They are then applied later. */
+  holdsCommitted(entries: readonly Entry[]): boolean {
+    const { waiting } = this.#applying;
+    if (entries.length === 0 || (waiting.length === 0 && !this.#hasHollow(entries))) return false;
+    if (waiting.push(entries) === 1) this.#applyNext(this.#applying);
+    return true;
+  }
+
+  /** A snapshot replaces the log, and with it the committed entries that still wait for the disk. */
+  onInstall(): void {
+    this.#applying = newLane();
+  }
+
+  /**
+   * Calls `then` with `entries`, none of them hollow, or with undefined if the disk no longer has them all.
+   * It is not called if the disk fails. Throws `busy` if too many such calls wait.
+   */
+  fetch(entries: readonly Entry[], then: (whole: readonly Entry[] | undefined) => void): void {
+    if (this.#fetchCount >= fetchCountMax) {
+      throw new RaftError("busy", `${this.#fetchCount} calls are waiting for entries of the log`);
+    }
+    this.#fetchCount++;
+    this.#fill(entries, newLane(), (whole) => {
+      this.#fetchCount--;
+      then(whole);
+    });
+  }
+
+  /** Lets go of what was read ahead for nobody. */
+  onTicks(): void {
+    if (!isInUse(this.#applying)) this.#applying.ahead = nothing;
+    if (this.#followers.size === 0) return;
+    for (const [peer, lane] of this.#followers) {
+      if (!isInUse(lane)) this.#followers.delete(peer);
+    }
+  }
+
+  /** Reads nothing more. Resolves when the reads under way are over. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#reads);
+  }
+
+  readonly #needsDisk = (message: Message): boolean =>
+    message.kind === "append-entries" && this.#hasHollow(message.entries);
+
+  #hasHollow(entries: readonly Entry[]): boolean {
+    const first = entries[0];
+    if (first === undefined || first.index > this.#deps.node.evictedIndex) return false;
+    return entries.some(isHollow);
+  }
+
+  /** Whether `append` cannot be sent now: it lacks data, or would overtake one that does. */
+  #holds(append: AppendEntries): boolean {
+    const lane = this.#followers.get(append.to) ?? newLane();
+    const { waiting } = lane;
+    const [first] = waiting;
+    if (first === undefined) {
+      if (!this.#hasHollow(append.entries)) return false;
+      this.#followers.set(append.to, lane);
+      waiting.push(append);
+      this.#sendNext(lane);
+      return true;
+    }
+    const last = at(waiting, waiting.length - 1);
+    if (append.term !== last.term || append.prev.index !== endOf(last)) {
+      // The core has gone back. The read under way goes on, or a slow disk would never answer a probe.
+      waiting.length = 1;
+      const isRepeated = append.term === first.term && append.prev.index === first.prev.index;
+      if (!isRepeated || endOf(append) !== endOf(first)) waiting.push(append);
+    } else if (append.entries.length > 0) {
+      waiting.push(append);
+    }
+    return true;
+  }
+
+  #sendNext(lane: Lane<AppendEntries>): void {
+    const [append] = lane.waiting;
+    if (append === undefined) return;
+    this.#fill(append.entries, lane, (entries) => {
+      const { role, term } = this.#deps.node;
+      lane.waiting.shift();
+      if (entries === undefined) {
+        lane.waiting = [];
+        this.#deps.onGone();
+      } else if (role === "leader" && term === append.term) {
+        this.#deps.send({ ...append, entries });
+      }
+      if (role !== "leader") lane.waiting = [];
+      this.#sendNext(lane);
+    });
+  }
+
+  #applyNext(lane: Lane<readonly Entry[]>): void {
+    const [committed] = lane.waiting;
+    if (committed === undefined) return;
+    this.#fill(committed, lane, (entries) => {
+      if (lane !== this.#applying) return;
+      if (entries === undefined) {
+        // The lane stands still until `onInstall`.
+        const { firstIndex } = this.#deps.node;
+        assert(at(committed, 0).index < firstIndex, "only a snapshot takes what is not applied");
+        return;
+      }
+      lane.waiting.shift();
+      this.#applyNext(lane);
+      this.#deps.apply(entries);
+    });
+  }
+
+  /** Replaces the hollow ones among `entries`, and calls `then` in a later event. */
+  #fill(
+    entries: readonly Entry[],
+    lane: Lane<unknown>,
+    then: (whole: readonly Entry[] | undefined) => void,
+  ): void {
+    const end = (work: () => void): void => {
+      this.#reads.delete(read);
+      lane.wasUsed = true;
+      if (!this.#isStopped) this.#deps.resume(work);
+    };
+    const read: Promise<void> = this.#filled(entries, lane).then(
+      (whole) => end(() => then(whole)),
+      (error: unknown) => end(() => this.#deps.onFailed(error)),
+    );
+    this.#reads.add(read);
+  }
+
+  async #filled(entries: readonly Entry[], lane: Lane<unknown>): Promise<Entry[] | undefined> {
+    const whole: Entry[] = [];
+    for (const entry of entries) {
+      if (!isHollow(entry)) {
+        whole.push(entry);
+        continue;
+      }
+      if (find(lane.ahead, entry.index) === undefined) {
+        if (this.#isStopped) return undefined;
+        // What is not evicted yet may still be replaced, so it must not be kept for later.
+        const { evictedIndex } = this.#deps.node;
+        const read = await this.#deps.log.read(entry.index);
+        if (read === undefined) return undefined;
+        lane.ahead = read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));
+      }
+      whole.push(checked(find(lane.ahead, entry.index), entry));
+    }
+    return whole;
+  }
+}
+
+const nothing: readonly Entry[] = [];
+
+function newLane<Work>(): Lane<Work> {
+  return { waiting: [], ahead: nothing, wasUsed: false };
+}
+
+/** Whether `lane` has work, or had some since the last call. */
+function isInUse(lane: Lane<unknown>): boolean {
+  const { wasUsed } = lane;
+  lane.wasUsed = false;
+  return wasUsed || lane.waiting.length > 0;
+}
+
+function endOf({ prev, entries }: AppendEntries): LogIndex {
+  return prev.index + entries.length;
+}
+
+/** The one of the successive `entries` that has `index`, if there is one. */
+function find(entries: readonly Entry[], index: LogIndex): Entry | undefined {
+  return entries[index - (entries[0]?.index ?? index)];
+}
+
+/** Returns `read` if it is the entry that `hollow` stands for. Throws `corrupt` otherwise. */
+function checked(read: Entry | undefined, hollow: Entry): Entry {
+  const { term, index, data } = hollow;
+  const isSame = read?.term === term && read.kind === "command" && read.data.length === data.length;
+  if (isSame) return read;
+  throw new RaftError("corrupt", `the log on the disk has another entry than ${term}/${index}`);
+}

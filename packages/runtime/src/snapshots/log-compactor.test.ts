@@ -1,0 +1,42 @@
+import { confStateOf, newEntry, RaftNode } from "@quorate/core";
+import { openWal } from "@quorate/wal";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { expect, test } from "vitest";
+import { validateSnapshotOptions } from "../options/snapshots.ts";
+import { ManualClock } from "../testing/manual-clock.ts";
+import { LogCompactor } from "./log-compactor.ts";
+
+test("a full disk keeps evicted entries until they are applied, even if a snapshot covers them", async () => {
+  const identity = { clusterId: "test", nodeId: 1 };
+  const options = { identity, incarnation: new Uint8Array(16), segmentBytes: 2048, tailBytes: 0 };
+  const disk = new MemoryDisk();
+  const { wal } = await openWal(disk, options);
+  for (let index = 1; index <= 20; index++) {
+    const entries = [newEntry({ term: 1, index }, "command", new Uint8Array(300))];
+    await wal.append({ entries, hardState: { term: 1, vote: 0, commitIndex: index } });
+  }
+  const { wal: log, snapshots: store, storage } = await openWal(disk.afterKill(), options);
+  const node = new RaftNode(1, [2], { storage });
+  // A leader has sent this, and the node goes on to apply its own log, which holds the same.
+  const snapshot = { term: 1, index: 20, confState: confStateOf([1, 2]) };
+  const [members, id] = [new Uint8Array(0), new Uint8Array(16)];
+  await (await store.create({ snapshot, members, id, external: false })).commit();
+  const compactor = new LogCompactor(
+    validateSnapshotOptions({}),
+    {
+      node,
+      store,
+      log,
+      clock: new ManualClock(),
+      neededIndex: () => Infinity,
+      onStorageFailed: (error) => expect.unreachable(String(error)),
+      resume: (work) => work(),
+    },
+    0,
+  );
+  await compactor.compactAll();
+  expect(log.base.index).toBe(0);
+  node.advance(node.ready());
+  await compactor.compactAll();
+  expect(log.base.index).toBeGreaterThan(10);
+});
