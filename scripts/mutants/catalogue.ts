@@ -5,6 +5,7 @@ import { readMutants, writeMutants } from "./client-mutants.ts";
 import { compactionMutants } from "./compaction-mutants.ts";
 import { connectionMutants } from "./connection-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
+import { evictionMutants } from "./eviction-mutants.ts";
 import { failoverMutants } from "./failover-mutants.ts";
 import { backupMutants } from "./forming/backups.ts";
 import { confusionMutants } from "./forming/confusion.ts";
@@ -56,6 +57,7 @@ export const catalogue: readonly Mutant[] = [
   ...restartMutants,
   ...logMutants,
   ...recyclingMutants,
+  ...evictionMutants,
   ...doubtMutants,
   ...repairMutants,
   ...snapshotMutants,

@@ -45,6 +45,7 @@ const defects: readonly (readonly [path: string, failure: string, defect: string
     { file: recovery, find: "await reserve.lend(() => file.write(offset, [whole]));", replace: "" },
   ],
   ["whole-scenarios/removed-stays-until-voters-know.txt", "contract", "M12-let-go-at-once"],
+  ["whole-scenarios/replaced-entries-not-read.txt", "contract", "D13-replaced-entry-read"],
   ["whole-scenarios/superseded-not-acknowledged.txt", "I12", "L14-other-entry-acknowledged"],
 ];
 

@@ -11,7 +11,13 @@ const varied = [
 ];
 const choice = { varied: sampled(varied, 1), thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
-const rare = ["connection-refused", "ended-disk-full", "rot-of-majority", "wipe"];
+const rare = [
+  "log-read-across-truncation",
+  "connection-refused",
+  "ended-disk-full",
+  "rot-of-majority",
+  "wipe",
+];
 
 if (chosen !== undefined) {
   test(`whole swarm, seed ${chosen}`, async () => {

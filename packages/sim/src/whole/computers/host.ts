@@ -5,6 +5,7 @@ import { Violation } from "../../checking/checker.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { Computer } from "./computer.ts";
 import { DurableStore } from "./durable-store.ts";
+import { LogReads } from "./log-reads.ts";
 import type { HostWorld } from "./world.ts";
 import type { Process } from "./process.ts";
 import { type Rot, turnBits } from "../ports/rot.ts";
@@ -21,6 +22,7 @@ export type Damage = "none" | "rotten" | "wiped" | "marked" | "apart";
 /** One node: a permanent disk, and the processes that use it one after the other. */
 export class Host<Query, Answer> extends Computer {
   readonly #world: HostWorld<Query, Answer>;
+  readonly #reads: LogReads;
   #memory: MemoryDisk;
   #process: Process<Query, Answer> | undefined;
   /** What its state machine stores, if it is a durable one. */
@@ -41,6 +43,7 @@ export class Host<Query, Answer> extends Computer {
   constructor(id: NodeId, world: HostWorld<Query, Answer>) {
     super(id, world);
     this.#world = world;
+    this.#reads = new LogReads(world);
     this.#memory = this.#newDisk();
     this.wasFull = world.plan.diskBytes > 0;
   }
@@ -75,7 +78,10 @@ export class Host<Query, Answer> extends Computer {
     const { plan, timeline, network, coverage } = this.#world;
     const { id } = this;
     const { life, clock, random, diskDeps } = this.boot();
-    const disk = new TimedDisk(this.#memory, timeline, life, diskDeps);
+    const disk = new TimedDisk(this.#memory, timeline, life, {
+      ...diskDeps,
+      reading: (name, read) => this.#reads.read(process, name, read),
+    });
     const process: Process<Query, Answer> = {
       life,
       clock,

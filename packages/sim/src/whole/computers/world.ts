@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import type { EntryId, NodeId } from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
@@ -27,6 +27,8 @@ export interface HostWorld<Query, Answer> extends ComputerWorld {
   /** The initial members. */
   readonly founders: readonly NodeId[];
   readonly network: FrameNetwork;
+  /** The commands that any replica has applied. */
+  readonly log: { readonly commands: readonly EntryId[] };
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer>;
   /** A replica has started with this status. */
   started(node: NodeId, status: ReplicaStatus): void;

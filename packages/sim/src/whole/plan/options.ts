@@ -51,6 +51,7 @@ export function limitsOf(plan: WholePlan): GroupLimits {
     readCountMax: plan.readCountMax,
     unpersistedBytesMax: plan.unpersistedBytesMax,
     unappliedBytesMax: plan.unappliedBytesMax,
+    logTailBytes: plan.logTailBytes,
     digestEveryCount: plan.digestEveryCount,
     clockDriftMax: plan.clockDriftPerMille / 1000,
     earlyElections: plan.earlyElections * plan.preVote * plan.checkQuorum === 1,

@@ -44,6 +44,8 @@ export interface WholePlan extends StorePlan {
   readonly readCountMax: number;
   readonly unpersistedBytesMax: number;
   readonly unappliedBytesMax: number;
+  /** @internal */
+  readonly logTailBytes: number;
   readonly messageBytesMax: number;
   readonly applyBytesMax: number;
   readonly uncommittedBytesMax: number;
@@ -86,6 +88,10 @@ export interface WholePlan extends StorePlan {
   readonly narrowPerMille: number;
   /** How long it takes to notice that a peer is silent. */
   readonly deadConnectionMs: number;
+  /** How many in a thousand reads of evicted entries take up to three election timeouts. @internal */
+  readonly slowReadPerMille: number;
+  /** How many in a thousand of them fail, or return a flipped bit. @internal */
+  readonly badReadPerMille: number;
 }
 
 /** The longest that segments and snapshots are on a small disk, in bytes. */
@@ -276,6 +282,19 @@ export function drawWholePlan(seed: number): WholePlan {
     deadConnectionMs: draw.pick([1, 3]) * electionMs,
     digestEveryCount: draw.pick([1, 2, 8, 8, neverDigest]),
     ...drawRoom(seed),
+    ...drawTail(seed),
+  };
+}
+
+/** Draws how much of the log stays in memory, and what becomes of reads of the rest. */
+function drawTail(
+  seed: number,
+): Pick<WholePlan, "logTailBytes" | "slowReadPerMille" | "badReadPerMille"> {
+  const draw = new Draw(seed, 26);
+  return {
+    logTailBytes: draw.pick([0, 0, 1000, 4000, calmWholePlan.logTailBytes]),
+    slowReadPerMille: draw.pick([0, 100, 500]),
+    badReadPerMille: draw.pick([0, 0, 30, 200]),
   };
 }
 
@@ -365,6 +384,7 @@ export const calmWholePlan: WholePlan = {
   readCountMax: 1000,
   unpersistedBytesMax: 1_000_000,
   unappliedBytesMax: 1_000_000,
+  logTailBytes: 4 * 1024 * 1024,
   messageBytesMax: 100_000,
   applyBytesMax: 100_000,
   uncommittedBytesMax: 100_000,
@@ -391,4 +411,6 @@ export const calmWholePlan: WholePlan = {
   lookupMs: 0,
   narrowPerMille: 0,
   deadConnectionMs: 100,
+  slowReadPerMille: 0,
+  badReadPerMille: 0,
 };

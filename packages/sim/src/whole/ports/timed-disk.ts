@@ -48,6 +48,8 @@ export interface DiskDeps {
   before(call: DiskCall, name: string): DiskFault | undefined;
   /** A call has taken effect, but has not been reported yet. */
   after(call: DiskCall, name: string): void;
+  /** Stands between the process and each `read` of the file `name`. */
+  reading?(name: string, read: () => Promise<Uint8Array>): Promise<Uint8Array>;
 }
 
 /** A call in progress. */
@@ -132,7 +134,11 @@ export class TimedDisk implements Disk {
     const sync = (): Promise<void> => this.#call("sync", name, () => file.sync());
     return {
       size: () => this.#call("size", name, () => file.size()),
-      read: (offset, length) => this.#call("read", name, () => file.read(offset, length)),
+      read: (offset, length) => {
+        const read = (): Promise<Uint8Array> =>
+          this.#call("read", name, () => file.read(offset, length));
+        return this.#deps.reading?.(name, read) ?? read();
+      },
       write,
       sync,
       // In two steps, so that a crash can occur in between.

@@ -1,0 +1,132 @@
+import type { Mutant } from "./mutant.ts";
+
+const reader = "packages/runtime/src/disk/log-reader.ts";
+const compactor = "packages/runtime/src/snapshots/log-compactor.ts";
+const whole = { level: "whole", explored: false } as const;
+const ofReader = {
+  level: "unit",
+  tests: ["packages/runtime/src/disk/log-reader.test.ts"],
+} as const;
+const ofReplicas = { level: "unit", tests: ["packages/runtime/test/evicted-log.test.ts"] } as const;
+const ofLog = { level: "unit", tests: ["packages/wal/src/log/read.test.ts"] } as const;
+
+/** Bugs in how entries leave memory, and are read from the disk again. */
+export const evictionMutants: readonly Mutant[] = [
+  {
+    id: "D13-replaced-entry-read",
+    rows: ["D13"],
+    property: "CRASH",
+    ...ofLog,
+    patches: [
+      {
+        file: "packages/wal/src/segments/file.ts",
+        find: "last !== undefined && !isReset && prev.index === segment.endIndex;",
+        replace: "last !== undefined;",
+      },
+    ],
+    why: "A batch that replaces entries gets no signpost, so a read finds those that it replaced.",
+  },
+  {
+    id: "D13-hollow-entries-applied",
+    rows: ["D13"],
+    property: "SMS",
+    ...whole,
+    patches: [
+      {
+        file: reader,
+        find: "    return entries.some(isHollow);",
+        replace: "    return isHollow(first);",
+      },
+    ],
+    why: "Hollow commands that follow a no-op are sent and applied as they are.",
+  },
+  {
+    id: "D13-read-entries-overtaken",
+    rows: ["D13"],
+    property: "SMS",
+    ...whole,
+    patches: [
+      {
+        file: reader,
+        find: "(waiting.length === 0 && !this.#hasHollow(entries))",
+        replace: "!this.#hasHollow(entries)",
+      },
+    ],
+    why: "Entries in memory are applied before older ones that are still being read.",
+  },
+  {
+    id: "D13-read-entries-follow-snapshot",
+    rows: ["D13"],
+    property: "SMS",
+    ...ofReader,
+    patches: [{ file: reader, find: "      if (lane !== this.#applying) return;\n", replace: "" }],
+    why: "Entries whose read ends after a snapshot has replaced them are applied on top of it.",
+  },
+  {
+    id: "D13-uncommitted-entry-read-ahead",
+    rows: ["D13"],
+    property: "CRASH",
+    ...ofReader,
+    patches: [
+      {
+        file: reader,
+        find: "read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));",
+        replace: "read;",
+      },
+    ],
+    why: "An entry that was read ahead is used although it has been replaced since.",
+  },
+  {
+    id: "D13-uncommitted-entry-evicted-at-start",
+    rows: ["D13"],
+    property: "CRASH",
+    ...ofLog,
+    patches: [
+      {
+        file: "packages/wal/src/log/replay.ts",
+        find: " || entry.index > this.#hardState.commitIndex) break;",
+        replace: ") break;",
+      },
+    ],
+    why: "An entry goes into the outline although a later batch may replace it.",
+  },
+  {
+    id: "D11-segment-removed-while-read",
+    rows: ["D11"],
+    property: "CRASH",
+    ...ofLog,
+    patches: [
+      {
+        file: "packages/wal/src/log/wal.ts",
+        find: "await this.#turns.take(() => this.#removeFirst(first, keeps));",
+        replace: "await this.#removeFirst(first, keeps);",
+      },
+    ],
+    why: "A compaction takes a file away from under a read.",
+  },
+  {
+    id: "D16-unapplied-entries-removed",
+    rows: ["D16"],
+    property: "CRASH",
+    level: "unit",
+    tests: ["packages/runtime/src/snapshots/log-compactor.test.ts"],
+    patches: [
+      {
+        file: compactor,
+        find: "evictedIndex > appliedIndex ? Math.min(committed, appliedIndex) : committed;",
+        replace: "committed;",
+      },
+    ],
+    why: "A full disk gives up entries that the state machine has yet to read from it.",
+  },
+  {
+    id: "D16-core-counts-on-removed-entries",
+    rows: ["D16"],
+    property: "LIVE",
+    ...ofReplicas,
+    patches: [
+      { file: compactor, find: "    if (index < node.firstIndex) return;", replace: "    return;" },
+    ],
+    why: "A leader tries for ever to send entries that its full disk has given up, and no snapshot.",
+  },
+];
