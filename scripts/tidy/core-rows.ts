@@ -19,8 +19,8 @@ export const coreRows: readonly Row[] = [
     name: "values",
     files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],
   },
-  { name: "options as they are given", files: ["given.ts"] },
-  { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts", "outline.ts"] },
+  { name: "options as they are given, and outlines", files: ["given.ts", "outline.ts"] },
+  { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts"] },
   { name: "changes and snapshots", files: ["conf-change.ts", "snapshot.ts"] },
   {
     name: "compound values",

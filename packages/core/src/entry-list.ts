@@ -8,6 +8,7 @@ import {
   origin,
 } from "./entry.ts";
 import { type LogIndex, none, type Term } from "./ids.ts";
+import type { Outline } from "./outline.ts";
 
 /** How many entries a chunk holds. */
 export const chunkLength = 256;
@@ -219,6 +220,21 @@ export class EntryList {
     this.#old = this.#old.slice(Math.floor((next - this.#oldStart) / chunkLength));
     this.#oldStart = next - place;
     if (!(chunk instanceof Pack)) this.#old[0] = [...chunk].fill(gone, 0, place);
+  }
+
+  /** Adds to `outline` the entries after its last, up to `index`. Those that are packed stay so. @internal */
+  addTo(outline: Outline, index: LogIndex): void {
+    while (outline.lastIndex < index) {
+      const next = outline.lastIndex + 1;
+      const pack = this.#packOf(next);
+      if (pack === undefined) {
+        outline.push(this.at(next));
+        continue;
+      }
+      const start = this.#placeOf(next);
+      const count = Math.min(chunkLength - start, index + 1 - next);
+      outline.pushLengths(pack.term, count, (place) => pack.lengthAt(start + place));
+    }
   }
 
   /** Moves the entries up to `index`, which must exist, into full chunks; at most `packedCountMax`. */

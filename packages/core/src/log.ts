@@ -229,7 +229,7 @@ export class Log {
     const outline = this.#outline;
     if (index <= outline.lastIndex) return;
     assert(index <= this.#persistedIndex, "only durable entries are evicted");
-    while (outline.lastIndex < index) outline.push(this.#entries.at(outline.lastIndex + 1));
+    this.#entries.addTo(outline, index);
     this.#entries.drop(index);
   }
 

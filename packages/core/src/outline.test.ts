@@ -9,7 +9,8 @@ import { SeededRandom } from "./random.ts";
 function drawEntries(random: SeededRandom, count: number): Entry[] {
   let term = 1;
   return Array.from({ length: count }, (_, offset) => {
-    const luck = random.uint32() % 200;
+    // Only every other thousand has anything but commands, so that the others are packed.
+    const luck = (random.uint32() % 200) + (offset % 2000 < 1000 ? 0 : 2);
     const id = { term: luck === 0 ? ++term : term, index: offset + 1 };
     if (luck === 0) return newEntry(id, "no-op");
     return newEntry(id, luck === 1 ? "conf-change" : "command", new Uint8Array(luck).fill(7));

@@ -1,5 +1,5 @@
 import { assert, at } from "./assert.ts";
-import { type Entry, type EntryId, entryOverheadBytes, idOf, newEntry } from "./entry.ts";
+import { type Entry, type EntryId, entryOverheadBytes, newEntry } from "./entry.ts";
 import type { LogIndex, Term } from "./ids.ts";
 
 /** How many lengths a block holds. */
@@ -64,17 +64,27 @@ export class Outline {
 
   /** Adds the entry after the last. Keeps nothing of the memory that it is in. */
   push(entry: Entry): void {
-    const { index, kind, data, encoded } = entry;
+    const { term, index, kind, data, encoded } = entry;
     assert(index === this.lastIndex + 1, "an outline has no holes");
     if (kind !== "command") {
       const own = newEntry(entry, kind, new Uint8Array(data), encoded && new Uint8Array(encoded));
       this.#others.set(index, own);
     }
-    if (this.#terms.at(-1)?.term !== entry.term) this.#terms.push(idOf(entry));
-    const place = (index - this.#blockStart) % blockLength;
-    if (place === 0) this.#blocks.push(new Uint32Array(blockLength));
-    at(this.#blocks, this.#blocks.length - 1)[place] = data.length;
-    this.lastIndex = index;
+    this.pushLengths(term, 1, () => data.length);
+  }
+
+  /** Adds `count` commands of `term` after the last entry. `lengthOf` gives the length of each, from 0 on. */
+  pushLengths(term: Term, count: number, lengthOf: (place: number) => number): void {
+    const index = this.lastIndex + 1;
+    if (this.#terms[this.#terms.length - 1]?.term !== term) this.#terms.push({ term, index });
+    const blocks = this.#blocks;
+    for (let done = 0; done < count;) {
+      let place = (index + done - this.#blockStart) % blockLength;
+      if (place === 0) blocks.push(new Uint32Array(blockLength));
+      const block = at(blocks, blocks.length - 1);
+      while (done < count && place < blockLength) block[place++] = lengthOf(done++);
+    }
+    this.lastIndex += count;
   }
 
   /** Removes the entries up to and including `index`. If that is beyond the last, the next one follows it. */

@@ -79,12 +79,11 @@ export class LogReader {
     this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
   }
 
-  /** Counts applied entries. `evict` follows once the core knows of them. */
+  /** Counts applied entries, at least one. `evict` follows once the core knows of them. */
   onEntriesApplied(entries: readonly Entry[]): void {
-    for (let place = 0; place < entries.length; place++) {
-      const entry = at(entries, place);
-      this.#meter.add(entry.index, entryBytes(entry) + entryMemoryBytes);
-    }
+    let bytes = entries.length * entryMemoryBytes;
+    for (const entry of entries) bytes += entryBytes(entry);
+    this.#meter.add(at(entries, entries.length - 1).index, bytes);
   }
 
   /** Evicts the oldest applied entries, if they take too much memory. */
