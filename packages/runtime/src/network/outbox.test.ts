@@ -62,6 +62,24 @@ test("Outbox splits what is large into several frames, and never one message", (
   expect(frames.map(({ messages }) => messages.length)).toEqual([1, 2, 1, 1]);
 });
 
+test.each([
+  [[252, 4], [2]],
+  [[252, 128], [2]],
+  [
+    [252, 140],
+    [1, 1],
+  ],
+  [
+    [252, 252, 252, 16],
+    [1, 1, 2],
+  ],
+])("Outbox sends no short rest as a frame of its own: %j KiB", (sizes, counts) => {
+  const { outbox, frames } = newBench(() => true);
+  outbox.add(sizes.map((size, place) => append(2, 2 + place, size * 1024)));
+  outbox.flush();
+  expect(frames.map(({ messages }) => messages.length)).toEqual(counts);
+});
+
 test("Outbox tells of a peer that a frame could not be sent to, and sends it no more of the turn", () => {
   const { outbox, frames, unreachable } = newBench((to) => to !== 2);
   outbox.add([append(2, 2, 2_000_000), append(2, 3, 2_000_000), heartbeat(3, 1)]);

@@ -7,6 +7,11 @@ import type { Network } from "../api/ports.ts";
  * a heartbeat behind it is not late, and that a follower can write one while the next is on its way.
  */
 const frameBytesMax = 256 * 1024;
+/**
+ * The last frame may be this long, so that no short rest follows it. A follower writes, syncs and answers
+ * each frame by itself, and that costs more than it gains by beginning a little earlier.
+ */
+const lastFrameBytesMax = 1.5 * frameBytesMax;
 
 /** The kinds of messages that are sent late if their peer connects in time. */
 const madeUpKinds: ReadonlySet<Message["kind"]> = new Set([
@@ -133,10 +138,13 @@ export class Outbox {
     if (messages.length === 1) return this.#sendFrame(to, messages);
     let start = 0;
     let bytes = 0;
-    for (let offset = 0; offset < messages.length; offset++) {
-      const size = messageBytes(at(messages, offset));
+    const sizes = messages.map(messageBytes);
+    let unsentBytes = sizes.reduce((sum, size) => sum + size, 0);
+    for (let offset = 0; offset < messages.length && unsentBytes > lastFrameBytesMax; offset++) {
+      const size = at(sizes, offset);
       if (offset > start && bytes + size > frameBytesMax) {
         if (!this.#sendFrame(to, messages.slice(start, offset))) return false;
+        unsentBytes -= bytes;
         start = offset;
         bytes = 0;
       }
