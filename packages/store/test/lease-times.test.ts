@@ -136,6 +136,26 @@ describe.for(["unheld", "implicit"] as const)("an %s lease", (kind) => {
   });
 });
 
+test.for([
+  { wrongMs: hourMs, how: "alone" },
+  { wrongMs: -hourMs, how: "alone" },
+  { wrongMs: hourMs, how: "beside a grant" },
+  { wrongMs: -hourMs, how: "beside a grant" },
+])(
+  "an implicit lease ends on time after clocks that were $wrongMs ms ahead are set, $how",
+  async ({ wrongMs, how }) => {
+    const aheadMs = [wrongMs, wrongMs, wrongMs];
+    const leased = await Leased.for(30_000, "implicit", { aheadMs });
+    const { group } = leased;
+    aheadMs.fill(0);
+    // For the checkpoint of a grant, the leader reads the clocks before it looks for a jump.
+    if (how !== "alone") await group.done(group.leader.store.grant(lease, hourMs));
+    await group.run(11_000);
+    expect(await leased.outage(3000)).toBe(true);
+    expectOnTime(await leased.lifeMs(), 30_000);
+  },
+);
+
 describe("a lease that nobody holds", () => {
   test("ends on time although the leader died right after the grant", async () => {
     const leased = await Leased.for(hourMs, "unheld");

@@ -43,6 +43,8 @@ const jumpMs = 1000;
  * machines.
  */
 export class Clocks {
+  /** How many readings have found that this member's time of day had jumped since the one before. */
+  jumpCount = 0;
   readonly #group: Group;
   readonly #uptime: Uptime | undefined;
   #reading: Reading | undefined;
@@ -92,6 +94,7 @@ export class Clocks {
       : await group.poll({ kind: "clocks", ids: [] }, (some) => ids.every((id) => some.has(id)));
     const at = clock.now();
     const wallOf = (id: NodeId): number | undefined => answers.get(id)?.[0];
+    if (this.hasJumped) this.jumpCount += 1;
     this.#reading = {
       at,
       earlyWallMs: group.agreed((id) => wallOf(id) ?? 0) - at,

@@ -51,6 +51,8 @@ export class KeyExpiry {
   #restsUntil = 0;
   /** Whether the voters, or their clocks, may have changed since they were last read. */
   #isInDoubt = false;
+  /** The `jumpCount` of the clocks at the last look. Other parts read them too, and may see a jump first. */
+  #jumpCount = 0;
 
   constructor(parts: KeyExpiryParts) {
     this.#parts = parts;
@@ -131,7 +133,9 @@ export class KeyExpiry {
 
   #onTimer(): void {
     this.#timer = undefined;
-    this.#isInDoubt ||= this.#parts.clocks.hasJumped;
+    const { hasJumped, jumpCount } = this.#parts.clocks;
+    this.#isInDoubt ||= hasJumped || jumpCount !== this.#jumpCount;
+    this.#jumpCount = jumpCount;
     this.#plan();
   }
 
