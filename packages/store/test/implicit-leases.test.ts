@@ -61,17 +61,23 @@ describe("an implicit lease", () => {
     expect([await keysOf(group), await group.done(store.renew(id))]).toEqual([[], 0]);
   });
 
-  test("keeps its end when a second key is attached to it, and the first is deleted", async () => {
-    const group = await Members.ready();
-    const [{ store }] = group.followers;
-    const id = await leaseOf(group, store, "a", 20_000);
-    await group.run(12_000);
-    await group.done(store.write(when([], [{ kind: "delete", key: "a" }, put("b", "v", id)])));
-    await group.run(7900);
-    expect(await keysOf(group)).toEqual(["b"]);
-    await group.run(300);
-    expect(await keysOf(group)).toEqual([]);
-  });
+  test.for(["a follower", "the leader"])(
+    "that %s began keeps its end when a second key is attached to it, and the first is deleted",
+    async (who) => {
+      const group = await Members.ready();
+      const { store } = who === "the leader" ? group.leader : group.followers[0];
+      // Once it has set its clock for another key, the leader dates its own writes at once.
+      await leaseOf(group, store, "0", 60_000);
+      await group.run(500);
+      const id = await leaseOf(group, store, "a", 20_000);
+      await group.run(12_000);
+      await group.done(store.write(when([], [{ kind: "delete", key: "a" }, put("b", "v", id)])));
+      await group.run(7900);
+      expect(await keysOf(group)).toEqual(["b"]);
+      await group.run(300);
+      expect(await keysOf(group)).toEqual([]);
+    },
+  );
 
   test("ends on time under the next leader, although the log had not dated it", async () => {
     const group = await Members.ready();

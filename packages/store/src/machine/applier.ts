@@ -30,6 +30,7 @@ import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { type Change, live, plainKey, tombstone } from "../state/version.ts";
 import {
+  type Checkpoint,
   checkRevision,
   keysOfLease,
   type Lease,
@@ -285,9 +286,8 @@ export class Applier {
     const implicit = state.implicit.get(id);
     if (implicit === undefined) return;
     const { key, ttlMs, endsAt } = implicit;
-    const { clock } = state;
-    const ageMs = (clock?.ageMs ?? 0) - 1 - (endsAt - ttlMs);
-    const checkpoint = clock && ageMs >= 0 ? { ...clock, ageMs } : undefined;
+    const clock = endsAt === Infinity ? undefined : state.clock;
+    const checkpoint = clock && checkpointSince(endsAt - ttlMs, clock);
     const lease = newLease({ key: id, ttlMs, serial: ++state.grantCount }, true, checkpoint);
     state.promoteLease(key, lease);
     this.#observer.onGranted(lease);
@@ -435,4 +435,15 @@ export class Applier {
     if (begun !== undefined) this.#observer.onUndated?.(begun.number, begun.ttlMs);
     implicit.remove(had);
   }
+}
+
+/**
+ * Turns a reading of the group's clock into the checkpoint of a lease that counts from `startMs`. The
+ * reading is rounded up. If it is not later than that start, the checkpoint moves to the start.
+ */
+function checkpointSince(startMs: number, reading: Checkpoint): Checkpoint {
+  const ageMs = reading.ageMs - 1 - startMs;
+  const moved = (ms: number): number => Math.min(ms + Math.max(0, -ageMs), Number.MAX_SAFE_INTEGER);
+  const { wallMs, boot, uptimeMs } = reading;
+  return { ageMs: Math.max(0, ageMs), wallMs: moved(wallMs), boot, uptimeMs: moved(uptimeMs) };
 }
