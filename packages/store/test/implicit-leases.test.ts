@@ -1,9 +1,10 @@
 // What a key's own time to live looks like to those who know only leases, and how it keeps its time.
 import { assert } from "@quorate/core";
-import { describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { viewOfSnapshot } from "../src/format/restorer.ts";
 import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
+import { GroupClock } from "../src/leases/group-clock.ts";
 import type { RawStore } from "../src/model/raw-store.ts";
 import { historyDefault } from "../src/model/limits.ts";
 import type { Operation } from "../src/model/operations.ts";
@@ -32,6 +33,8 @@ async function keysOf(group: Members): Promise<string[]> {
   const { entries } = await group.done(group.leader.store.range({ key: "a", end: "z" }));
   return entries.map(({ key }) => key);
 }
+
+afterEach(() => vi.restoreAllMocks());
 
 describe("an implicit lease", () => {
   test("is read, listed and revoked like any other, on any member", async () => {
@@ -78,6 +81,30 @@ describe("an implicit lease", () => {
       expect(await keysOf(group)).toEqual([]);
     },
   );
+
+  test("is not said to be over by a member that restores a snapshot during the call", async () => {
+    const group = await Members.ready();
+    const [{ store }] = group.followers;
+    const id = await leaseOf(group, store, "a", 60_000);
+    await group.run(500);
+    const { machine } = store;
+    assert(machine.view !== undefined, "no entry is being applied");
+    const chunks = [...encodeStoreSnapshot(machine.view)];
+    async function* slowly(): AsyncGenerator<Uint8Array, undefined> {
+      await new Promise<void>((resolve) => group.clock.setTimer(200, resolve));
+      yield* chunks;
+    }
+    // The member has found the lease when it asks the leader for the time.
+    let restoring: unknown;
+    const { leftMs } = GroupClock.prototype;
+    vi.spyOn(GroupClock.prototype, "leftMs").mockImplementationOnce(function (this: GroupClock) {
+      const told = leftMs.call(this, id);
+      restoring = machine.snapshots.restore(slowly());
+      return told;
+    });
+    expect(await group.done(store.lease(id))).toMatchObject({ ttlMs: 60_000 });
+    await group.done(restoring);
+  });
 
   test("ends on time under the next leader, although the log had not dated it", async () => {
     const group = await Members.ready();

@@ -315,9 +315,14 @@ export class StoreCalls implements GuardedStore {
 
   /** Resolves with the milliseconds that a lease has left, or with undefined if it has ended. */
   async #leftMs(id: LeaseId, scope: Scope): Promise<number | undefined> {
-    const { groupClock, renewals } = this.#context.running;
-    await groupClock.untilKnown(id, scope);
-    return groupClock.leftMs(id) ?? renewals.ask("look", id, scope);
+    const { groupClock, renewals, views } = this.#context.running;
+    // While a snapshot is being restored, the machine lacks leases that still exist.
+    while ((await views.reach(0, scope)).implicit.has(id)) {
+      await groupClock.untilKnown(id, scope);
+      const leftMs = groupClock.leftMs(id);
+      if (leftMs !== undefined) return leftMs;
+    }
+    return renewals.ask("look", id, scope);
   }
 
   async #submit(action: Action, options: RawWriteOptions = {}): Promise<RawWritten> {
