@@ -240,6 +240,49 @@ test("an expiry counts only for its own grant, in its own term", () => {
   expect(stage.member.status().leaseCount).toBe(0);
 });
 
+describe("an expiring key", () => {
+  const expiring = (key: string, ttlMs: number): Step =>
+    write({ kind: "put", key, value: "", ttlMs });
+
+  test("is not ended by a clock that a new leader sets before it has caught up", async () => {
+    const stage = new Stage(upgrade);
+    const applyAt = (ageMs: number, step: Step): void => {
+      const checkpoint = { ageMs, wallMs: 0, boot: 0, uptimeMs: 0 };
+      const reading: Step = { kind: "clock", term: stage.node.term, epoch: 0, checkpoint };
+      stage.apply(encodeStoreCommand([reading, step]));
+    };
+    applyAt(0, expiring("a", 60_000));
+    await stage.pass(5000);
+    // The leader in between could not tell that those five seconds had passed.
+    const applied = new Promise<void>((resolve) => void stage.clock.setTimer(200, resolve));
+    const caughtUp = applied.then(() => applyAt(100, expiring("b", 1000)));
+    stage.onRead = () => caughtUp;
+    stage.answer = () => 0;
+    stage.become(leading);
+    await stage.pass(1150);
+    expect(stage.member.machine.keyCount).toBe(2);
+    await stage.pass(150);
+    expect(stage.member.machine.keyCount).toBe(1);
+  });
+
+  test("that is undated in a snapshot counts from its arrival", async () => {
+    const source = new StoreMachine();
+    const data = encodeStoreCommand([upgrade, expiring("a", 1000)]);
+    source.applyNow([{ term: 1, index: 1, kind: "command", data }]);
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      yield* source.snapshots.save();
+    }
+    const stage = new Stage(upgrade);
+    await stage.member.machine.snapshots.restore(chunks());
+    stage.answer = () => 0;
+    stage.become(leading);
+    await stage.pass(950);
+    expect(stage.member.machine.keyCount).toBe(1);
+    await stage.pass(150);
+    expect(stage.member.machine.keyCount).toBe(0);
+  });
+});
+
 describe("a checkpoint", () => {
   const checkpoint = { ageMs: 0, wallMs: 0, boot: 0, uptimeMs: 0 };
   const checkpointIn = (stage: Stage) => stage.member.machine.view?.leases.get(id)?.checkpoint;
