@@ -61,6 +61,13 @@ export interface StoreMemberOptions {
    * @internal
    */
   readonly objectBytesMax?: number | undefined;
+  /**
+   * How much memory the windows of rate limits may take, in bytes. The simulator makes it small.
+   *
+   * @default a quarter of the member's memory
+   * @internal
+   */
+  readonly windowBytesMax?: number | undefined;
   readonly tuning?: Partial<StoreTuning> | undefined;
 }
 
@@ -75,6 +82,8 @@ export interface CompleteMemberOptions extends StoreTuning {
   readonly warn: StoreMemberOptions["warn"];
   /** @internal */
   readonly objectBytesMax: number;
+  /** @internal */
+  readonly windowBytesMax: number | undefined;
 }
 
 /** Fills in the defaults. Throws `invalid_options`. */
@@ -100,7 +109,7 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
   } catch (error) {
     throw new RaftError("invalid_options", expected(error).reason);
   }
-  const { application, warn, objectBytesMax = Infinity } = options;
+  const { application, warn, objectBytesMax = Infinity, windowBytesMax } = options;
   return {
     clock,
     uptime,
@@ -110,6 +119,7 @@ export function completeOptions(options: StoreMemberOptions): CompleteMemberOpti
     application,
     warn,
     objectBytesMax,
+    windowBytesMax,
     ...tuning,
   };
 }

@@ -84,7 +84,7 @@ export class MemberParts {
     this.keyExpiry = new KeyExpiry({
       groupClock: this.groupClock,
       untilBumped,
-      windowBytesMax: () => Math.floor(memoryBytes() * windowShare),
+      windowBytesMax: () => options.windowBytesMax ?? Math.floor(memoryBytes() * windowShare),
       warn: options.warn,
       ...timing,
     });

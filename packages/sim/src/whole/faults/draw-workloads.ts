@@ -5,6 +5,7 @@ import {
   administratorNumberMin,
   contestNumberMin,
   counterNumberMin,
+  expiryNumberMin,
   hasUsers,
   isHeld,
   jobWorkloadNumber,
@@ -26,6 +27,7 @@ export function drawWorkloads<Query, Answer>(world: WholeWorld<Query, Answer>, a
   if (hasUsers(plan)) drawAdministrators(world, after);
   else drawCoordination(world, after);
   if (plan.seed % 7 === 3) drawCounters(world, after);
+  if (!hasUsers(plan)) drawExpiringKeys(world, after);
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {
     after((plan.heldMs + draw.below(3 * electionMs)) * usPerMs, () => {
       return { kind: "close", node, downMs: draw.between(1, electionMs) };
@@ -39,6 +41,15 @@ function drawCounters<Query, Answer>(world: WholeWorld<Query, Answer>, after: Af
   for (let count = 0; count < 30; count++) {
     const delay = 1 + draw.below(plan.lengthMs * usPerMs);
     after(delay, () => workloadStart(world, draw, counterNumberMin + count));
+  }
+}
+
+function drawExpiringKeys<Query, Answer>(world: WholeWorld<Query, Answer>, after: After): void {
+  const { plan } = world;
+  const draw = new Draw(plan.seed, 62);
+  for (let count = draw.pick([0, 10, 30]); count > 0; count--) {
+    const delay = 1 + draw.below(plan.lengthMs * usPerMs);
+    after(delay, () => workloadStart(world, draw, expiryNumberMin + count));
   }
 }
 

@@ -5,8 +5,9 @@ export interface StorePlan {
    * `StorePlan` are ignored.
    */
   readonly store: number;
-  /** The nodes that have `formatMax: 1` if they start before `heldMs`: bit `id - 1` for each. */
+  /** The nodes that have `heldFormat` as their `formatMax` if they start before `heldMs`: bit `id - 1` for each. */
   readonly heldBits: number;
+  readonly heldFormat: number;
   readonly heldMs: number;
   // Options of the members: see `StoreMemberOptions`.
   readonly historyCountMax: number;
@@ -15,12 +16,15 @@ export interface StorePlan {
   readonly watchQueueCountMax: number;
   readonly pageCountMax: number;
   readonly batchBytesMax: number;
+  /** With 0, the windows of rate limits have their usual budget, which no run exceeds. */
+  readonly windowBytesMax: number;
 }
 
 /** No store, and nothing unusual if a scenario asks for one. */
 export const calmStorePlan: StorePlan = {
   store: 0,
   heldBits: 0,
+  heldFormat: 1,
   heldMs: 0,
   historyCountMax: 40,
   historyBytesMax: 1_000_000,
@@ -28,6 +32,7 @@ export const calmStorePlan: StorePlan = {
   watchQueueCountMax: 1000,
   pageCountMax: 1000,
   batchBytesMax: 1000,
+  windowBytesMax: 0,
 };
 
 /** Workloads from this number on contend for locks. They are long, so only some runs have them. */
@@ -45,12 +50,15 @@ export const administratorNumberMin = 3000;
 /** Workloads from this number on use counters, `update` and rate limits. */
 export const counterNumberMin = 4000;
 
+/** Workloads from this number on let keys expire, and open windows of rate limits. */
+export const expiryNumberMin = 5000;
+
 /** Whether clients change users and roles, and make their calls as users. */
 export function hasUsers({ store }: StorePlan): boolean {
   return store === 2;
 }
 
-/** Whether a node keeps its group at format 1 at first. */
+/** Whether a node keeps its group at an older format at first. */
 export function isHeld({ heldBits }: StorePlan, id: number): boolean {
   return (heldBits >> (id - 1)) % 2 === 1;
 }

@@ -1,5 +1,5 @@
 import { membersOf, type NodeId } from "@quorate/core";
-import type { KvAnswer, KvQuery } from "@quorate/store";
+import { type KvAnswer, type KvQuery, storeFormat } from "@quorate/store";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { electionMsOf, type WholePlan } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
@@ -33,19 +33,22 @@ export async function demandStoreLiveness(
     throw new WholeLivenessFailure(stall, `${Math.ceil(boundMs)} ms without faults leave ${left}`);
   };
   if (
-    reference.state.format === 1 &&
+    reference.state.format < storeFormat &&
     membersOf(world.group.newest).every((id) => members.includes(id))
   ) {
     for (const id of members) {
-      if (stores.get(id)?.member.status().format.newest !== 1) continue;
+      if (stores.get(id)?.member.status().format.newest !== world.plan.heldFormat) continue;
       world.host(id).crash("kill", 0);
       world.host(id).start();
     }
-    await demand("format-not-switched", () => reference.state.format > 1);
+    await demand("format-not-switched", () => reference.state.format === storeFormat);
   }
   await demand("errand-not-finished", () => workloads.size === 0);
   await demand("lease-not-ended", () => reference.state.leases.length === 0);
-  if (reference.state.format > 1 && isPunctual(world.plan)) await timeLease(store);
+  if (reference.state.format > 1 && isPunctual(world.plan)) {
+    await timeLease(store, "granted");
+    if (reference.state.format > 3) await timeLease(store, "implicit");
+  }
 }
 
 /** Whether a healed world does everything in a short time that is known. */
@@ -58,20 +61,30 @@ function isPunctual(plan: WholePlan): boolean {
 const lateMsMax = 300;
 
 /** A lease ends on time, although the leader changes shortly before. */
-async function timeLease({ world, reference, stores }: Recovered): Promise<void> {
-  const id = "1".repeat(16);
+async function timeLease(
+  { world, reference, stores }: Recovered,
+  kind: "granted" | "implicit",
+): Promise<void> {
   const electionMs = electionMsOf(world.plan);
   const ttlMs = 2 * lateMsMax + 2 * electionMs;
   const all = [...stores.values()];
   const watched = (call: Promise<unknown> | undefined): void => {
     if (call !== undefined) outcomeOf(call).catch((error: unknown) => world.broken(error));
   };
-  const isKnown = (): boolean =>
-    all.every(({ member }) => member.machine.view?.leases.get(id) !== undefined);
-  watched(all[0]?.grant(id, ttlMs));
+  const earlier = reference.state.leases;
+  let id = "";
+  const isKnown = (): boolean => {
+    id ||= reference.state.leases.find((lease) => !earlier.includes(lease))?.id ?? "";
+    return all.every(({ member }) => member.machine.view?.leases.get(id) !== undefined);
+  };
+  watched(
+    kind === "granted"
+      ? all[0]?.grant("1".repeat(16), ttlMs)
+      : all[0]?.write({ kind: "put", key: "timed", value: "", ttlMs }),
+  );
   if (!(await passTime(world, ttlMs, isKnown))) return;
-  const countOf = (kind: "leader-changed" | "snapshot-restored" | "members-changed"): number =>
-    world.coverage.counts.get(kind) ?? 0;
+  const countOf = (event: "leader-changed" | "snapshot-restored" | "members-changed"): number =>
+    world.coverage.counts.get(event) ?? 0;
   // After these, a member cannot know when the lease was renewed.
   const doubtCount = (): number => countOf("snapshot-restored") + countOf("members-changed");
   const [doubtsBefore, changesBefore] = [doubtCount(), countOf("leader-changed")];
@@ -88,7 +101,8 @@ async function timeLease({ world, reference, stores }: Recovered): Promise<void>
   if (
     await passTime(world, lateMsMax, () => reference.state.leases.every((lease) => lease.id !== id))
   ) {
-    if (changeCount > changesBefore) world.coverage.count("lease-on-time-after-election");
+    const what = kind === "granted" ? "lease" : "lease-of-key";
+    if (changeCount > changesBefore) world.coverage.count(`${what}-on-time-after-election`);
   } else if (isLed && changeCount === countOf("leader-changed") && doubtsBefore === doubtCount()) {
     throw new WholeLivenessFailure("lease-not-ended", `lease ${id} is ${lateMsMax} ms late`);
   }

@@ -15,10 +15,15 @@ const stateFactor = 10;
 export function drawStorePlan(seed: number): WholePlan {
   const plan = isEased(seed) ? eased(drawWholePlan(seed)) : drawWholePlan(seed);
   const draw = new Draw(seed, 30);
+  const heldBits = draw.chance(250) ? draw.below(2 ** 13) : 0;
+  const expiry = new Draw(seed, 61);
+  const isHeldAt3 = heldBits === 0 && expiry.chance(250);
   return {
     ...plan,
     store: seed % 5 === 1 ? 2 : 1,
-    heldBits: draw.chance(250) ? draw.below(2 ** 13) : 0,
+    heldBits: isHeldAt3 ? expiry.below(2 ** 13) : heldBits,
+    heldFormat: isHeldAt3 ? 3 : 1,
+    windowBytesMax: expiry.pick([0, 0, 400, 1000]),
     heldMs: draw.below(Math.floor(plan.lengthMs / 3)),
     historyCountMax: draw.pick([1, 5, 20, 40]),
     historyBytesMax: draw.pick([1000, 5000, 1_000_000, 1_000_000]),

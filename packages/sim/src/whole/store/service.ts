@@ -2,6 +2,7 @@ import { assembleMember, type MemberAssembly, type StorePlatform } from "@quorat
 import { type Entry, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
+import { Violation } from "../../checking/checker.ts";
 import { Draw } from "../../engine/draw.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
@@ -19,6 +20,7 @@ import { FormatChecker } from "./checkers/format.ts";
 import { LeaseChecker } from "./checkers/leases.ts";
 import { checkPlainCall } from "./checkers/plain.ts";
 import { checkStatus } from "./checkers/status.ts";
+import { WallSpread } from "./checkers/wall-spread.ts";
 import { WriteChecker } from "./checkers/writes.ts";
 import { CheckedStore } from "./clients/checked-store.ts";
 import { Client, outcomeOf } from "./clients/client.ts";
@@ -40,7 +42,8 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   readonly stores: Map<NodeId, CheckedStore> = new Map();
   /** The numbers of the workloads that have not ended. */
   readonly workloads: Set<number> = new Set();
-  readonly #format = new FormatChecker();
+  readonly #format: FormatChecker;
+  readonly #walls = new WallSpread();
   readonly #fastest: FastestClock;
   /** The lives of the processes that have a name, which is their place here. */
   readonly #named: Life[] = [];
@@ -55,7 +58,8 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
       fastestMs: this.#fastest.now(),
     }));
     this.writes = new WriteChecker(this.reference);
-    this.leases = new LeaseChecker(this.reference);
+    this.leases = new LeaseChecker(this.reference, this.#walls);
+    this.#format = new FormatChecker(world.plan.heldFormat);
   }
 
   open(life: Life, clock: SkewedClock): Program<KvQuery, KvAnswer> {
@@ -69,7 +73,8 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
       platform: platformOf(clock, new Draw(plan.seed, node)),
       uptime: scatter(2, plan.seed, 83) === 0 ? uptime : undefined,
       callTimeoutMs,
-      formatMax: isOld ? 1 : undefined,
+      formatMax: isOld ? plan.heldFormat : undefined,
+      windowBytesMax: plan.windowBytesMax || undefined,
       history: { countMax: plan.historyCountMax, bytesMax: plan.historyBytesMax },
       tuning: { sliceEffort, watchQueueCountMax, pageCountMax, batchBytesMax },
     });
@@ -109,6 +114,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     for (const host of this.world.hosts) rate = Math.max(rate, host.clockRatePerMille);
     this.#fastest.setRate(rate);
     for (const [node, { connection }] of this.stores) {
+      if (connection.life.isAlive) this.#walls.note(connection.clock.wall() - this.#fastest.now());
       if (connection.life.isAlive && this.#calm?.members.includes(node) !== false) continue;
       connection.cut();
       this.stores.delete(node);
@@ -142,7 +148,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   }
 
   #take(entry: Entry): void {
-    const { coverage, trace } = this.world;
+    const { coverage, trace, plan } = this.world;
     const steps = this.reference.take(entry);
     if (steps.length > 1) coverage.count("store-entry-shared");
     for (const step of steps) {
@@ -157,6 +163,12 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
       }
       if (state.format > before.format && state.keys.length > 0) {
         coverage.count("store-upgrade-with-keys");
+      }
+      if (state.format > before.format && state.leases.length > 0) {
+        coverage.count("store-upgrade-with-leases");
+      }
+      if (command.kind === "drop-windows" && plan.windowBytesMax === 0) {
+        throw new Violation("I20", `windows are dropped at ${entry.index}, within their budget`);
       }
       if (state.rules.isEnabled !== before.rules.isEnabled) {
         coverage.count(state.rules.isEnabled ? "access-enabled" : "access-disabled");
@@ -173,7 +185,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
       const { replica, node } = host;
       const ask: typeof host.ask = (to, ...question) => {
         const answer = host.ask(to, ...question);
-        if (machine.format > 1 || node.role !== "leader") return answer;
+        if (machine.format > this.world.plan.heldFormat || node.role !== "leader") return answer;
         const known = replica.members.list().members.find(({ id }) => id === to);
         if (machine.keyCount > 0 && known?.incarnation !== undefined) return answer;
         answer.catch((error: unknown) => {

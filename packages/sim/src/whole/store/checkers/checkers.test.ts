@@ -291,6 +291,41 @@ describe("LeaseChecker", () => {
   });
 });
 
+describe("LeaseChecker, of a key with a time to live of 100 ms", () => {
+  /** Ends the key at `ms`, under a leader of `term`, while the times of day differ by `spreadMs`. */
+  function endAt(ms: number, term: number, spreadMs: number): void {
+    leases = new LeaseChecker(reference, { ms: spreadMs });
+    const take = (inTerm: number, step: Step): void => {
+      const checkpoint = { ageMs: 0, wallMs: 0, boot: 0, uptimeMs: 0 };
+      const data = encodeStoreCommand([
+        { kind: "clock", term: inTerm, epoch: 0, checkpoint },
+        step,
+      ]);
+      const entry = newEntry({ term: inTerm, index: reference.steps.length + 1 }, "command", data);
+      for (const each of reference.take(entry)) leases.stepped(each);
+    };
+    commit({ kind: "upgrade", limits, format: 4 });
+    const called = call();
+    take(1, { kind: "write", operation: { kind: "put", key: "a", value: "", ttlMs: 100 } });
+    leases.assured(called, reference.state.leases[0]?.id ?? "", 100);
+    nowMs = ms;
+    take(term, { kind: "expire-keys", untilMs: 100, countMax: 1 });
+  }
+
+  test("lets no time of day shorten it under the same leader", () => {
+    expect(() => endAt(99, 1, 5000)).toThrow("1.000 ms early");
+  });
+
+  test("lets a new leader take off as much as the times of day differ", () => {
+    endAt(90, 2, 10);
+    expect(reference.state.keys).toEqual([]);
+  });
+
+  test("lets a new leader take off no more", () => {
+    expect(() => endAt(89, 2, 10)).toThrow("1.000 ms early");
+  });
+});
+
 test("FastestClock adds up rates and jumps", () => {
   const world = { now: 0 };
   const clock = new FastestClock(world);
@@ -316,4 +351,21 @@ test("FormatChecker wants all to agree who are not excused, and a majority", () 
   reference = new ReferenceStore(reference.now);
   commit(put("a"));
   expect(() => switchWith([1, 2, 3], [])).toThrow("in format 1");
+});
+
+test("FormatChecker watches the switch from format 3, and what comes before it", () => {
+  const check = (): void => {
+    const format = new FormatChecker(3);
+    for (const node of [1, 2]) format.agrees(node);
+    for (const step of reference.steps) format.stepped(step);
+    format.finish(new GroupShadow(confStateOf([1, 2, 3])));
+  };
+  commit({ kind: "upgrade", limits, format: 3 });
+  check();
+  commit({ kind: "upgrade", limits, format: 4 });
+  expect(check).toThrow("node 3 has not agreed");
+  reference = new ReferenceStore(reference.now);
+  commit({ kind: "upgrade", limits, format: 3 });
+  commit({ kind: "promote", id });
+  expect(check).toThrow("a promote at 2, in format 3");
 });

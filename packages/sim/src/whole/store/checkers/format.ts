@@ -11,7 +11,13 @@ export class FormatChecker {
   /** The nodes that have run without `formatMax` before the switch. None of them goes back. */
   readonly #willing = new Set<NodeId>();
   readonly #excused = new Set<NodeId>();
+  readonly #heldFormat: number;
   #switchIndex: LogIndex | undefined;
+
+  /** The switch that needs everybody's consent is the one beyond `heldFormat`. */
+  constructor(heldFormat: number = 1) {
+    this.#heldFormat = heldFormat;
+  }
 
   /** A process that agrees to the new format has started. */
   agrees(node: NodeId): void {
@@ -24,12 +30,11 @@ export class FormatChecker {
   }
 
   /** The reference store has a new step. */
-  stepped({ command: { kind }, index, before }: Step): void {
-    if (before.format > 1 || kind === "put" || kind === "delete") return;
-    if (kind !== "upgrade") {
-      throw new Violation("I21", `the log has a ${kind} at ${index}, in format 1`);
+  stepped({ command: { kind }, format, index, before, state }: Step): void {
+    if (kind !== "upgrade" && format > before.format) {
+      throw new Violation("I21", `the log has a ${kind} at ${index}, in format ${before.format}`);
     }
-    this.#switchIndex = index;
+    if (state.format > this.#heldFormat) this.#switchIndex ??= index;
   }
 
   /** The run is over, so the members at each index are known. */

@@ -1,8 +1,10 @@
+import { none, type Term } from "@quorate/core";
 import type { LeaseId, LeaseState } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import type { ReferenceStore, Step } from "../model/reference-store.ts";
 import type { Lease, State } from "../model/state.ts";
 import { type Called, textOf } from "./call.ts";
+import type { WallSpread } from "./wall-spread.ts";
 
 /** What a holder was promised. */
 interface LeaseGuarantee {
@@ -18,21 +20,38 @@ const roundingMs = 0.01;
 /**
  * I20: no lease expires, or is said to be over, before its time to live has passed since the call of its
  * grant or of a renewal that was acknowledged. All times are those of the fastest clock.
+ *
+ * The lease of an expiring key has no holder, so the time of day counts against it: once for each new
+ * leader, and once more if it is a granted one. Each time, it may lose as much as those clocks differ.
  */
 export class LeaseChecker {
   readonly #reference: ReferenceStore;
   readonly #assurances: LeaseGuarantee[] = [];
+  /** When each lease has expired, plus the time that it was allowed to lose. */
   readonly #expiredMs = new Map<Lease, number>();
+  readonly #walls: Pick<WallSpread, "ms">;
+  /** The term of the last reading of the group's clock. */
+  #term: Term = none;
+  /** For each lease of an expiring key: what that term was when it began. */
+  readonly #begunIn = new Map<Lease, Term>();
 
-  constructor(reference: ReferenceStore) {
+  constructor(reference: ReferenceStore, walls: Pick<WallSpread, "ms"> = { ms: 0 }) {
     this.#reference = reference;
+    this.#walls = walls;
   }
 
   /** The reference store has a new step. */
   stepped({ command, before, state, time }: Step): void {
+    if (command.kind === "clock" && state !== before) this.#term = command.term;
+    if (command.kind === "write" || command.kind === "increment") {
+      for (const lease of state.leases) {
+        if (!before.leases.includes(lease)) this.#begunIn.set(lease, this.#term);
+      }
+    }
     if (command.kind !== "expire" && command.kind !== "expire-keys") return;
     for (const lease of before.leases) {
-      if (!state.leases.includes(lease)) this.#expiredMs.set(lease, time.fastestMs);
+      if (state.leases.includes(lease)) continue;
+      this.#expiredMs.set(lease, time.fastestMs + this.#earlyMsMax(lease, before));
     }
     for (const guarantee of this.#assurances) this.#check(guarantee);
   }
@@ -84,13 +103,22 @@ export class LeaseChecker {
   #over(called: Called, id: LeaseId): void {
     const nowMs = this.#reference.now().fastestMs;
     const lasting = this.#assurances.flatMap(({ leases, untilMs, toldMs }) => {
-      const holds = toldMs < called.fastestMs && nowMs < untilMs - roundingMs;
-      return holds && leases.length === 1 ? leases : [];
+      if (toldMs >= called.fastestMs || leases.length !== 1) return [];
+      const { state } = this.#reference;
+      return leases.filter((one) => nowMs + this.#earlyMsMax(one, state) < untilMs - roundingMs);
     });
     const states = this.#reference.statesSince(called.place);
     if (lasting.some((lease) => states.every((state) => leaseIn(state, id) === lease))) {
       throw new Violation("I20", `lease ${id} is said to be over before its time`);
     }
+  }
+
+  /** How much of its time `lease` may have lost in `state` because the times of day differ. */
+  #earlyMsMax(lease: Lease, { implicit }: State): number {
+    const term = this.#begunIn.get(lease);
+    if (term === undefined) return 0;
+    const isGranted = implicit.every((one) => one.lease !== lease);
+    return (this.#term - term + Number(isGranted)) * this.#walls.ms;
   }
 
   #check({ leases, untilMs }: LeaseGuarantee): void {

@@ -119,7 +119,7 @@ export class Requests {
     const draw = this.#draw;
     const keepValue = draw.chance(50);
     const keepLease = lease === undefined && draw.chance(80);
-    const mayExpire = lease === undefined && !keepLease && this.#store.state.format > 3;
+    const mayExpire = lease === undefined && !keepLease && this.#store.state.format > 2;
     return {
       kind: "put",
       key: draw.pick(keys),

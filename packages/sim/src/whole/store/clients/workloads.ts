@@ -5,6 +5,7 @@ import {
   administratorNumberMin,
   contestNumberMin,
   counterNumberMin,
+  expiryNumberMin,
   jobWorkloadNumber,
   mirrorWorkloadNumber,
 } from "../../plan/store-plan.ts";
@@ -12,6 +13,7 @@ import { administer } from "./administrator.ts";
 import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
 import { useCounters } from "./counter.ts";
+import { useExpiringKeys } from "./expirer.ts";
 import { keepMirror } from "./mirror.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
@@ -48,6 +50,9 @@ const workloadStream = 3_000_000;
 /** The workload with this number in the world of `seed`, and the source of its choices. */
 export function workloadOf(seed: number, number: number): Workload & { readonly draw: Draw } {
   const draw = new Draw(seed, workloadStream + number);
+  if (number >= expiryNumberMin) {
+    return { label: "let keys expire", weight: 0, run: useExpiringKeys, draw };
+  }
   if (number >= counterNumberMin) return { label: "count", weight: 0, run: useCounters, draw };
   if (number >= administratorNumberMin) {
     return { label: "change users and roles", weight: 0, run: administer, draw };

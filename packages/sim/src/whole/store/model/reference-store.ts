@@ -16,6 +16,8 @@ export interface Time {
 export interface Step {
   readonly index: LogIndex;
   readonly command: Command;
+  /** The format that its entry begins with. Versions that do not know it stop there. */
+  readonly format: number;
   /** Whether it came in a session or under a key, as everything does that is asked of a `RawStore`. */
   readonly isAsked: boolean;
   /** When the first node began to apply it. */
@@ -71,12 +73,13 @@ export class ReferenceStore {
       throw new Violation("contract", `the command at ${index} is ${decoded.kind}`);
     }
     const isAsked = decodeSessionCommand(data).kind !== "plain";
+    const format = admission.command[0] ?? 0;
     return (decoded.kind === "steps" ? decoded.steps : [decoded]).map((command) => {
       const before = this.state;
       const effect = orRefusal(() => carryOut(before, command, entry));
       const { state, result } =
         effect instanceof Refusal ? { state: effect.state ?? before, result: effect } : effect;
-      const step = { index, command, isAsked, time: this.now(), before, state, result };
+      const step = { index, command, format, isAsked, time: this.now(), before, state, result };
       this.steps.push(step);
       return step;
     });
