@@ -40,12 +40,12 @@ const situations: readonly Situation[] = [
   [
     "a key is gone on time although members restart more often than its ttlMs",
     { keyTtlMs: 60_000, episodes: ["frequent-restarts"] },
-    "store-expire",
+    "store-expire-keys",
   ],
   [
     "a key is gone on time after the whole group was down",
     { keyTtlMs: 60_000, episodes: ["all-down"] },
-    "store-expire",
+    "store-expire-keys",
   ],
   [
     "the lease of a dead holder ends although members restart more often than its ttlMs",

@@ -102,6 +102,7 @@ export class CheckedMember implements Server {
         for (const { command } of entries.flatMap((entry) => world.checkers.take(group, entry))) {
           world.tell(() => `applied: ${textOf(command)}`);
           if (command.kind === "expire") world.count("store-expire");
+          if (command.kind === "expire-keys") world.count("store-expire-keys");
         }
       });
       return (index) => world.check(() => this.#compare(group, index));

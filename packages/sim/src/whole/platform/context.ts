@@ -40,6 +40,7 @@ const eventKinds = [
   "lock-lost",
   "lease-lost",
   "store-expire",
+  "store-expire-keys",
   "store-rate-limited",
   "mirror-changed",
   "warned",
