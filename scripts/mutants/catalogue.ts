@@ -33,6 +33,7 @@ import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
 import { counterMutants } from "./store/counters.ts";
 import { deployMutants } from "./store/deploys.ts";
+import { expiringKeyMutants } from "./store/expiring-keys.ts";
 import { formatMutants } from "./store/formats.ts";
 import { jobMutants } from "./store/jobs.ts";
 import { expiryMutants } from "./store/leases.ts";
@@ -88,6 +89,7 @@ export const catalogue: readonly Mutant[] = [
   ...accessMutants,
   ...ruleMutants,
   ...counterMutants,
+  ...expiringKeyMutants,
   ...threadMutants,
   ...foundingMutants,
   ...voterMutants,

@@ -192,6 +192,9 @@ const store: readonly Row[] = [
   row("K45", "an exit looks like a crash"),
   row("K46", "an exit gives back what is still in use"),
   row("K47", "an application does not notice that its member's thread has stopped"),
+  row("K48", "a key ends before its time to live has passed"),
+  row("K49", "a key outlives its time to live"),
+  row("K50", "the budget of windows drops what it must keep"),
 ];
 
 /** Numbered like the scenarios of docs/internals/simulator.md. */

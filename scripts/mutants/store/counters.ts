@@ -14,7 +14,7 @@ export const counterMutants: readonly Mutant[] = [
     id: "K43-maximum-ignored",
     ...counting,
     ...simulated,
-    patches: [{ file: applier, find: " || value > max) {", replace: ") {" }],
+    patches: [{ file: applier, find: " || value > max", replace: "" }],
     why: "A full window of a rate limit allows more calls.",
   },
   {
@@ -24,7 +24,7 @@ export const counterMutants: readonly Mutant[] = [
     patches: [
       {
         file: applier,
-        find: "ttlMs !== undefined && lease === noLease",
+        find: "ttlMs !== undefined && (lease === noLease || restarts === true)",
         replace: "ttlMs !== undefined",
       },
     ],

@@ -31,7 +31,7 @@ export const deployMutants: readonly Mutant[] = [
         replace: "return false;",
       },
     ],
-    why: "No lease gets a checkpoint, so a key never expires in a group that restarts often.",
+    why: "No lease gets a checkpoint, so none ever expires in a group that restarts often.",
   },
   {
     id: "K33-dead-holder-has-whole-time",
@@ -51,11 +51,10 @@ export const deployMutants: readonly Mutant[] = [
     id: "K33-time-down-not-counted",
     rows: ["K33"],
     property: "LIVE",
-    ...deployed,
-    patches: [
-      { file: checkpoints, find: "if (isUnheld) times.date(", replace: "if (false) times.date(" },
-    ],
-    why: "A key is late by as long as the group was down.",
+    level: "unit",
+    tests: ["packages/store/test/lease-times.test.ts"],
+    patches: [{ file: checkpoints, find: "isUnheld ? clocks", replace: "false ? clocks" }],
+    why: "A granted lease that nobody holds is late by as long as the group was down.",
   },
   {
     id: "K34-checkpoint-outlasts-renewal",
@@ -70,7 +69,7 @@ export const deployMutants: readonly Mutant[] = [
     rows: ["K34"],
     property: "LIN",
     ...deployed,
-    patches: [{ file: checkpoints, find: "if (isUnheld) times.date(", replace: "times.date(" }],
+    patches: [{ file: checkpoints, find: "isUnheld ? clocks", replace: "true ? clocks" }],
     why: "Members that restart with their time of day ahead end a lease under its holder.",
   },
   {

@@ -300,10 +300,10 @@ export const expiryMutants: readonly Mutant[] = [
     patches: [
       {
         file: applier,
-        find: "      state.change(state.keys.get(key),",
+        find: "lease.key, this.#slicer)) {",
         replace:
-          "if (state.history.end > this.#committedEnd) state.revision += 1;\n" +
-          "state.change(state.keys.get(key),",
+          "lease.key, this.#slicer)) {\n" +
+          "if (state.history.end > this.#committedEnd) state.revision += 1;",
       },
     ],
     why: "Each key of a lease is deleted at a revision of its own.",

@@ -150,7 +150,7 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K4"],
     property: "LIN",
     ...simulated,
-    patches: [{ file: execution, find: "state.leases.get(id)?.key", replace: "id" }],
+    patches: [{ file: execution, find: "state.granted.get(id)?.key", replace: "id" }],
     why: "A key is attached to a lease that does not exist.",
   },
   {

@@ -1,0 +1,145 @@
+import type { Mutant } from "../mutant.ts";
+import { guarded, simulated } from "./catchers.ts";
+
+const applier = "packages/store/src/machine/applier.ts";
+const calls = "packages/store/src/member/calls.ts";
+const clock = "packages/store/src/leases/group-clock.ts";
+const expiry = "packages/store/src/leases/key-expiry.ts";
+const machine = "packages/store/src/machine/machine.ts";
+const table = "packages/store/src/state/implicit-leases.ts";
+const writes = "packages/store/src/member/writes.ts";
+
+const tested = { level: "unit", tests: ["packages/store/test/implicit-leases.test.ts"] } as const;
+const restarted = { level: "unit", tests: ["packages/store/test/lease-times.test.ts"] } as const;
+const early = { rows: ["K48"], property: "LIN" } as const;
+const late = { rows: ["K49"], property: "LIVE" } as const;
+const dropping = { rows: ["K50"], property: "DUR" } as const;
+
+/** Bugs in implicit leases, in the group's clock by which they end, and in the budget of windows. */
+export const expiringKeyMutants: readonly Mutant[] = [
+  {
+    id: "K48-reading-of-another-term",
+    ...early,
+    ...tested,
+    patches: [{ file: applier, find: "step.term !== term || ", replace: "" }],
+    why: "The reading that a deposed leader has forwarded counts, although its clock may be ahead.",
+  },
+  {
+    id: "K48-reading-of-another-group",
+    ...early,
+    ...tested,
+    patches: [{ file: applier, find: " || step.epoch !== epochOf(state.admin)", replace: "" }],
+    why: "A reading that an instance repeats in a group of another origin counts there.",
+  },
+  {
+    id: "K48-ended-without-a-reading",
+    ...early,
+    ...tested,
+    patches: [{ file: applier, find: "if (this.#timeMs === Infinity) return;", replace: "" }],
+    why: "Keys are dated and ended by a command whose reading is void.",
+  },
+  {
+    id: "K48-clock-set-before-catching-up",
+    ...early,
+    ...guarded,
+    patches: [{ file: clock, find: "await group.catchUp();", replace: "" }],
+    why: "A new leader sets its clock before it has applied the readings of its predecessor.",
+  },
+  {
+    id: "K48-clock-ahead-after-election",
+    ...early,
+    ...simulated,
+    patches: [{ file: clock, find: "ageMs - 1 - clocks", replace: "ageMs + 20 - clocks" }],
+    why: "Each new leader puts the group's clock forward by 20 ms.",
+  },
+  {
+    id: "K48-dated-too-early",
+    ...early,
+    ...simulated,
+    patches: [
+      { file: expiry, find: "groupClock.timeAt(at)", replace: "groupClock.timeAt(at - 20)" },
+    ],
+    why: "A key counts from 20 ms before the leader has applied it, which may be before its call.",
+  },
+  {
+    id: "K48-reading-outlasts-its-command",
+    ...early,
+    ...simulated,
+    patches: [{ file: applier, find: "    this.#timeMs = Infinity;\n", replace: "" }],
+    why: "A key counts from the reading of an earlier entry.",
+  },
+  {
+    id: "K48-jump-seen-by-another-part",
+    ...early,
+    ...restarted,
+    patches: [{ file: expiry, find: " || jumpCount !== this.#jumpCount", replace: "" }],
+    why: "A wrong time of day stays in the log if a grant has met the jump first.",
+  },
+  {
+    id: "K48-over-during-a-snapshot",
+    ...early,
+    ...tested,
+    patches: [{ file: calls, find: "return leftMs;\n    }", replace: "return leftMs;\nbreak;\n}" }],
+    why: "A member that restores a snapshot says that the lease of a key is over.",
+  },
+  {
+    id: "K49-election-extends-keys",
+    ...late,
+    ...simulated,
+    patches: [{ file: clock, find: "clocks.latestFor(reading)", replace: "group.clock.now()" }],
+    why: "A new leader continues from the last reading as if no time had passed since.",
+  },
+  {
+    id: "K49-time-down-not-counted",
+    ...late,
+    level: "unit",
+    tests: ["packages/sim/test/platform/progress.test.ts"],
+    patches: [{ file: clock, find: "clocks.latestFor(reading)", replace: "reading.appliedAt" }],
+    why: "The group's clock stands still while the group is down.",
+  },
+  {
+    id: "K49-undated-in-a-snapshot",
+    ...late,
+    ...guarded,
+    patches: [{ file: machine, find: "if (endsAt === Infinity) this", replace: "if (false) this" }],
+    why: "Nobody dates the keys that a snapshot has caught undated, so they never end.",
+  },
+  {
+    id: "K49-promotion-loses-the-age",
+    ...late,
+    ...tested,
+    patches: [{ file: applier, find: "}, true, checkpoint);", replace: "}, true);" }],
+    why: "A second key on the lease of an expiring key starts its whole time again.",
+  },
+  {
+    id: "K50-own-key-dropped",
+    ...dropping,
+    ...simulated,
+    patches: [{ file: table, find: "!onlyWindows || isWindowAt(chunk, slot)", replace: "true" }],
+    why: "Any expiring key is dropped to make room for windows.",
+  },
+  {
+    id: "K50-every-counter-is-a-window",
+    ...dropping,
+    ...simulated,
+    patches: [{ file: applier, find: "put(put, max !== Infinity)", replace: "put(put, true)" }],
+    why: "A counter without a maximum may be dropped.",
+  },
+  {
+    id: "K50-dropped-within-the-budget",
+    ...dropping,
+    ...simulated,
+    patches: [{ file: expiry, find: "bytesMax = windowBytesMax();", replace: "bytesMax = 0;" }],
+    why: "Windows are dropped although there is room for them.",
+  },
+  {
+    id: "K26-time-to-live-before-the-switch",
+    rows: ["K26"],
+    property: "CRASH",
+    ...simulated,
+    patches: [
+      { file: writes, find: "if (!this.#views.uses(batch.format))", replace: "if (false)" },
+    ],
+    why: "A write of format 4 enters the log of a group at format 3, where older members stop at it.",
+  },
+];
