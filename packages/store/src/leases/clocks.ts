@@ -43,7 +43,7 @@ const jumpMs = 1000;
  * machines.
  */
 export class Clocks {
-  /** How many readings have found that this member's time of day had jumped since the one before. */
+  /** How many readings have found that this member's time of day had jumped since the last. @internal */
   jumpCount = 0;
   readonly #group: Group;
   readonly #uptime: Uptime | undefined;
