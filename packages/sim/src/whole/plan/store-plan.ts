@@ -5,7 +5,7 @@ export interface StorePlan {
    * `StorePlan` are ignored.
    */
   readonly store: number;
-  /** The nodes that have `heldFormat` as their `formatMax` if they start before `heldMs`: bit `id - 1` for each. */
+  /** The nodes that stay at `heldFormat` if they start before `heldMs`: bit `id - 1` for each. */
   readonly heldBits: number;
   readonly heldFormat: number;
   readonly heldMs: number;
