@@ -1,4 +1,6 @@
 import { RaftError } from "@quorate/core";
+import type { Disk, DiskFile } from "@quorate/runtime";
+import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
 import { LastCommand } from "./last-command.ts";
@@ -161,5 +163,39 @@ test("closing waits for a read", async () => {
   void leader.replica.close().then(() => (isClosed = true));
   await cluster.run(1000);
   expect(isClosed).toBe(false);
+  await cluster.close();
+});
+
+test("a program's own disk is never asked to open a file twice, so its log stays in memory", async () => {
+  const exclusive = (memory: MemoryDisk): Disk => {
+    const names = new Set<string>();
+    const held = async (name: string, opening: () => Promise<DiskFile>): Promise<DiskFile> => {
+      if (names.has(name)) throw new RaftError("storage_failed", `${name} is open already`);
+      const file = await opening();
+      const close = file.close.bind(file);
+      names.add(name);
+      return Object.assign(file, { close: () => close().finally(() => names.delete(name)) });
+    };
+    return {
+      list: () => memory.list(),
+      create: (name) => held(name, () => memory.create(name)),
+      open: (name) => held(name, () => memory.open(name)),
+      rename: (from, to) => memory.rename(from, to),
+      remove: (name) => memory.remove(name),
+      syncDirectory: () => memory.syncDirectory(),
+    };
+  };
+  const cluster = new Cluster(1, { logTailBytes: 1000, segmentBytes: 65_536 });
+  const memory = new MemoryDisk();
+  const member = await cluster.start(1, memory, { disk: exclusive(memory) });
+  await cluster.untilLed();
+  for (const text of texts) await cluster.write(member, text);
+  const { logBytes } = member.replica.status().memory;
+  const left = await cluster.crash(1);
+  const restarted = await cluster.start(1, left, { disk: exclusive(left) });
+  await cluster.run(1000);
+  expect(failureOf(restarted)).toBeUndefined();
+  expect(await cluster.read(restarted)).toEqual(texts);
+  expect(logBytes).toBeGreaterThan(texts.length * 372);
   await cluster.close();
 });

@@ -16,6 +16,10 @@ export class HoldingDisk implements Disk {
     this.#inner = inner;
   }
 
+  get opensTwice(): boolean {
+    return this.#inner.opensTwice === true;
+  }
+
   /** Lets held syncs and reads go on; later ones are not held. */
   release(): void {
     this.holdsSyncs = false;

@@ -39,6 +39,8 @@ export async function openNodeDisk(directory: string): Promise<NodeDisk> {
  * election costs everybody.
  */
 export class NodeDisk implements Disk {
+  /** @internal */
+  readonly opensTwice: boolean = true;
   readonly #directory: string;
   #takesDirectWrites: Promise<boolean> | undefined;
 

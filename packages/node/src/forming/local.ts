@@ -45,6 +45,7 @@ export class LocalPool implements FolderPool {
     syncDirectory: () => this.#disk.syncDirectory(),
     isOutOfFiles: () => this.#disk.isOutOfFiles(),
     freeBytes: () => this.#disk.freeBytes(),
+    opensTwice: true,
   };
   readonly #root: string;
   readonly #scope = new Scope(new UnfakedClock());

@@ -83,11 +83,13 @@ export async function openHostedReplica<Query, Answer>(
 }
 
 async function open<Query, Answer>(
-  complete: LoopOptions<Query, Answer>,
+  options: LoopOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  const { signal } = complete;
+  const { signal } = options;
   checkWanted(signal);
-  const disk = new StartDisk(complete.disk, signal);
+  const disk = new StartDisk(options.disk, signal);
+  // Reading an evicted entry may open the segment that is being appended to.
+  const complete = disk.opensTwice ? options : { ...options, logTailBytes: Infinity };
   const { wal, network } = await openLog(complete, walOptionsOf(complete), disk);
   let loop: ReplicaLoop<Query, Answer> | undefined;
   try {

@@ -19,6 +19,10 @@ export class StartDisk implements Required<Disk> {
     this.#signal = signal;
   }
 
+  get opensTwice(): boolean {
+    return this.#disk.opensTwice === true;
+  }
+
   /** Does `work`, which writes what it reads, so none of its reads is refused. */
   async unbroken<T>(work: () => Promise<T>): Promise<T> {
     this.#unbrokenCount++;

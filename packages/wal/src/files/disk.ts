@@ -31,6 +31,13 @@ export interface Disk {
    * tell leaves this method out.
    */
   freeBytes?(): Promise<number>;
+  /**
+   * Whether a file that is open may be opened again, and read and closed through that second handle while
+   * the first one writes. On any other disk, a replica keeps its whole log in memory.
+   *
+   * @internal
+   */
+  readonly opensTwice?: boolean;
 }
 
 /** A disk that is only read. */

@@ -79,6 +79,8 @@ export class MemoryDisk implements Disk {
   /** The maximum size of all files together, in bytes. It may be changed at any time. */
   capacityBytes: number;
   readonly copiesOnWrite: boolean;
+  /** @internal */
+  readonly opensTwice: boolean = true;
   readonly #delaysRemovals: boolean;
   #operationCount = 0;
   #isDead = false;

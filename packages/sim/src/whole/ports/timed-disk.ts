@@ -63,6 +63,8 @@ interface InFlight {
  * If the process ends meanwhile, it gets no report, and its calls may or may not have taken effect.
  */
 export class TimedDisk implements Disk {
+  /** @internal */
+  readonly opensTwice: boolean = true;
   readonly #memory: MemoryDisk;
   readonly #timeline: Timeline;
   readonly #life: Life;
