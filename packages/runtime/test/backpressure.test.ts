@@ -213,6 +213,23 @@ test("the log has no more entries than the heap has room for", async () => {
   await load.close();
 });
 
+test.each([
+  ["count", { memoryBytesMax: undefined, logCountMax: 16 }],
+  ["size", { memoryBytesMax: 100_000 }],
+])("the %s of evicted entries delays no write while snapshots hang", async (_, limits) => {
+  const load = await Load.of(3, { ...limits, logTailBytes: 0 });
+  for (const store of load.stores.values()) {
+    store.pieceMs = Infinity;
+    store.memoryBytes = () => 1000;
+  }
+  for (let count = 0; count < 60; count++) {
+    const call = load.put(load.cluster.leader, 1000);
+    await load.cluster.until(() => call.isSettled);
+    expect(call.code).toBe("resolved");
+  }
+  await load.close();
+});
+
 longTest(
   "a follower whose snapshot hangs stays within its memory, and then catches up",
   async () => {

@@ -100,7 +100,7 @@ export class MemoryGuard {
     if (this.#parts.snapshotter.progress === undefined) return false;
     const { memoryBytesMax, logCountMax = Infinity } = this.#options;
     const index = this.#deps.store.newest?.snapshot.index ?? none;
-    if (this.#deps.node.lastIndex - index > logCountMax) return true;
+    if (this.#logCountAfter(index) > logCountMax) return true;
     return (
       this.#stateBytes + this.#logBytes > memoryBytesMax &&
       this.#logBytesAfter(index) > memoryBytesMax * behindShare
@@ -213,9 +213,18 @@ export class MemoryGuard {
     this.#isExhausted = this.#options.isMemoryFull();
   }
 
+  /** How many of the entries after `index` are in memory. */
+  #logCountAfter(index: LogIndex): number {
+    const { firstIndex, lastIndex } = this.#deps.node;
+    return lastIndex - Math.max(index, firstIndex - 1);
+  }
+
+  /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const count = this.#deps.node.lastIndex - index;
-    return this.#parts.snapshotter.bytesAfter(index) + count * entryMemoryBytes;
+    const bytes = this.#parts.snapshotter.bytesAfter(
+      Math.max(index, this.#deps.node.firstIndex - 1),
+    );
+    return bytes + this.#logCountAfter(index) * entryMemoryBytes;
   }
 
   /**
@@ -233,7 +242,7 @@ export class MemoryGuard {
     // This solves reserved = (1 - done) * (taken + reserved) / 2, as a multiple of what is taken.
     const ratio = (1 - done) / (1 + done);
     this.#reservedBytes = ratio * 2 * this.#logBytesAfter(progress.index);
-    this.#reservedCount = ratio * (this.#deps.node.lastIndex - progress.index);
+    this.#reservedCount = ratio * this.#logCountAfter(progress.index);
   }
 
   #sizeOfState(): number {
