@@ -90,6 +90,26 @@ test("room is made behind a snapshot from a leader that was deposed too early", 
   await post.close();
 });
 
+test("a tight disk keeps the entries that a follower needs, until room is urgent", async () => {
+  const { land, post } = await newLone(new Ledger(), {
+    snapshots: { snapshotEveryCount: 1000, snapshotKeepBytesMax: 1_000_000 },
+  });
+  Object.defineProperty(post.sender, "neededIndex", { value: 30 });
+  for (let number = 1; number <= 90; number++) {
+    post.propose(number, number);
+    await land.settle();
+  }
+  // The first call takes a snapshot, and the second removes the files that the log has kept.
+  for (const hasFreed of [true, true, false]) {
+    expect(await land.done(post.snapshotter.freeSpace("some"))).toBe(hasFreed);
+  }
+  expect(post.wal.base.index).toBeGreaterThan(0);
+  expect(post.wal.base.index).toBeLessThanOrEqual(30);
+  expect(await land.done(post.snapshotter.freeSpace("urgent"))).toBe(true);
+  expect(post.wal.base.index).toBeGreaterThan(30);
+  await post.close();
+});
+
 test("a snapshot is taken when the entries have enough bytes", async () => {
   const { land, post } = await newLone(new Ledger(), {
     snapshots: { snapshotEveryBytes: 200, snapshotEveryCount: 1000 },

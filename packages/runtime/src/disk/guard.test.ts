@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { newEntry } from "@quorate/core";
 import { openWal, type Reserve, type Wal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { DiskBudget } from "./budget.ts";
@@ -76,14 +76,16 @@ test.each([1999, 2000])(
     });
     await budget.update();
     const clock = new ManualClock();
+    const compact = vi.fn<DiskGuardDeps["compact"]>(() => compacted);
     const guard = new DiskGuard(
       { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-      { ...hostOf(log, reserve), budget, compact: () => compacted },
+      { ...hostOf(log, reserve), budget, compact },
     );
     const appended = guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } });
     clock.advance(ms);
     await setImmediate();
     expect([log.hardState.term, guard.isFull]).toEqual([0, ms === 2000]);
+    expect(compact.mock.calls[0]).toEqual(["urgent"]);
     isBusy = false;
     finish();
     await appended;

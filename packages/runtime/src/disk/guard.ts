@@ -8,6 +8,8 @@ import type { DiskBudget } from "./budget.ts";
 import { GrowthPause } from "./pause.ts";
 import { isSilent } from "./silence.ts";
 
+type Extent = "some" | "urgent" | "all";
+
 /** What managing disk space works with. */
 export interface DiskGuardDeps {
   readonly log: Pick<Wal, "isShortOfRoom" | "prepare">;
@@ -16,10 +18,11 @@ export interface DiskGuardDeps {
   readonly budget?: DiskBudget | undefined;
   append(append: Append, options: AppendOptions): Promise<void>;
   /**
-   * Compacts the log, if that is possible. For `some` room, takes a snapshot only if it must; for `all` that
-   * can be had, whenever that frees more. Resolves with whether it was possible. Never rejects.
+   * Compacts the log, if that is possible. For `some` room, takes a snapshot only if it must, and keeps the
+   * entries that followers need. An `urgent` call gives those up as well. For `all` that can be had, it also
+   * takes a snapshot whenever that frees more. Resolves with whether it was possible. Never rejects.
    */
-  compact(extent: "some" | "all"): Promise<boolean>;
+  compact(extent: Extent): Promise<boolean>;
   /** How much of unfinished snapshots is written, in bytes: changes as long as one makes progress. */
   unfinishedBytes(): number;
   /** Whether there are no other voters. */
@@ -323,11 +326,13 @@ export class DiskGuard {
 
   /** Makes room for the next segment before it is needed, so that no proposal is refused. */
   async #relieve(): Promise<void> {
-    this.#deps.budget?.onCompacting();
-    const compacting = this.#compactInTime("some");
+    const { log, budget } = this.#deps;
+    const isUrgent = log.isShortOfRoom || budget?.isSpent === true;
+    budget?.onCompacting();
+    const compacting = this.#compactInTime(isUrgent ? "urgent" : "some");
     // A snapshot that has just begun may need a part of the reserve.
     this.#measure();
-    if (await compacting) await this.#deps.log.prepare();
+    if (await compacting) await log.prepare();
   }
 
   /** Lets the reserve follow the log. If it cannot, the log is compacted while the reserve still suffices. */
@@ -365,7 +370,7 @@ export class DiskGuard {
    * Limits how long a write waits for a snapshot that makes no progress: the state machine may be busy with
    * its own disk. One that does make progress needs the room more than the write.
    */
-  async #compactInTime(extent: "some" | "all"): Promise<boolean> {
+  async #compactInTime(extent: Extent): Promise<boolean> {
     if (this.#isStopped) return false;
     let bytes = this.#deps.unfinishedBytes();
     const compacting = this.#deps.compact(extent);

@@ -90,13 +90,17 @@ export class LogCompactor {
 
   /**
    * Removes everything that the latest snapshot covers from the log on disk, including what is otherwise
-   * kept for followers: of that, only what is in memory stays. Resolves when it is done.
+   * kept for followers: of that, only what is in memory stays. With `keepsNeeded`, the entries that followers
+   * are known to need stay on the disk. Resolves when it is done.
    */
-  async compactAll(): Promise<void> {
+  async compactAll(keepsNeeded = false): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
     const index = this.#deps.store.newest?.snapshot.index ?? none;
     if (this.#isStopped || index === none) return;
-    this.#nextIndex = Math.max(index, this.#nextIndex ?? none);
+    this.#nextIndex = Math.max(
+      keepsNeeded ? this.unneededIndex(index) : index,
+      this.#nextIndex ?? none,
+    );
     this.#needsRoom = true;
     this.#working ??= this.#compactDisk();
     await this.#working;
@@ -135,18 +139,24 @@ export class LogCompactor {
     await this.#working;
   }
 
-  /** The index up to which the log can be compacted, given a snapshot that ends at `index`. */
-  #compactionIndex(index: LogIndex): LogIndex {
+  /**
+   * The index up to which no follower is known to need the log, or may have it kept, given a snapshot that
+   * ends at `index`.
+   */
+  unneededIndex(index: LogIndex): LogIndex {
     const { snapshotKeepCountMax, snapshotKeepBytesMax } = this.#options;
     const laterBytes = this.#meter.bytesAfter(index);
-    const tailIndex = this.#tailIndex(index);
     const boundIndex = Math.max(
       this.#meter.indexLeaving(laterBytes + snapshotKeepBytesMax),
       index - snapshotKeepCountMax,
     );
-    const neededIndex = this.#neededIndex();
+    return Math.min(index, Math.max(boundIndex, this.#neededIndex()));
+  }
+
+  /** The index up to which the log can be compacted, given a snapshot that ends at `index`. */
+  #compactionIndex(index: LogIndex): LogIndex {
     const least = this.#deps.dropsFirstEntry === true ? 1 : none;
-    return Math.max(least, Math.min(tailIndex, Math.max(boundIndex, neededIndex)));
+    return Math.max(least, Math.min(this.#tailIndex(index), this.unneededIndex(index)));
   }
 
   /** The index after which the tail begins, given a snapshot that ends at `index`. */

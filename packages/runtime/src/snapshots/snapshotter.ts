@@ -153,24 +153,28 @@ export class Snapshotter {
 
   /**
    * Makes room on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
-   * nothing, or `all` must go, takes a new one and does so again. Resolves with whether it could.
+   * nothing, or `all` must go, takes a new one and does so again. For `some` room, the entries that
+   * followers need stay. Resolves with whether it could.
    */
-  async freeSpace(extent: "some" | "all"): Promise<boolean> {
+  async freeSpace(extent: "some" | "urgent" | "all"): Promise<boolean> {
     const { log, store } = this.#deps;
     // A failure has killed the log, and is reported by its next write.
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(() => false));
-    if (hasDropped && extent === "some") return true;
+    if (hasDropped && extent !== "all") return true;
+    const keepsNeeded = extent === "some";
+    const frees = (end: LogIndex): boolean =>
+      log.frees(keepsNeeded ? this.#compactor.unneededIndex(end) : end);
     const newestIndex = store.newest?.snapshot.index ?? none;
     const index = Math.max(newestIndex, this.#point()?.index ?? none);
-    if (!log.frees(index)) return hasDropped;
-    if (log.frees(newestIndex)) {
+    if (!frees(index)) return hasDropped;
+    if (frees(newestIndex)) {
       // This comes first: the new snapshot may need the room.
-      await this.#compactor.compactAll();
-      if (extent === "some" || !log.frees(index)) return true;
+      await this.#compactor.compactAll(keepsNeeded);
+      if (extent !== "all" || !log.frees(index)) return true;
     }
     // The failure is reported elsewhere, and the next attempt follows soon.
     await this.take().catch(() => undefined);
-    await this.#compactor.compactAll();
+    await this.#compactor.compactAll(keepsNeeded);
     return true;
   }
 
