@@ -4,6 +4,7 @@ import {
   type Entry,
   newEntry,
   Outline,
+  RaftError,
   type RoleKind,
 } from "@quorate/core";
 import { expect, test } from "vitest";
@@ -13,13 +14,15 @@ const stored = Array.from({ length: 20 }, (_, offset) =>
   newEntry({ term: 1, index: offset + 1 }, "command", Uint8Array.of(offset + 1)),
 );
 
+type Read = readonly Entry[] | undefined;
+
 /** A reader over a log whose first ten entries are evicted, and whose reads end when the test says so. */
 function newRig() {
   const outline = new Outline(1);
   for (const entry of stored.slice(0, 10)) outline.push(entry);
   const role = "leader" as RoleKind;
   const node = { role, term: 1, firstIndex: 1, evictedIndex: 10, evict: () => {} };
-  const reads: { index: number; resolve: (read: readonly Entry[] | undefined) => void }[] = [];
+  const reads: { index: number; resolve: (read: Read | Promise<Read>) => void }[] = [];
   const told: string[] = [];
   const shown = (entries: readonly Entry[]): string => entries.map(({ data }) => data[0]).join();
   const reader = new LogReader(0, {
@@ -39,7 +42,7 @@ function newRig() {
     return { ...head, prev, entries: entries(from, to), commitIndex: 10 };
   };
   /** Ends the oldest read, with what `give` makes of all entries from its index on. */
-  const finish = async (give = (all: Entry[]): Entry[] | undefined => all): Promise<void> => {
+  const finish = async (give = (all: Entry[]): Read | Promise<Read> => all): Promise<void> => {
     const { index, resolve } = at(reads.splice(0, 1), 0);
     resolve(give(stored.slice(index - 1)));
     for (let turn = 0; turn < 50; turn++) await Promise.resolve();
@@ -133,4 +136,22 @@ test("only a few calls wait for entries", async () => {
   expect(fetch).toThrow(/^busy: /);
   await finish(() => undefined);
   fetch();
+});
+
+test.each(["EMFILE", "ENFILE"])("%s loses appends, and delays other reads", async (code) => {
+  const { reader, reads, told, entries, append, finish } = newRig();
+  const cause = Object.assign(new Error("too many open files"), { code });
+  const refuse = () => Promise.reject(new RaftError("storage_failed", "cannot open", { cause }));
+  reader.sendable([append(1, 2), append(3, 4)]);
+  reader.holdsCommitted(entries(1, 2));
+  reader.fetch(entries(5, 6), (whole) => told.push(`fetch ${whole?.length}`));
+  for (let count = 0; count < 3; count++) await finish(refuse);
+  reader.holdsCommitted(entries(3, 3));
+  expect([told, reads]).toEqual([[], []]);
+  expect(reader.needsTicks).toBe(true);
+  reader.onTicks();
+  reader.sendable([append(1, 2)]);
+  while (reads.length > 0) await finish();
+  expect(told).toEqual(["apply 1,2", "apply 3", "fetch 2", "send 1,2"]);
+  expect(reader.needsTicks).toBe(false);
 });

@@ -5,6 +5,7 @@ import {
   type Entry,
   entryBytes,
   entryMemoryBytes,
+  isError,
   isHollow,
   type LogIndex,
   type Message,
@@ -69,6 +70,8 @@ export class LogReader {
   #applying: Lane<readonly Entry[]> = newLane();
   /** The reads under way. None of them rejects. */
   readonly #reads = new Set<Promise<void>>();
+  /** The reads that found no file descriptor, and begin again at the next tick. */
+  readonly #retries: (() => void)[] = [];
   #fetchCount = 0;
   #isStopped = false;
 
@@ -77,6 +80,11 @@ export class LogReader {
     this.#deps = deps;
     this.#tailBytes = tailBytes;
     this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
+  }
+
+  /** Whether a read waits for the next tick. */
+  get needsTicks(): boolean {
+    return this.#retries.length > 0;
   }
 
   /** Counts applied entries, at least one. `evict` follows once the core knows of them. */
@@ -128,8 +136,9 @@ export class LogReader {
     });
   }
 
-  /** Lets go of what was read ahead for nobody. */
+  /** Repeats the reads that found no file descriptor, and lets go of what was read ahead for nobody. */
   onTicks(): void {
+    if (this.needsTicks) for (const retry of this.#retries.splice(0)) retry();
     if (!isInUse(this.#applying)) this.#applying.ahead = nothing;
     if (this.#followers.size === 0) return;
     for (const [peer, lane] of this.#followers) {
@@ -179,7 +188,7 @@ export class LogReader {
   #sendNext(lane: Lane<AppendEntries>): void {
     const [append] = lane.waiting;
     if (append === undefined) return;
-    this.#fill(append.entries, lane, (entries) => {
+    const send = (entries: readonly Entry[] | undefined): void => {
       const { role, term } = this.#deps.node;
       lane.waiting.shift();
       if (entries === undefined) {
@@ -190,7 +199,9 @@ export class LogReader {
       }
       if (role !== "leader") lane.waiting = [];
       this.#sendNext(lane);
-    });
+    };
+    // Without a file descriptor, the appends are lost, and the core sends them again.
+    this.#fill(append.entries, lane, send, () => (lane.waiting = []));
   }
 
   #applyNext(lane: Lane<readonly Entry[]>): void {
@@ -210,11 +221,15 @@ export class LogReader {
     });
   }
 
-  /** Replaces the hollow ones among `entries`, and calls `then` in a later event. */
+  /**
+   * Replaces the hollow ones among `entries`, and calls `then` in a later event. If there is no file
+   * descriptor, it calls `onNoDescriptor` instead, which by default tries again at the next tick.
+   */
   #fill(
     entries: readonly Entry[],
     lane: Lane<unknown>,
     then: (whole: readonly Entry[] | undefined) => void,
+    onNoDescriptor = (): void => void this.#retries.push(() => this.#fill(entries, lane, then)),
   ): void {
     const end = (work: () => void): void => {
       this.#reads.delete(read);
@@ -223,7 +238,8 @@ export class LogReader {
     };
     const read: Promise<void> = this.#filled(entries, lane).then(
       (whole) => end(() => then(whole)),
-      (error: unknown) => end(() => this.#deps.onFailed(error)),
+      (error: unknown) =>
+        end(lacksDescriptor(error) ? onNoDescriptor : () => this.#deps.onFailed(error)),
     );
     this.#reads.add(read);
   }
@@ -260,6 +276,12 @@ function isInUse(lane: Lane<unknown>): boolean {
   const { wasUsed } = lane;
   lane.wasUsed = false;
   return wasUsed || lane.waiting.length > 0;
+}
+
+/** Whether the process or the system had too many open files, which says nothing about the disk. */
+function lacksDescriptor(error: unknown): boolean {
+  const cause = isError(error) ? error.cause : undefined;
+  return isError(cause) && "code" in cause && (cause.code === "EMFILE" || cause.code === "ENFILE");
 }
 
 function endOf({ prev, entries }: AppendEntries): LogIndex {

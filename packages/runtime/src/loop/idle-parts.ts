@@ -3,6 +3,7 @@
 import type { ReplicaStatus } from "../api/status.ts";
 import type { MemoryGuard } from "../calls/memory-guard.ts";
 import type { DiskGuard } from "../disk/guard.ts";
+import type { LogReader } from "../disk/log-reader.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
@@ -17,6 +18,7 @@ interface Neighbours {
   readonly members: Members;
   readonly observer: Observer;
   readonly diskGuard: DiskGuard;
+  readonly logReader: LogReader;
   readonly memory: MemoryGuard;
   readonly gate: CommandGate | undefined;
   readonly pending: ReplicaStatus["pending"];
@@ -41,6 +43,7 @@ export function newIdleGroup<Query, Answer>({
       return (
         proposals + reads + calls > 0 ||
         parts.diskGuard.isFull ||
+        parts.logReader.needsTicks ||
         parts.memory.isShort ||
         parts.members.isBusy ||
         parts.gate?.isBusy === true ||
