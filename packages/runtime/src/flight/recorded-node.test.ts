@@ -1,5 +1,5 @@
-import { assert, AssertionError, emptyStorage, RaftNode } from "@quorate/core";
-import { expect, onTestFinished, test } from "vitest";
+import { assert, AssertionError, emptyStorage, newEntry, Outline, RaftNode } from "@quorate/core";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { decodeFlight, encodeFlight } from "./file.ts";
 import { FlightReplay } from "./replay.ts";
 import { codes } from "./input-code.ts";
@@ -147,6 +147,19 @@ test("a state that takes too much room is not kept, and the record says so until
   const replay = new FlightReplay(node.flightRecord());
   replay.goTo(replay.stepCount);
   expect(replay.verdict).toEqual({ kind: "same" });
+});
+
+test("a record describes no state while very many evicted entries are yet to be applied", () => {
+  const [outline, data, count] = [new Outline(1), new Uint8Array(1), 2 ** 18 + 1];
+  for (let index = 1; index <= count; index++) {
+    outline.push(newEntry({ term: 1, index }, "command", data));
+  }
+  const hardState = { term: 1, vote: 0, commitIndex: count };
+  const storage = { ...emptyStorage, hardState, outline };
+  const node = new RecordedNode(1, [1], { storage }, 65_536);
+  const image = vi.spyOn(node, "image");
+  expect(() => new FlightReplay(node.flightRecord())).toThrow("nothing was recorded");
+  expect(image.mock.calls).toHaveLength(0);
 });
 
 /** The error that `work` throws; fails the test if there is none. */

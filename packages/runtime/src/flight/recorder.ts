@@ -175,8 +175,14 @@ export class FlightRecorder {
       half === undefined ? [] : [partOf(half)],
     );
     if (failure !== undefined) return encodeFlight({ parts, end: undefined, failure });
+    // Nothing was recorded then, so no replay looks at the end.
+    if (this.#hasTooManyEvicted) return encodeFlight({ parts, end: new Uint8Array(0), failure });
     const end = encodeImage(this.#node.image(this.#from), this.#halfBytes);
     return encodeFlight({ parts, end, failure });
+  }
+
+  get #hasTooManyEvicted(): boolean {
+    return this.#node.evictedIndex - this.#node.appliedIndex > evictedCountMax;
   }
 
   /** Where the next short input goes; undefined if nothing is being recorded at present. */
@@ -205,7 +211,7 @@ export class FlightRecorder {
       return undefined;
     }
     if (this.#isOffered) return this.#lose(0);
-    if (this.#node.evictedIndex - this.#node.appliedIndex > evictedCountMax) return this.#lose(0);
+    if (this.#hasTooManyEvicted) return this.#lose(0);
     const buffer = this.#previous?.stream.bytes ?? new Uint8Array(this.#halfBytes);
     const stream = new FlightWriter(buffer);
     const image = this.#node.image(
