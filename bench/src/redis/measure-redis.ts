@@ -57,45 +57,49 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
     }
   }
   const expiring = plan.only.includes("expiry") ? builds : [];
-  const steps = [
-    ...chosen.map((row) => async () => [await measureRow(dir, row, systems, ms)]),
-    ...expiring.map((build) => () => measureExpiry(dir, build, plan.keyCount, ms)),
-  ];
+  const share = chosen.length / Math.max(1, chosen.length + expiring.length);
   const figures: Figure[] = [];
-  for (const step of inSteps(steps)) figures.push(...(await step()));
+  await ProcessGroup.with(async (processes) => {
+    const field: Deployed[] = [];
+    for (const system of chosen.length === 0 ? [] : systems) {
+      const deployment = await system.start(processes, dir);
+      await at(deployment.instances, 0).ask("prepare");
+      field.push({ name: system.name, deployment });
+    }
+    for (const row of inSteps(chosen, 0, share)) figures.push(await measureRow(row, field, ms));
+  });
+  for (const build of inSteps(expiring, share)) {
+    figures.push(...(await measureExpiry(dir, build, plan.keyCount, ms)));
+  }
   return { figures, missing };
 }
 
-/** Each row has new processes, so that no key of an earlier row expires during it. */
-function measureRow(
-  dir: string,
-  row: Row,
-  systems: readonly System[],
-  ms: number,
-): Promise<Figure> {
-  return ProcessGroup.with(async (processes) => {
-    const field: (Turns & { readonly deployment: Deployment })[] = [];
-    const takeTurn = async (deployment: Deployment, measure: Measure): Promise<Turn> => {
-      const turn = await measure(deployment, row.call, ms);
-      await Promise.all(deployment.instances.map((each) => each.ask("settle")));
-      await delay(pauseMs);
-      return turn;
-    };
-    for (const system of systems) {
-      const deployment = await system.start(processes, dir);
-      await at(deployment.instances, 0).ask("prepare");
-      // Only many clients make enough calls for V8 to compile their path, and a light load has its own.
-      const warmUps = [await takeTurn(deployment, measureRate)];
-      if (row.measure !== measureRate) warmUps.push(await takeTurn(deployment, row.measure));
-      field.push({ name: system.name, samples: [], warmUps, deployment });
+/** A system that runs. All rows use the same processes, since V8 takes many seconds to compile a service. */
+interface Deployed {
+  readonly name: string;
+  readonly deployment: Deployment;
+}
+
+async function measureRow(row: Row, systems: readonly Deployed[], ms: number): Promise<Figure> {
+  const field: (Turns & Deployed)[] = [];
+  const takeTurn = async (deployment: Deployment, measure: Measure): Promise<Turn> => {
+    const turn = await measure(deployment, row.call, ms);
+    await Promise.all(deployment.instances.map((each) => each.ask("settle")));
+    await delay(pauseMs);
+    return turn;
+  };
+  for (const { name, deployment } of systems) {
+    // Only many clients make enough calls for V8 to compile their path, and a light load has its own.
+    const warmUps = [await takeTurn(deployment, measureRate)];
+    if (row.measure !== measureRate) warmUps.push(await takeTurn(deployment, row.measure));
+    field.push({ name, samples: [], warmUps, deployment });
+  }
+  for (let round = 0; round < roundCount; round++) {
+    // Another system goes first in each round.
+    for (const place of field.keys()) {
+      const { samples, deployment } = at(field, (round + place) % field.length);
+      samples.push(await takeTurn(deployment, row.measure));
     }
-    for (let round = 0; round < roundCount; round++) {
-      // Another system goes first in each round.
-      for (const place of field.keys()) {
-        const { samples, deployment } = at(field, (round + place) % field.length);
-        samples.push(await takeTurn(deployment, row.measure));
-      }
-    }
-    return figureOfRow(row, field);
-  });
+  }
+  return figureOfRow(row, field);
 }
