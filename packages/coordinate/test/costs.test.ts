@@ -1,6 +1,7 @@
 // What the calls that replace Redis cost in entries and memory, and what protects locks and jobs from the
 // rest.
 import type { RaftError } from "@quorate/core";
+import type { RawStore } from "@quorate/store";
 import { describe, expect, test } from "vitest";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
@@ -111,6 +112,37 @@ test("in format 3, keys expire through leases that are granted for them", async 
   expect(members.leader.store.status()).toMatchObject({ keyCount: 2, leaseCount: 2 });
   await members.run(1200);
   expect(members.leader.store.status()).toMatchObject({ keyCount: 0, leaseCount: 0 });
+});
+
+test("after a refusal, a store only probes until its group has switched", async () => {
+  const members = await Members.ready({ formatMax: 3 });
+  let raw: RawStore = members.leader.store;
+  const kinds: string[] = [];
+  const write: RawStore["write"] = (operation, options) => {
+    kinds.push(
+      operation.kind === "put" && operation.ttlMs !== undefined ? "expiring" : operation.kind,
+    );
+    return raw.write(operation, options);
+  };
+  const get = (_: unknown, name: "grant" | "write"): unknown =>
+    name === "write" ? write : raw[name].bind(raw);
+  const store = storeOfMember(members, {
+    ...members.leader,
+    store: new Proxy(members.leader.store, { get }),
+  });
+  const putLater = async (): Promise<string[]> => {
+    await members.run(6000);
+    await members.done(store.put("k", 1, { ttlMs }));
+    return kinds.splice(0);
+  };
+  expect([await putLater(), await putLater()]).toEqual([
+    ["expiring", "put"],
+    ["transaction", "put"],
+  ]);
+  for (const id of [1, 2, 3]) await members.start(id);
+  await members.until(() => members.all.every((one) => one.store.machine.format === 4));
+  raw = members.leader.store;
+  expect([await putLater(), await putLater()]).toEqual([["transaction", "put"], ["expiring"]]);
 });
 
 describe("in a small store", () => {

@@ -185,7 +185,9 @@ class Update {
     const { platform, implicitLeases } = this.#connection;
     const { clock } = platform;
     const isLeaseOld = this.#lease !== undefined;
-    if (!implicitLeases.isLikely) this.#lease ??= await this.#grant();
+    if (this.#terms.ttlMs !== undefined && !implicitLeases.isLikely(this.#key)) {
+      this.#lease ??= await this.#grant();
+    }
     const isImplicit = this.#lease === undefined && this.#terms.ttlMs !== undefined;
     // Before others join the series, who would wait for it.
     const { signal } = this.#scope.nextWrite();
