@@ -126,6 +126,7 @@ export class Link {
   #questionCount = 0;
   #servingCount = 0;
   #receivedCount = 0;
+  #sentCount = 0;
   #receivedAt = 0;
   /** The clocks of both sides have different origins. The fastest call so far shows how different. */
   #delayMsMin = Infinity;
@@ -160,6 +161,11 @@ export class Link {
   /** How many batches have arrived. */
   get receivedCount(): number {
     return this.#receivedCount;
+  }
+
+  /** How many batches have left. */
+  get sentCount(): number {
+    return this.#sentCount;
   }
 
   /** Serves the protocol `Api`, beside those that this side already serves. */
@@ -211,7 +217,7 @@ export class Link {
     this.#isAnswering = false;
     const batch = this.#packer.finish();
     this.#packer = undefined;
-    this.#channel.send(batch);
+    this.#send(batch);
   }
 
   /** Makes new calls and questions fail with `error`. Those under way are still answered. */
@@ -286,7 +292,7 @@ export class Link {
       // A getter of an argument is using the store, while the batch ends in half a message.
       const alone = new Packer();
       alone.add(message);
-      return this.#channel.send(alone.finish());
+      return this.#send(alone.finish());
     }
     if (this.#packer === undefined) this.#clock.defer(() => this.flush());
     const packer = (this.#packer ??= new Packer());
@@ -297,6 +303,11 @@ export class Link {
       this.#isPacking = false;
     }
     if (packer.size >= batchSizeMax) this.flush();
+  }
+
+  #send(batch: Batch): void {
+    this.#sentCount += 1;
+    this.#channel.send(batch);
   }
 
   #handle(items: Unpacker): void {

@@ -11,6 +11,7 @@ import { RemoteMember } from "./member.ts";
 import type { ApplicationProtocol, LifeProtocol, Outline } from "./protocol.ts";
 import { RemoteReplica } from "./replica.ts";
 import type { RemoteStoreDeps } from "./store.ts";
+import { SharedReads } from "./shared-reads.ts";
 
 /** What the application's side of a link needs from its process. */
 export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbortController"> {
@@ -166,6 +167,7 @@ export class MemberConnection<Request> {
       close: () => this.#close("member"),
       store: {
         remote: link.remote(),
+        reads: new SharedReads(link),
         newHandle: () => ++this.#lastHandle,
         hold: () => {
           const release = this.#activities.hold("waiting");

@@ -19,10 +19,12 @@ import {
   sentOptions,
   type StoreProtocol,
 } from "./protocol.ts";
+import type { SharedReads } from "./shared-reads.ts";
 
 /** What the calls to a store on the other side of a link need. */
 export interface RemoteStoreDeps {
   readonly remote: Remote<StoreProtocol>;
+  readonly reads: SharedReads;
   newHandle(): Handle;
   /** Keeps the process alive until the returned function is called. */
   hold(): () => void;
@@ -75,7 +77,11 @@ export function remoteCalls(
 
   return {
     takesTtl() {},
-    range: (request, options) => call("range", request, options),
+    range(request, options = noOptions) {
+      const read = (): Promise<RawPage> => call("range", request, options);
+      // Callers with other rights may get other answers.
+      return who === undefined ? deps.reads.range(request, options, read) : read();
+    },
     read: (operation, options) => call("read", operation, options),
     write: (operation, options) => call("write", operation, options),
     increment: (increment, options) => call("increment", increment, options),
