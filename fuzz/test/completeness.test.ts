@@ -18,6 +18,7 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/forming/src/logs.ts readLogAddresses": "asks `inspectLog`, which reads the files",
   "packages/node/src/forming/service-name.ts readResolverText": "finds a file of the system",
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
+  "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",
 };

@@ -54,7 +54,7 @@ test("keys are written under conditions, listed, read from the history and delet
   const { stdout } = await runHere(["log", "inspect", node.dataDir, "--entries", "1-99"]);
   expect(stdout).toContain("use format 4, and limit the history to 77 changes");
   expect(stdout).toContain('if (modRevision of "a/1" = 2) then (put "a/1" = "two") else (get');
-  expect(stdout).toMatch(/grant lease \w{16} for 7200000 ms/);
+  expect(stdout).toContain('put "t" = "v", for 7200000 ms');
 });
 
 longTest("watch goes on across a restart, and ends at a signal or a closed pipe", async () => {

@@ -21,8 +21,8 @@ test("storeLines has a remedy for each node that holds the format back", () => {
 });
 
 test("storeLines believes no node that has not yet applied the switch", () => {
-  const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 3, newest: 3, waitsFor: [] }) };
-  expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 3")]);
+  const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 4, newest: 4, waitsFor: [] }) };
+  expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 4")]);
 });
 
 test("typedStateLines names the format, and who keeps it from a newer one", () => {
