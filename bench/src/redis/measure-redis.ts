@@ -12,7 +12,6 @@ import {
   quorateSystem,
   redisSystems,
   redisVersionOf,
-  type System,
 } from "./systems.ts";
 import { figureOfRow, type Turns } from "./table.ts";
 

@@ -1,7 +1,7 @@
 // What the calls that replace Redis cost in entries and memory, and what protects locks and jobs from the
 // rest.
 import type { RaftError } from "@quorate/core";
-import type { RawStore } from "@quorate/store";
+import type { RawStore, StoreMember } from "@quorate/store";
 import { describe, expect, test } from "vitest";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
@@ -128,7 +128,7 @@ test("after a refusal, a store only probes until its group has switched", async 
     name === "write" ? write : raw[name].bind(raw);
   const store = storeOfMember(members, {
     ...members.leader,
-    store: new Proxy(members.leader.store, { get }),
+    store: new Proxy<StoreMember>(members.leader.store, { get }),
   });
   const putLater = async (): Promise<string[]> => {
     await members.run(6000);
