@@ -91,6 +91,7 @@ export class StoreCalls implements GuardedStore {
    */
   readonly #caller: Caller | undefined;
 
+  /** @internal */
   constructor(context: MemberContext, caller: Caller | undefined) {
     this.#context = context;
     this.#caller = caller;
