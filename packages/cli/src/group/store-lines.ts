@@ -28,7 +28,7 @@ export function storeLines(statuses: readonly Said[]): string[] {
   }
   // What a node says about itself is more exact. Servers of 0.2.0 give their version as 0.1.0.
   for (const { id, version, store: own } of used < storeFormat ? statuses : []) {
-    if (own === undefined || (used === 2 && /^0\.[12]\./.test(version ?? ""))) {
+    if (own === undefined || newestFormatOf(version) === used) {
       holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
     } else if (own.format.newest <= used) {
       holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
@@ -75,4 +75,10 @@ function figuresOf(store: StoreStatus): string {
     `store: format ${format.used}, revision ${revision}, history from ${Math.max(1, compactedRevision)}, ` +
     `keys ${keyCount}, leases ${leaseCount}${restored}`
   );
+}
+
+/** The newest format that an earlier release with a store understands. Undefined for any other version. */
+function newestFormatOf(version = ""): number | undefined {
+  if (/^0\.[12]\./.test(version)) return 2;
+  return version.startsWith("0.3.") ? 3 : undefined;
 }
