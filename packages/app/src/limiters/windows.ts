@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { invalid, type Store } from "@quorate/coordinate";
 import { hasCode, shown } from "@quorate/core";
