@@ -197,11 +197,13 @@ describe("in a small store", () => {
     const lockCount = await fill((one, number) => one.lock(name + number, { timeoutMs: 300 }));
     expect(lockCount).toBeGreaterThan(200);
     expect(lockCount).toBeLessThan(500);
-    // The release shares its entry with takes that are refused.
-    const refused = upTo(3).map((n) =>
-      store.tryLock(`${name}/${n}`, { timeoutMs: 50 }).catch(() => {}),
-    );
-    await members.done(Promise.all([first.release(), ...refused]));
+    // The delete of a lock's key shares its entry with a put that is refused.
+    const put = { kind: "put", key: "_quorate/locks/large/", value: "x".repeat(9000) } as const;
+    const writes = [store.raw.write({ kind: "delete", key: first.key }), store.raw.write(put)];
+    expect(await members.done(Promise.allSettled(writes))).toMatchObject([
+      { status: "fulfilled" },
+      { reason: { code: "busy" } },
+    ]);
     expect(await members.done(store.count("_quorate/locks/first/"))).toBe(0);
   });
 });
