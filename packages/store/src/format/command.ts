@@ -10,7 +10,6 @@ import {
   storeFormat,
 } from "../model/limits.ts";
 import {
-  hasPut,
   hasTtl,
   isSeries,
   mayOverlap,
@@ -170,7 +169,7 @@ export function encodeStoreCommand(steps: readonly Step[]): Uint8Array {
 /** The oldest format that has `step`. */
 export function formatOf(step: Step): number {
   if (step.kind === "upgrade") return step.format ?? 2;
-  if (step.kind === "write" && hasPut(step.operation, hasTtl)) return 4;
+  if (step.kind === "write" && hasTtl(step.operation)) return 4;
   return formatOfPlace(placeOf(step));
 }
 

@@ -165,9 +165,8 @@ export class KeyExpiry {
     if (reading === undefined) return group.sleep(retryMs);
     const steps = [...this.#datings(now), ...this.#endings(now), ...this.#drops()];
     if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return;
-    const { count } = machine.implicit;
     await group.propose([reading, ...steps]);
-    const isBehind = count > 0 && groupClock.momentOf(machine.implicit.earliestEnd()) <= now;
+    const isBehind = groupClock.momentOf(machine.implicit.earliestEnd()) <= now;
     const hasEnded = steps.some(({ kind }) => kind === "expire-keys");
     this.#restsUntil = hasEnded && !isBehind ? now + gapMs : 0;
   }

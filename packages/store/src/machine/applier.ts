@@ -19,7 +19,6 @@ import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
 import { type HistoryLimits, sharedResultBytesMax } from "../model/limits.ts";
 import {
-  hasPut,
   isSeries,
   type Operation,
   type OperationResult,
@@ -148,7 +147,7 @@ export class Applier {
         else this.#heedAlarms(step);
         if (step.kind === "write") {
           const { operation } = step;
-          if (state.implicit.count > 0) hasPut(operation, this.#promoteNamed);
+          if (state.implicit.count > 0) this.#promoteNamed(operation);
           const result =
             operation.kind === "put"
               ? this.#execution(entry.index).put(operation)
@@ -274,11 +273,13 @@ export class Applier {
     }
   }
 
-  /** A put may attach its key only to a granted lease. Returns false, so that all puts are visited. */
-  readonly #promoteNamed = ({ lease = noLease }: PutOperation): boolean => {
-    this.#promote(lease);
-    return false;
-  };
+  /** Promotes the leases that the puts on any branch name, since a put attaches only to a granted one. */
+  #promoteNamed(operation: Operation): void {
+    if (operation.kind === "put") this.#promote(operation.lease ?? noLease);
+    if (operation.kind !== "transaction") return;
+    for (const inner of operation.success) this.#promoteNamed(inner);
+    for (const inner of operation.failure) this.#promoteNamed(inner);
+  }
 
   /** Turns the implicit lease `id`, if there is one, into a granted lease of the same age. */
   #promote(id: LeaseId): void {

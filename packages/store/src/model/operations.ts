@@ -147,17 +147,11 @@ export function mayChange(operation: Operation, range: KeyRange): boolean {
   return operation.success.some(changes) || operation.failure.some(changes);
 }
 
-/** Whether `operation` has a put that `matches`, on any of its branches. */
-export function hasPut(operation: Operation, matches: (put: PutOperation) => boolean): boolean {
-  if (operation.kind !== "transaction") return operation.kind === "put" && matches(operation);
-  for (const inner of operation.success) if (hasPut(inner, matches)) return true;
-  for (const inner of operation.failure) if (hasPut(inner, matches)) return true;
-  return false;
-}
-
-/** Whether `put` gives its key an implicit lease. */
-export function hasTtl(put: PutOperation): boolean {
-  return put.ttlMs !== undefined;
+/** Whether `operation` has a put with a time to live, on any of its branches. */
+export function hasTtl(operation: Operation): boolean {
+  if (operation.kind === "put") return operation.ttlMs !== undefined;
+  if (operation.kind !== "transaction") return false;
+  return operation.success.some(hasTtl) || operation.failure.some(hasTtl);
 }
 
 /** As in etcd, its deletes without an upper end may include keys that it puts. Needs format 3. */
