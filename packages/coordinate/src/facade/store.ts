@@ -73,7 +73,8 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /**
    * Checks one call against a rate limit that the whole group shares. The call is allowed, and
    * counted in `key`, unless it would exceed `limit` in the current window. Deleting the key ends
-   * its window.
+   * its window. If all open windows take more than a quarter of a member's memory, those nearest to
+   * their end are dropped early.
    */
   rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit>;
 

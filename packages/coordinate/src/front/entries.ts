@@ -46,7 +46,10 @@ export interface StoreEntry<Value = Untyped> extends KeyName {
    * How many times the key has been put since it was created, including the put that created it.
    */
   readonly version: number;
-  /** The lease that the key is attached to. The key is deleted when this lease ends. */
+  /**
+   * The lease that the key is attached to. The key is deleted when this lease ends. A lease that the key
+   * has got from `ttlMs` ends in turn when the key is deleted or put again.
+   */
   readonly lease: LeaseId | undefined;
 }
 
