@@ -152,7 +152,7 @@ function summaryOf(machine: StoreMachine): unknown {
   return [machine.digest(), machine.figures(), machine.memoryBytes(), machine.admin];
 }
 
-test("results, digests and snapshots depend neither on restores nor on slices", async () => {
+test("results, digests and snapshots depend neither on restores nor on slices nor on pruning", async () => {
   const points = fc.array(fc.nat(33));
   const sizes = of(1, 7, 50, 2000);
   const property = fc.asyncProperty(logs, points, sizes, async (log, restoresAt, size) => {
@@ -164,6 +164,7 @@ test("results, digests and snapshots depend neither on restores nor on slices", 
         await restored.snapshots.restore(cut(restored.snapshots.save(), 13 * size));
         saved.push([steady.snapshots.save(), await textOf(restored.snapshots.save())]);
       }
+      if (place % 3 === 0) restored.prune(size);
       const entries = [entryOf(place + 1, command)];
       const results = await restored.apply(entries);
       expect(await textOf(results)).toBe(await textOf(steady.applyNow(entries)));

@@ -1,6 +1,6 @@
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
-import { versionAt, type View } from "../state/view.ts";
+import { keyCountOf, versionAt, type View } from "../state/view.ts";
 import { writeImplicitHead, writeImplicitLease, writeLease } from "./lease.ts";
 import { Writer } from "./writer.ts";
 
@@ -77,5 +77,5 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
     const { after } = history.at(position);
     yield writer.number(tags.change).entry(after, after.peek());
   }
-  writer.number(tags.end).number(view.keys.weight);
+  writer.number(tags.end).number(keyCountOf(view));
 }

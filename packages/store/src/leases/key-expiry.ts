@@ -166,7 +166,7 @@ export class KeyExpiry {
     const steps = [...this.#datings(now), ...this.#endings(now), ...this.#drops()];
     if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return;
     await group.propose([reading, ...steps]);
-    const isBehind = groupClock.momentOf(machine.implicit.earliestEnd()) <= now;
+    const isBehind = machine.implicit.hasEnding(groupClock.timeAt(now));
     const hasEnded = steps.some(({ kind }) => kind === "expire-keys");
     this.#restsUntil = hasEnded && !isBehind ? now + gapMs : 0;
   }
@@ -183,7 +183,7 @@ export class KeyExpiry {
   #endings(now: number): Step[] {
     const { machine, times, groupClock } = this.#parts;
     const untilMs = Math.floor(groupClock.timeAt(now));
-    const isDue = machine.implicit.earliestEnd() <= untilMs || times.undatedDueAt <= now;
+    const isDue = machine.implicit.hasEnding(untilMs) || times.undatedDueAt <= now;
     return isDue ? [{ kind: "expire-keys", untilMs, countMax: endedKeyCountMax }] : [];
   }
 

@@ -27,10 +27,11 @@ import {
 import { allHold, Execution } from "../state/execution.ts";
 import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
-import { type Change, live, plainKey, tombstone } from "../state/version.ts";
+import { type Change, plainKey, tombstone } from "../state/version.ts";
 import {
-  type Checkpoint,
+  checkpointSince,
   checkRevision,
+  currentOf,
   keysOfLease,
   type Lease,
   newLease,
@@ -130,7 +131,7 @@ export class Applier {
       const before = state.overwrite(key, kind === "put" ? plainKey(key, value, index) : undefined);
       return { kind: "applied", previousIndex: before?.index ?? none };
     }
-    const previousIndex = live(state.keys.get(key))?.index ?? none;
+    const previousIndex = currentOf(state, key)?.index ?? none;
     yield* this.#write(kind === "put" ? { kind, key, value } : { kind, key }, index);
     return { kind: "applied", previousIndex, revision: state.revision };
   }
@@ -264,15 +265,25 @@ export class Applier {
       this.#observer.onDated?.(step.last);
       return;
     }
+    yield* this.#endKeys(step, index);
+  }
+
+  *#endKeys(step: Exclude<TimeStep, { kind: "clock" | "date" }>, index: LogIndex): Work {
+    const { state } = this;
     const isDrop = step.kind === "drop-windows";
-    const keys = state.implicit.removeEnding(step.untilMs, step.countMax, isDrop);
-    if (isDrop) state.droppedCount += keys.length;
-    for (const key of keys) {
-      const effort = 1 + this.#observer.onChange(state.expire(key, index));
+    const versions = state.implicit.removeEnding(step.untilMs, step.countMax, isDrop);
+    if (isDrop) state.droppedCount += versions.length;
+    // A step that ends as many keys as it may is the sign of a backlog.
+    const isBulk = versions.length === step.countMax;
+    if (isBulk) state.expireInBulk(versions, index, isDrop ? -Infinity : step.untilMs);
+    for (const version of versions) {
+      if (!isBulk) state.expire(version, index);
+      const position = this.#committedEnd++;
+      const isWanted = this.#observer.isInterestedIn?.(version.key) !== false;
+      const effort = isWanted ? 1 + this.#observer.onChange(state.history.at(position)) : 0;
       this.#observer.onRevision(++state.revision);
-      if (this.#slicer.spend(effort)) yield;
+      if (this.#slicer.spend(effort + (isBulk ? 0.25 : 2))) yield;
     }
-    this.#committedEnd = state.history.end;
     while (!this.#commit()) yield;
   }
 
@@ -372,7 +383,7 @@ export class Applier {
   /** Leaves its change to be committed. */
   #increment(increment: Increment, index: LogIndex): Incremented {
     const { key, by, min = -Infinity, max = Infinity, ttlMs, restarts } = increment;
-    const old = live(this.state.keys.get(key));
+    const old = currentOf(this.state, key);
     const before = old === undefined ? 0 : counterIn(old.peek());
     const value = (before ?? NaN) + by;
     const lease = old?.lease ?? noLease;
@@ -439,15 +450,4 @@ export class Applier {
     if (begun !== undefined) this.#observer.onUndated?.(begun.number, begun.ttlMs);
     implicit.remove(had);
   }
-}
-
-/**
- * Turns a reading of the group's clock into the checkpoint of a lease that counts from `startMs`. The
- * reading is rounded up. If it is not later than that start, the checkpoint moves to the start.
- */
-function checkpointSince(startMs: number, reading: Checkpoint): Checkpoint {
-  const ageMs = reading.ageMs - 1 - startMs;
-  const moved = (ms: number): number => Math.min(ms + Math.max(0, -ageMs), Number.MAX_SAFE_INTEGER);
-  const { wallMs, boot, uptimeMs } = reading;
-  return { ageMs: Math.max(0, ageMs), wallMs: moved(wallMs), boot, uptimeMs: moved(uptimeMs) };
 }

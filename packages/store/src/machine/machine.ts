@@ -10,8 +10,8 @@ import { historyDefault, storeFormat } from "../model/limits.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { ImplicitLeases } from "../state/implicit-leases.ts";
 import { State } from "../state/state.ts";
-import { live } from "../state/version.ts";
-import type { View } from "../state/view.ts";
+import type { Version } from "../state/version.ts";
+import { currentOf, keyCountOf, type View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { Applier } from "./applier.ts";
 import { type MachineObserver, nobody } from "./observer.ts";
@@ -110,11 +110,16 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 
   get keyCount(): number {
-    return this.#applier.state.keys.weight;
+    return keyCountOf(this.#applier.state);
+  }
+
+  /** How many keys have expired and are still in the tree. @internal */
+  get staleCount(): number {
+    return this.#applier.state.stale.count;
   }
 
   /** The implicit leases as they are now, which may be in the middle of an entry. @internal */
-  get implicit(): ImplicitLeases {
+  get implicit(): ImplicitLeases<Version> {
     return this.#applier.state.implicit;
   }
 
@@ -176,8 +181,23 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return atOnce(this.#apply(entries));
   }
 
+  /**
+   * Spends about `effort` on removing expired keys from the tree, which changes no result. Returns
+   * false if there is nothing more to do before the next apply has ended.
+   *
+   * @internal
+   */
+  prune(effort: number): boolean {
+    if (this.#isChanging) return false;
+    const { state } = this.#applier;
+    let spent = 0;
+    while (spent < effort && state.isPruningDue) spent += state.stale.prune();
+    if (spent > 0) this.#view = undefined;
+    return spent >= effort;
+  }
+
   query({ key }: KvQuery): KvAnswer {
-    const found = live(this.#applier.state.keys.get(byteStringOf(key)));
+    const found = currentOf(this.#applier.state, byteStringOf(key));
     if (found === undefined) return undefined;
     return {
       value: byteArrayOf(found.toEntry().value),

@@ -1,3 +1,4 @@
+import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
 import type { Change } from "../state/version.ts";
 import type { Checkpoint, Lease } from "../state/view.ts";
@@ -12,6 +13,8 @@ export interface MachineObserver {
    * spent, in the units of `TimeSlicer`.
    */
   onChange(change: Change): number;
+  /** If this returns false for a key that expires, the machine may leave out its `onChange`. @internal */
+  isInterestedIn?(key: ByteString): boolean;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   onGranted(lease: Lease): void;
@@ -43,6 +46,7 @@ export interface MachineObserver {
 /** Hears nothing. */
 export const nobody: MachineObserver = {
   onChange: () => 0,
+  isInterestedIn: () => false,
   onRevision() {},
   onGranted() {},
   onEnded() {},

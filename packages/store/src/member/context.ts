@@ -127,6 +127,7 @@ export class MemberContext {
     };
     return {
       onChange: (change) => watches.onChange(change),
+      isInterestedIn: (key) => watches.isWatched(key),
       onRevision: (revision) => {
         if (this.#former === undefined) watches.onRevision(revision);
       },
@@ -173,6 +174,7 @@ export class MemberContext {
     watches.onSettled();
     parts?.views.onSettled();
     parts?.keyExpiry.onApplied();
+    parts?.pruner.onApplied();
     this.#tellAdmin();
     if (machine.format !== this.#format) parts?.checkpoints.observe();
     this.#format = machine.format;

@@ -19,6 +19,7 @@ import { Bumper } from "./bumper.ts";
 import { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { OnceProposer } from "./proposer.ts";
+import { Pruner } from "./pruner.ts";
 import { Views } from "./views.ts";
 import { VoterCheck } from "./voter-check.ts";
 import { Writes } from "./writes.ts";
@@ -54,6 +55,7 @@ export class MemberParts {
   readonly expiry: Expiry;
   readonly groupClock: GroupClock;
   readonly keyExpiry: KeyExpiry;
+  readonly pruner: Pruner;
   readonly renewals: Renewals;
   readonly checkpoints: Checkpoints;
   readonly skippedRenewals: SkippedRenewals;
@@ -88,6 +90,7 @@ export class MemberParts {
       warn: options.warn,
       ...timing,
     });
+    this.pruner = new Pruner(machine, options.clock);
     this.checkpoints = new Checkpoints({
       group: this.group,
       machine,
@@ -159,6 +162,7 @@ export class MemberParts {
     this.views.stop(error);
     this.#proposer.stop(error);
     this.renewals.stop();
+    this.pruner.stop();
     this.departure.stop();
     this.#observe();
     return error;

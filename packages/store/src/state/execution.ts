@@ -14,7 +14,7 @@ import type { TimeSlicer, Work } from "../tree/work.ts";
 import { eachKey, findRange } from "./range.ts";
 import type { State } from "./state.ts";
 import { effortOf, live, tombstone, Version } from "./version.ts";
-import type { View } from "./view.ts";
+import { currentOf, type View } from "./view.ts";
 
 const absent = new Version(tombstone("", 0, 0), -1);
 
@@ -90,7 +90,7 @@ export class Execution {
   put(put: PutOperation, isWindow = false): OperationResult & { readonly kind: "put" } {
     const state = this.#state;
     const { keepValue = false, keepLease = false, lease: id = noLease, ttlMs } = put;
-    const before = state.keys.get(put.key);
+    const before = state.newestOf(put.key);
     const old = live(before);
     if (old === undefined && (keepValue || keepLease)) throw new RaftError("key_not_found", "");
     let lease = id === noLease ? noLease : state.granted.get(id)?.key;
@@ -128,7 +128,7 @@ export class Execution {
     };
     if (operation.end !== undefined) yield* eachKey(state, operation, this.#slicer, remove);
     else {
-      const old = live(state.keys.get(operation.key));
+      const old = currentOf(state, operation.key);
       if (old !== undefined) remove(old);
     }
     return { kind: "delete", count, previous };
@@ -171,7 +171,7 @@ export function* allHold(
   for (const comparison of transaction.comparisons) {
     holds &&=
       comparison.end === undefined
-        ? holdsFor(live(view.keys.get(comparison.key)), comparison, slicer)
+        ? holdsFor(currentOf(view, comparison.key), comparison, slicer)
         : yield* held(view, comparison, slicer);
     if (slicer.spend(0.5)) yield;
   }

@@ -2,6 +2,7 @@ import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { endOfKeys } from "../model/keys.ts";
 import { firstNumberFrom, numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
+import type { Keyed } from "../tree/leaf.ts";
 import { Tree } from "../tree/tree.ts";
 import { AllLeases } from "./all-leases.ts";
 import { type ImplicitLease, ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
@@ -27,7 +28,7 @@ test("other ids have no number", () => {
 test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i", (seed) => {
   const random = new SeededRandom(seed);
   const below = (count: number): number => random.uint32() % count;
-  const table = new ImplicitLeases();
+  const table = new ImplicitLeases<Keyed>();
   let list: ImplicitLease[] = [];
   const copies: [ImplicitLeaseView, ImplicitLease[]][] = [];
   for (let round = 0; round < 30; round++) {
@@ -38,7 +39,7 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
         below(2) > 0,
       ];
       const endsAt = below(3) > 0 ? 1 + below(1000) : Infinity;
-      table.attach(table.add(number, ttlMs, isWindow, endsAt), `k${number}`);
+      table.attach(table.add(number, ttlMs, isWindow, endsAt), { key: `k${number}` });
       list.push({ number, key: `k${number}`, ttlMs, isWindow, endsAt });
     }
     copies.push([table.copy(), [...list]]);
@@ -58,14 +59,16 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
       .filter(({ endsAt, isWindow }) => endsAt <= untilMs && (isWindow || !onlyWindows))
       .slice(0, countMax);
     expect(table.removeEnding(untilMs, countMax, onlyWindows)).toEqual(
-      ending.map(({ key }) => key),
+      ending.map(({ key }) => ({ key })),
     );
     list = list.filter((one) => !ending.includes(one));
     const windows = list.filter(({ isWindow }) => isWindow);
     const ends = windows.map(({ endsAt }) => endsAt).filter(Number.isFinite);
     expect(allOf(table, first)).toEqual(list.filter(({ number }) => number >= first));
-    expect(table.endsAtBound).toBeLessThanOrEqual(table.earliestEnd());
-    expect(table.earliestEnd()).toBe(Math.min(...list.map(({ endsAt }) => endsAt)));
+    const earliest = Math.min(...list.map(({ endsAt }) => endsAt), Number.MAX_SAFE_INTEGER);
+    expect(table.hasEnding(earliest - 1)).toBe(false);
+    expect(table.endsAtBound).toBeGreaterThanOrEqual(earliest);
+    expect(table.hasEnding(earliest)).toBe(earliest < Number.MAX_SAFE_INTEGER);
     expect(table.endOfWindows(9)).toBe(
       ends
         .sort((a, b) => a - b)
@@ -85,7 +88,7 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
 });
 
 test("granted and implicit leases are walked in one order", () => {
-  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases()];
+  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Keyed>()];
   const numbered = Array.from({ length: 700 }, (_, place) => numberedLeaseId(place + 1));
   const ids = ["0000000000000001", ...numbered, "ff00000000000000"];
   for (const id of ids) {
@@ -105,8 +108,10 @@ test("granted and implicit leases are walked in one order", () => {
 });
 
 test("leases that end together leave no chunk behind, and the one found last is gone too", () => {
-  const table = new ImplicitLeases();
-  for (let number = 1; number <= 1000; number++) table.attach(table.add(number, 5, false, 5), "k");
+  const table = new ImplicitLeases<Keyed>();
+  for (let number = 1; number <= 1000; number++) {
+    table.attach(table.add(number, 5, false, 5), { key: "k" });
+  }
   expect(table.has(numberedLeaseId(7))).toBe(true);
   expect(table.removeEnding(5, 1000, false)).toHaveLength(1000);
   expect(table.has(numberedLeaseId(7))).toBe(false);

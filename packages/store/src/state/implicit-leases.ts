@@ -2,6 +2,7 @@ import { at } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
+import type { Keyed } from "../tree/leaf.ts";
 import { Hash, HashSum } from "./hash.ts";
 
 /**
@@ -21,22 +22,25 @@ export interface ImplicitLease {
 
 /** The part of `ImplicitLeases` that changes nothing. */
 export type ImplicitLeaseView = Pick<
-  ImplicitLeases,
+  ImplicitLeases<Keyed>,
   "count" | "lastNumber" | "has" | "get" | "from"
 >;
 
 /** Consecutive leases, in slots. An object for each lease would take three times the memory. */
-interface Chunk {
+interface Chunk<Holder extends Keyed = Keyed> {
   /** The only table that may change it in place. */
   readonly owner: object;
   /** For each slot: the number, twice the time to live plus 1 for a window, and the end. */
   fields: number[];
-  /** The key of each slot, or undefined once its lease has ended. */
-  keys: (ByteString | undefined)[];
+  /** What holds the lease of each slot, or undefined once that lease has ended. */
+  holders: (Holder | typeof nobody | undefined)[];
   count: number;
   /** The earliest end of its leases, or `NaN` if that has to be found again. */
   endsAtMin: number;
 }
+
+/** Stands for the holder of a lease between `add` and `attach`. */
+const nobody = { key: "" } as const;
 
 const fieldCount = 3;
 const slotCountMax = 256;
@@ -46,20 +50,21 @@ const usedShareMin = 2 / 3;
 /**
  * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
  * id and to find those that are due, since each chunk knows its earliest end. Copying the table
- * takes constant time, as it does for a `Tree`.
+ * takes constant time, as it does for a `Tree`. Each lease refers to its holder, which is the newest
+ * version of its key, so that the key can expire without being looked up.
  */
-export class ImplicitLeases {
+export class ImplicitLeases<Holder extends Keyed> {
   count = 0;
   windowCount = 0;
   /** The total length of the keys of all windows. */
   windowKeyBytes = 0;
   /** The greatest number that a lease has ever had. */
   lastNumber = 0;
-  /** No lease ends before this time. `earliestEnd` makes the bound exact. */
+  /** No lease ends before this time. `hasEnding` can make the bound exact. */
   endsAtBound: number = Infinity;
   readonly hashes: HashSum = new HashSum();
   #owner: object = {};
-  #chunks: Chunk[] = [];
+  #chunks: Chunk<Holder>[] = [];
   #ownsChunks = true;
   /** The lease that was found last, and where it is. A lease is often used right after it was found. */
   #foundId: LeaseId | undefined;
@@ -67,7 +72,7 @@ export class ImplicitLeases {
   #slot = 0;
 
   copy(): ImplicitLeaseView {
-    const copy = new ImplicitLeases();
+    const copy = new ImplicitLeases<Holder>();
     copy.#chunks = this.#chunks;
     copy.count = this.count;
     copy.lastNumber = this.lastNumber;
@@ -83,7 +88,7 @@ export class ImplicitLeases {
     const place = this.#placeFor(number);
     const chunk = at(this.#chunks, place);
     const slot = slotFor(chunk, number);
-    if (chunk.keys[slot] === undefined || numberAt(chunk, slot) !== number) return false;
+    if (chunk.holders[slot] === undefined || numberAt(chunk, slot) !== number) return false;
     this.#noteFound(id, place, slot);
     return true;
   }
@@ -98,8 +103,8 @@ export class ImplicitLeases {
     for (let place = this.#placeFor(first); place < chunks.length; place++) {
       const chunk = at(chunks, place);
       const leases: ImplicitLease[] = [];
-      for (let slot = slotFor(chunk, first); slot < chunk.keys.length; slot++) {
-        if (chunk.keys[slot] !== undefined) leases.push(leaseAt(chunk, slot));
+      for (let slot = slotFor(chunk, first); slot < chunk.holders.length; slot++) {
+        if (chunk.holders[slot] !== undefined) leases.push(leaseAt(chunk, slot));
       }
       yield leases;
     }
@@ -109,7 +114,7 @@ export class ImplicitLeases {
   add(number: number, ttlMs: number, isWindow: boolean, endsAt: number): LeaseId {
     const chunk = this.#own(this.#placeWithRoom());
     chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
-    const slot = chunk.keys.push("") - 1;
+    const slot = chunk.holders.push(nobody) - 1;
     chunk.count += 1;
     this.#countSlot(chunk, slot, 1);
     this.#noteEnd(chunk, endsAt);
@@ -119,13 +124,15 @@ export class ImplicitLeases {
     return id;
   }
 
-  /** Records that `key` has the lease `id`. Returns false if that is no implicit lease. */
-  attach(id: LeaseId, key: ByteString): boolean {
+  /** Records that `holder` has the lease `id`. Returns false if that is no implicit lease. */
+  attach(id: LeaseId, holder: Holder): boolean {
     if (!this.has(id)) return false;
-    const chunk = this.#own(this.#place);
-    const grownBytes = key.length - (chunk.keys[this.#slot]?.length ?? 0);
-    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += grownBytes;
-    chunk.keys[this.#slot] = key;
+    const shared = at(this.#chunks, this.#place);
+    const key = keyAt(shared, this.#slot);
+    // Copies of the table show only the key, so they may share a newer version of it.
+    const chunk = key === holder.key ? shared : this.#own(this.#place);
+    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += holder.key.length - key.length;
+    chunk.holders[this.#slot] = holder;
     return true;
   }
 
@@ -137,8 +144,8 @@ export class ImplicitLeases {
     this.#foundId = undefined;
     this.#vacate(chunk, slot);
     // The number of a lease that a failed transaction has begun is used again.
-    const isLast = slot === chunk.keys.length - 1;
-    if (isLast) [chunk.keys.length, chunk.fields.length] = [slot, fieldCount * slot];
+    const isLast = slot === chunk.holders.length - 1;
+    if (isLast) [chunk.holders.length, chunk.fields.length] = [slot, fieldCount * slot];
     if (isSparse(chunk)) this.#rebuild(this.#place);
   }
 
@@ -150,9 +157,9 @@ export class ImplicitLeases {
     let lookedCount = 0;
     for (let place = this.#placeFor(first); place < this.#chunks.length; place++) {
       const chunk = this.#own(place);
-      for (let slot = slotFor(chunk, first); slot < chunk.keys.length; slot++, lookedCount++) {
+      for (let slot = slotFor(chunk, first); slot < chunk.holders.length; slot++, lookedCount++) {
         if (numberAt(chunk, slot) > last) return lookedCount;
-        if (chunk.keys[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
+        if (chunk.holders[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
         this.#countSlot(chunk, slot, -1);
         chunk.fields[fieldCount * slot + 2] = endsAt;
@@ -165,34 +172,42 @@ export class ImplicitLeases {
 
   /**
    * Removes the first `countMax` leases, by their numbers, that end no later than `untilMs`, and returns
-   * their keys. That is several times faster than finding and removing each.
+   * their holders. That is several times faster than finding and removing each.
    */
-  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): ByteString[] {
-    const keys: ByteString[] = [];
+  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Holder[] {
+    const holders: Holder[] = [];
     const sparse: number[] = [];
     this.#foundId = undefined;
-    for (let place = 0; place < this.#chunks.length && keys.length < countMax; place++) {
+    for (let place = 0; place < this.#chunks.length && holders.length < countMax; place++) {
       if (earliestEndOf(at(this.#chunks, place)) > untilMs) continue;
       const chunk = this.#own(place);
-      for (let slot = 0; slot < chunk.keys.length && keys.length < countMax; slot++) {
-        const key = chunk.keys[slot];
-        if (key === undefined || endAt(chunk, slot) > untilMs) continue;
+      for (let slot = 0; slot < chunk.holders.length && holders.length < countMax; slot++) {
+        const holder = chunk.holders[slot];
+        if (!isHolder(holder) || endAt(chunk, slot) > untilMs) continue;
         if (onlyWindows && !isWindowAt(chunk, slot)) continue;
-        keys.push(key);
+        holders.push(holder);
         this.#vacate(chunk, slot);
       }
       if (isSparse(chunk)) sparse.push(place);
     }
-    // A rebuild moves the later chunks, and may take an empty one before it along.
-    for (const place of sparse.reverse()) if (place < this.#chunks.length) this.#rebuild(place);
-    return keys;
+    // A rebuild moves the later chunks, and takes the empty ones before it along.
+    for (const place of sparse.reverse()) {
+      const chunk = this.#chunks[place];
+      if (chunk !== undefined && isSparse(chunk)) this.#rebuild(place);
+    }
+    return holders;
   }
 
-  /** Returns the earliest end of all leases, or `Infinity` if none is dated. */
-  earliestEnd(): number {
+  /** Whether any lease ends no later than `untilMs`. If none does, `endsAtBound` is later afterwards. */
+  hasEnding(untilMs: number): boolean {
+    if (untilMs < this.endsAtBound) return false;
     let endsAt = Infinity;
-    for (const chunk of this.#chunks) endsAt = Math.min(endsAt, earliestEndOf(chunk));
-    return (this.endsAtBound = endsAt);
+    for (const chunk of this.#chunks) {
+      endsAt = Math.min(endsAt, earliestEndOf(chunk));
+      if (endsAt <= untilMs) return true;
+    }
+    this.endsAtBound = endsAt;
+    return false;
   }
 
   /** Returns the time by which `count` windows end, or all that are dated. Undefined if none is. */
@@ -202,8 +217,8 @@ export class ImplicitLeases {
     const keepEarliest = (): number[] => ends.sort((one, other) => one - other).slice(0, count);
     for (const chunk of this.#chunks) {
       if (earliestEndOf(chunk) >= boundMs) continue;
-      for (let slot = 0; slot < chunk.keys.length; slot++) {
-        const isCandidate = chunk.keys[slot] !== undefined && isWindowAt(chunk, slot);
+      for (let slot = 0; slot < chunk.holders.length; slot++) {
+        const isCandidate = chunk.holders[slot] !== undefined && isWindowAt(chunk, slot);
         if (isCandidate && endAt(chunk, slot) < boundMs) ends.push(endAt(chunk, slot));
       }
       if (ends.length < 2 * count) continue;
@@ -227,7 +242,7 @@ export class ImplicitLeases {
   #vacate(chunk: Chunk, slot: number): void {
     this.#countSlot(chunk, slot, -1);
     if (endAt(chunk, slot) === chunk.endsAtMin) chunk.endsAtMin = NaN;
-    chunk.keys[slot] = undefined;
+    chunk.holders[slot] = undefined;
     chunk.count -= 1;
   }
 
@@ -239,7 +254,7 @@ export class ImplicitLeases {
     if (isWindowAt(chunk, slot)) {
       hash.word(1);
       this.windowCount += sign;
-      this.windowKeyBytes += sign * (chunk.keys[slot]?.length ?? 0);
+      this.windowKeyBytes += sign * keyAt(chunk, slot).length;
     }
     this.hashes.count(hash, sign);
   }
@@ -258,7 +273,7 @@ export class ImplicitLeases {
 
   #placeWithRoom(): number {
     const last = this.#chunks.at(-1);
-    if (last !== undefined && last.keys.length < slotCountMax) return this.#chunks.length - 1;
+    if (last !== undefined && last.holders.length < slotCountMax) return this.#chunks.length - 1;
     const chunks = this.#ownChunks();
     // Arrays that have grown have room to spare, which their copies lack.
     if (last !== undefined) chunks[chunks.length - 1] = this.#copyOf(last);
@@ -271,52 +286,59 @@ export class ImplicitLeases {
     const { count } = at(chunks, place);
     const fits = (other: Chunk | undefined): boolean =>
       other !== undefined && count + other.count <= slotCountMax / 2;
-    const first = place > 0 && fits(chunks[place - 1]) ? place - 1 : place;
+    let first = place > 0 && fits(chunks[place - 1]) ? place - 1 : place;
     const end = first === place && fits(chunks[place + 1]) ? place + 2 : place + 1;
+    while (first > 0 && at(chunks, first - 1).count === 0) first -= 1;
     const fields: number[] = [];
-    const keys: ByteString[] = [];
+    const holders: Chunk<Holder>["holders"] = [];
     for (const chunk of chunks.slice(first, end)) {
-      for (let slot = 0; slot < chunk.keys.length; slot++) {
-        const key = chunk.keys[slot];
-        if (key === undefined) continue;
-        keys.push(key);
+      for (let slot = 0; slot < chunk.holders.length; slot++) {
+        const holder = chunk.holders[slot];
+        if (holder === undefined) continue;
+        holders.push(holder);
         for (let field = 0; field < fieldCount; field++) fields.push(fieldAt(chunk, slot, field));
       }
     }
-    if (keys.length === 0) chunks.splice(first, end - first);
-    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), keys.slice()));
+    if (holders.length === 0) chunks.splice(first, end - first);
+    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), holders.slice()));
   }
 
-  #own(place: number): Chunk {
+  #own(place: number): Chunk<Holder> {
     const chunk = at(this.#chunks, place);
     if (chunk.owner === this.#owner) return chunk;
     return (this.#ownChunks()[place] = this.#copyOf(chunk));
   }
 
-  #ownChunks(): Chunk[] {
+  #ownChunks(): Chunk<Holder>[] {
     if (!this.#ownsChunks) this.#chunks = this.#chunks.slice();
     this.#ownsChunks = true;
     return this.#chunks;
   }
 
-  #copyOf({ fields, keys, count, endsAtMin }: Chunk): Chunk {
-    return { owner: this.#owner, fields: fields.slice(), keys: keys.slice(), count, endsAtMin };
+  #copyOf({ fields, holders, count, endsAtMin }: Chunk<Holder>): Chunk<Holder> {
+    return {
+      owner: this.#owner,
+      fields: fields.slice(),
+      holders: holders.slice(),
+      count,
+      endsAtMin,
+    };
   }
 
-  #newChunk(fields: number[], keys: ByteString[]): Chunk {
-    return { owner: this.#owner, fields, keys, count: keys.length, endsAtMin: NaN };
+  #newChunk(fields: number[], holders: Chunk<Holder>["holders"]): Chunk<Holder> {
+    return { owner: this.#owner, fields, holders, count: holders.length, endsAtMin: NaN };
   }
 }
 
-function isSparse({ count, keys }: Chunk): boolean {
-  return count <= usedShareMin * keys.length;
+function isSparse({ count, holders }: Chunk): boolean {
+  return count <= usedShareMin * holders.length;
 }
 
 function earliestEndOf(chunk: Chunk): number {
   if (!Number.isNaN(chunk.endsAtMin)) return chunk.endsAtMin;
   let endsAt = Infinity;
-  for (let slot = 0; slot < chunk.keys.length; slot++) {
-    if (chunk.keys[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
+  for (let slot = 0; slot < chunk.holders.length; slot++) {
+    if (chunk.holders[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
   }
   return (chunk.endsAtMin = endsAt);
 }
@@ -324,7 +346,7 @@ function earliestEndOf(chunk: Chunk): number {
 /** The first slot whose number is not less than `number`. */
 function slotFor(chunk: Chunk, number: number): number {
   let low = 0;
-  for (let high = chunk.keys.length; low < high;) {
+  for (let high = chunk.holders.length; low < high;) {
     const middle = (low + high) >> 1;
     if (numberAt(chunk, middle) < number) low = middle + 1;
     else high = middle;
@@ -335,11 +357,19 @@ function slotFor(chunk: Chunk, number: number): number {
 function leaseAt(chunk: Chunk, slot: number): ImplicitLease {
   return {
     number: numberAt(chunk, slot),
-    key: chunk.keys[slot] ?? "",
+    key: keyAt(chunk, slot),
     ttlMs: ttlAt(chunk, slot),
     isWindow: isWindowAt(chunk, slot),
     endsAt: endAt(chunk, slot),
   };
+}
+
+function isHolder<Holder extends Keyed>(one: Chunk<Holder>["holders"][number]): one is Holder {
+  return one !== undefined && one !== nobody;
+}
+
+function keyAt({ holders }: Chunk, slot: number): ByteString {
+  return holders[slot]?.key ?? "";
 }
 
 function fieldAt({ fields }: Chunk, slot: number, field: number): number {

@@ -3,7 +3,8 @@ import { endOf, type KeyRange, type KeyValue, type Revision } from "../model/key
 import type { RangeRequest, RangeResult } from "../model/operations.ts";
 import type { Summary } from "../tree/tree.ts";
 import { sorted, type TimeSlicer, type Work } from "../tree/work.ts";
-import type { Version } from "./version.ts";
+import { mayHaveStale } from "./stale-versions.ts";
+import { live, type Version } from "./version.ts";
 import { checkRevision, versionAt, type View } from "./view.ts";
 
 /** Stands for the newest versions, including those of a transaction in progress. */
@@ -76,21 +77,32 @@ export function* eachKey(
   }
 }
 
-/** Looks only into the parts of the tree that are at the edges, or have changed since `revision`. */
+/**
+ * Looks only into the parts of the tree that are at the edges, or have changed since `revision`. It has
+ * to look at every key only if the range may have some stale versions, and it cannot tell how many.
+ */
 function* countKeys(
   view: View,
   range: KeyRange,
   revision: Revision,
   slicer: TimeSlicer,
 ): Work<number> {
-  let count = 0;
+  const { stale } = view;
+  const [from, to] = [range.key, endOf(range)];
+  const hasAllStale = revision === newest && from <= stale.first && stale.last < to;
+  const maySkip = hasAllStale || !mayHaveStale(stale, range);
+  let count = hasAllStale ? 0 - stale.count : 0;
   const skips = (part: Summary, isWithin: boolean): boolean => {
-    if (!isWithin || part.stamp > revision) return false;
+    if (!maySkip || !isWithin || part.stamp > revision) return false;
     count += part.weight;
     return true;
   };
-  for (const some of view.keys.walk({ from: range.key, to: endOf(range), skips })) {
-    for (const one of some) if (versionAt(view, one, revision, slicer) !== undefined) count += 1;
+  for (const some of view.keys.walk({ from, to, skips })) {
+    for (const one of some) {
+      if ((hasAllStale ? live(one) : versionAt(view, one, revision, slicer)) !== undefined) {
+        count += 1;
+      }
+    }
     if (slicer.spend(some.length / 4)) yield;
   }
   return count;

@@ -23,7 +23,7 @@ test("a key that expires leaves the same digest and sizes as one that is deleted
   deleted.implicit.remove(lease);
 
   const { state: expired } = withExpiringKey();
-  for (const key of expired.implicit.removeEnding(5, 1, false)) expired.expire(key, 2);
+  for (const version of expired.implicit.removeEnding(5, 1, false)) expired.expire(version, 2);
 
   expect(figuresOf(expired)).toEqual(figuresOf(deleted));
   expect(expired).toMatchObject({ heapBytes: 0, arrayBytes: 0 });

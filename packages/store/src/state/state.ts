@@ -1,4 +1,4 @@
-import type { LogIndex } from "@quorate/core";
+import { at, type LogIndex } from "@quorate/core";
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
@@ -7,15 +7,16 @@ import { numberedLeaseId } from "../model/lease-id.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
 import { isReservedKey, isReservedLease } from "../model/reserve.ts";
 import type { Keyed } from "../tree/leaf.ts";
-import { PersistentQueue } from "../tree/persistent-queue.ts";
 import { type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { AllLeases } from "./all-leases.ts";
 import { Hash, HashSum } from "./hash.ts";
+import { type BulkDelete, History } from "./history.ts";
 import { ImplicitLeases } from "./implicit-leases.ts";
+import { StaleVersions } from "./stale-versions.ts";
 import { arrayBytesOf, heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
-import { type Checkpoint, type Lease, pourCheckpoint, type View } from "./view.ts";
+import { type Checkpoint, keyCountOf, type Lease, pourCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -39,9 +40,10 @@ export class State implements View {
   grantCount = 0;
   limits: HistoryLimits = historyDefault;
   readonly keys: Tree<Version> = new Tree(measure);
-  readonly history: PersistentQueue<Change> = new PersistentQueue();
+  readonly history: History = new History();
+  readonly stale: StaleVersions = new StaleVersions(this.keys, this.history);
   readonly granted: Tree<Lease> = new Tree();
-  readonly implicit: ImplicitLeases = new ImplicitLeases();
+  readonly implicit: ImplicitLeases<Version> = new ImplicitLeases();
   readonly leases: View["leases"] = new AllLeases(this.granted, this.implicit);
   readonly attachments: Tree<Keyed> = new Tree();
   clock: Checkpoint | undefined;
@@ -54,8 +56,10 @@ export class State implements View {
   historyBytes = 0;
   readonly #values = new Values();
   readonly #keySum = new HashSum();
-  /** Of the history, the leases and the administration. */
+  /** Of the history without its tombstones, the leases and the administration. */
   readonly #otherSum = new HashSum();
+  /** Of the tombstones in the history. It counts only before format 4, which has bulk deletes. */
+  readonly #tombstoneSum = new HashSum();
   #admin = blankAdmin;
   /** The memory in the heap, without that of implicit leases. */
   #objectBytes = 0;
@@ -68,6 +72,12 @@ export class State implements View {
   /** The memory of the windows of rate limits. */
   get windowBytes(): number {
     return windowOverhead * this.implicit.windowCount + this.implicit.windowKeyBytes;
+  }
+
+  /** Whether it is time to remove stale versions from the tree. They stay until their backlog is over. */
+  get isPruningDue(): boolean {
+    const { count, backlogUntilMs } = this.stale;
+    return count > 0 && (backlogUntilMs === undefined || !this.implicit.hasEnding(backlogUntilMs));
   }
 
   get admin(): Admin {
@@ -85,6 +95,7 @@ export class State implements View {
       grantCount: this.grantCount,
       limits: this.limits,
       keys: this.keys.copy(),
+      stale: this.stale.outline(),
       history: this.history.view(),
       admin: this.#admin,
       leases: new AllLeases(granted, implicit),
@@ -94,6 +105,12 @@ export class State implements View {
       droppedCount: this.droppedCount,
       attachments: this.attachments.copy(),
     };
+  }
+
+  /** Returns the version or tombstone that a change of `key` would replace. Not during a walk. */
+  newestOf(key: ByteString): Version | undefined {
+    const version = this.keys.get(key);
+    return version !== undefined && version.endPosition >= 0 ? this.stale.settle(version) : version;
   }
 
   /** Sets or removes `key` without a trace in the history. Returns what it was. */
@@ -114,16 +131,30 @@ export class State implements View {
     return after;
   }
 
-  /** Deletes `key`, whose implicit lease has been removed, at the next revision. This cannot be undone. */
-  expire(key: ByteString, index: LogIndex): Change {
-    const before = this.keys.get(key);
-    const after = new Version(tombstone(key, this.revision + 1, index), this.history.end);
+  /**
+   * Deletes the key of `before`, whose implicit lease has been removed, at the next revision. This cannot
+   * be undone.
+   */
+  expire(before: Version, index: LogIndex): void {
+    const after = new Version(tombstone(before.key, this.revision + 1, index), this.history.end);
     const change = { before, after };
     this.keys.set(after);
     this.#countKey(before, -1);
     this.history.push(change);
     this.#countChange(change, 1);
-    return change;
+  }
+
+  /**
+   * Does what `expire` would do for each of `versions`, at the revisions from the next on, but leaves
+   * them in the tree as stale versions. They stay there while leases remain that end by `untilMs`.
+   */
+  expireInBulk(versions: readonly Version[], index: LogIndex, untilMs: number): void {
+    for (const version of versions) {
+      this.#countKey(version, -1);
+      this.#countPast(version.key, version, 1);
+    }
+    this.stale.add(versions, untilMs);
+    this.history.pushBulk(versions, this.revision + 1, index);
   }
 
   /** Takes back the newest change. */
@@ -137,28 +168,32 @@ export class State implements View {
 
   /** Whether the oldest change has to go: the history is too long, or part of its revision has gone. */
   get hasSurplus(): boolean {
-    const { history, limits } = this;
-    const count = history.end - history.start;
-    if (count === 0) return false;
-    const isOver = count > limits.countMax || this.historyBytes > limits.bytesMax;
-    const keptRevision = isOver ? this.revision : this.compactedRevision;
-    return history.at(history.start).after.modRevision < keptRevision;
+    const { history } = this;
+    if (history.start === history.end) return false;
+    const keptRevision = this.#isOverLimits ? this.revision : this.compactedRevision;
+    return history.revisionAt(history.start) < keptRevision;
   }
 
   /** Forgets the changes before `revision`. */
   *compact(revision: Revision, slicer: TimeSlicer): Work {
     const { history } = this;
     this.compactedRevision = revision;
-    while (history.start < history.end && history.at(history.start).after.modRevision < revision) {
+    while (history.start < history.end && history.revisionAt(history.start) < revision) {
       if (slicer.spend(this.forgetOldest())) yield;
     }
   }
 
-  /** Forgets one change, so that its revision can no longer be read. Returns the effort. */
+  /**
+   * Forgets the oldest change, so that its revision can no longer be read. Of a bulk delete, it also
+   * forgets what else is over the limits. Returns the effort.
+   */
   forgetOldest(): number {
     const { history, keys } = this;
-    const change = history.shift();
+    const bulk = history.bulkAt(history.start);
+    if (bulk !== undefined) return this.#forgetInBulk(bulk);
+    const change = history.at(history.start);
     const { before, after } = change;
+    history.shift();
     if (this.compactedRevision <= after.modRevision) this.compactedRevision = after.modRevision + 1;
     this.#countChange(change, -1);
     if (before !== undefined) this.#values.release(before);
@@ -211,11 +246,14 @@ export class State implements View {
   /** The number of keys and their hash; from format 2 on, also a hash of everything else. */
   digest(): Uint8Array {
     const bytes = new DataView(new ArrayBuffer(this.format === 1 ? 16 : 24));
-    bytes.setBigUint64(0, BigInt(this.keys.weight));
+    bytes.setBigUint64(0, BigInt(keyCountOf(this)));
     bytes.setInt32(8, this.#keySum.firstHash);
     bytes.setInt32(12, this.#keySum.secondHash);
     if (this.format > 1) {
-      const hash = new Hash().word(this.#otherSum.firstHash).word(this.#otherSum.secondHash);
+      const sum = new HashSum();
+      sum.count(this.#otherSum, 1);
+      if (this.format < 4) sum.count(this.#tombstoneSum, 1);
+      const hash = new Hash().word(sum.firstHash).word(sum.secondHash);
       hash.number(this.revision).number(this.compactedRevision).number(this.grantCount);
       hash.number(this.limits.countMax).number(this.limits.bytesMax);
       if (this.format > 3) this.#pourImplicit(hash);
@@ -233,6 +271,28 @@ export class State implements View {
       .number(lastNumber)
       .number(this.droppedCount);
     if (this.clock !== undefined) pourCheckpoint(this.clock, hash);
+  }
+
+  get #isOverLimits(): boolean {
+    const { history, limits } = this;
+    return history.end - history.start > limits.countMax || this.historyBytes > limits.bytesMax;
+  }
+
+  #forgetInBulk(bulk: BulkDelete): number {
+    const { history } = this;
+    const { versions, position, revision } = bulk;
+    const first = history.start - position;
+    // The newest revision is always kept.
+    const end = Math.min(versions.length, this.revision - revision);
+    let place = first;
+    do {
+      const version = at(versions, place++);
+      history.shift();
+      this.#countPast(version.key, version, -1);
+      this.#values.release(version);
+    } while (place < end && this.#isOverLimits && history.bulkAt(history.start) === bulk);
+    this.compactedRevision = Math.max(this.compactedRevision, revision + place);
+    return 0.5 + (place - first) / 8;
   }
 
   #changeOf(before: Version, after: Version): Change | RepeatedChange {
@@ -253,13 +313,12 @@ export class State implements View {
     this.#countKey(live(to), 1);
     const had = from?.lease ?? noLease;
     const has = to?.lease ?? noLease;
-    if (had === has) return;
-    if (had !== noLease) this.#detach(had, key);
-    if (has !== noLease) this.#attach(has, key);
+    if (had !== has && had !== noLease) this.#detach(had, key);
+    if (to === undefined || has === noLease || this.implicit.attach(has, to)) return;
+    if (had !== has) this.#attach(has, key);
   }
 
   #attach(id: LeaseId, key: ByteString): void {
-    if (this.implicit.attach(id, key)) return;
     this.attachments.set({ key: id + key });
     this.#objectBytes += overhead.attachment + key.length;
   }
@@ -285,9 +344,13 @@ export class State implements View {
 
   #countChange({ before, after }: Change, sign: number): void {
     // Whether there still was a tombstone is no part of the state: snapshots leave out compacted ones.
-    const previous = live(before);
-    this.historyBytes += sign * (changeBytes + after.key.length + (previous?.valueBytes ?? 0));
-    this.#otherSum.count(after, sign);
+    this.#countPast(after.key, live(before), sign);
+    (after.version === 0 ? this.#tombstoneSum : this.#otherSum).count(after, sign);
+  }
+
+  /** Counts a change of `key` that has replaced `previous`, except for the version that it has made. */
+  #countPast(key: ByteString, previous: Version | undefined, sign: number): void {
+    this.historyBytes += sign * (changeBytes + key.length + (previous?.valueBytes ?? 0));
     if (previous !== undefined) this.#otherSum.count(previous, sign);
   }
 

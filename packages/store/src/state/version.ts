@@ -21,6 +21,13 @@ export class Version implements KeyValue, Holder, Hashed, Change {
    * its revision.
    */
   readonly position: number;
+  /**
+   * The position of the key's delete in this node's history if a bulk delete has ended this version,
+   * and otherwise -1. Views from before that delete can tell, since their history ends earlier.
+   *
+   * @internal
+   */
+  endPosition = -1;
   readonly firstHash: number;
   readonly secondHash: number;
   home: Bytes | Page;

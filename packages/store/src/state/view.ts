@@ -6,11 +6,12 @@ import { CompactedError } from "../model/compacted-error.ts";
 import { type LeaseId, prefixRange, type Revision } from "../model/keys.ts";
 import type { HistoryLimits } from "../model/limits.ts";
 import type { Keyed } from "../tree/leaf.ts";
-import type { QueueView } from "../tree/persistent-queue.ts";
 import type { Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
+import type { HistoryView } from "./history.ts";
 import type { ImplicitLeaseView } from "./implicit-leases.ts";
-import { type Change, live, type Version } from "./version.ts";
+import type { StaleOutline } from "./stale-versions.ts";
+import { live, type Version } from "./version.ts";
 
 /** What the log says about a lease. */
 export interface Lease {
@@ -63,6 +64,17 @@ export function pourCheckpoint(
   for (const field of [ageMs, wallMs, boot, uptimeMs]) into.number(field);
 }
 
+/**
+ * Turns a reading of the group's clock into the checkpoint of a lease that counts from `startMs`. The
+ * reading is rounded up. If it is not later than that start, the checkpoint moves to the start.
+ */
+export function checkpointSince(startMs: number, reading: Checkpoint): Checkpoint {
+  const ageMs = reading.ageMs - 1 - startMs;
+  const moved = (ms: number): number => Math.min(ms + Math.max(0, -ageMs), Number.MAX_SAFE_INTEGER);
+  const { wallMs, boot, uptimeMs } = reading;
+  return { ageMs: Math.max(0, ageMs), wallMs: moved(wallMs), boot, uptimeMs: moved(uptimeMs) };
+}
+
 /** The format, counters and limits of the store's state. */
 export interface StateHead {
   readonly format: number;
@@ -79,11 +91,13 @@ type Readable<Item extends Keyed> = Pick<Tree<Item>, "get" | "walk" | "weight">;
 export interface View extends StateHead {
   /**
    * The newest version of each key. In the tree's summaries, a version's stamp is its revision, and
-   * a tombstone has no weight.
+   * a tombstone has no weight. Read a version through `versionAt`, because it may be stale.
    */
   readonly keys: Readable<Version>;
+  /** The versions in `keys` that have expired. @internal */
+  readonly stale: StaleOutline;
   /** All changes from `compactedRevision` on. */
-  readonly history: QueueView<Change>;
+  readonly history: HistoryView;
   readonly admin: Admin;
   readonly leases: Readable<Lease>;
   /** Those of `leases` that were granted, or promoted from implicit ones. @internal */
@@ -111,12 +125,29 @@ export function versionAt(
   revision: Revision,
   slicer?: TimeSlicer,
 ): Version | undefined {
+  if (newest !== undefined && hasEnded(view, newest, revision)) return undefined;
   let version = newest;
   while (version !== undefined && version.modRevision > revision) {
     version = view.history.at(version.position).before;
     slicer?.add(0.05);
   }
   return live(version);
+}
+
+/** What `key` is now, if it exists. */
+export function currentOf(view: View, key: ByteString): Version | undefined {
+  return versionAt(view, view.keys.get(key), Infinity);
+}
+
+/** The number of keys that exist. */
+export function keyCountOf({ keys, stale }: View): number {
+  return keys.weight - stale.count;
+}
+
+/** Whether a bulk delete has ended `version` by `revision`. */
+function hasEnded(view: View, { endPosition }: Version, revision: Revision): boolean {
+  if (endPosition < 0 || endPosition >= view.history.end) return false;
+  return endPosition < view.history.start || view.history.revisionAt(endPosition) <= revision;
 }
 
 /** Throws unless `revision` can be read. */
@@ -156,7 +187,7 @@ export function positionOf({ history }: View, revision: Revision): number {
   let low = history.start;
   for (let high = history.end; low < high;) {
     const middle = Math.floor((low + high) / 2);
-    if (history.at(middle).after.modRevision < revision) low = middle + 1;
+    if (history.revisionAt(middle) < revision) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -1,3 +1,5 @@
+import { at } from "@quorate/core";
+
 /** An item of a `Tree`, which is ordered by `key`. */
 export interface Keyed {
   readonly key: string;
@@ -41,10 +43,27 @@ export function insertItem<Item extends Keyed>(leaf: Leaf<Item>, place: number, 
   } else setItems(leaf, items);
 }
 
-/** Removes the item at `place`. */
-export function removeItem({ items, heads }: Leaf<Keyed>, place: number): void {
-  items.splice(place, 1);
-  heads.splice(place, 1);
+/**
+ * Removes as many of `gone` as the leaf has, beginning with the one at `first`, which it has at `place`.
+ * They must be in order. Returns how many it has removed.
+ */
+export function removeItems<Item extends Keyed>(
+  { items, heads }: Leaf<Item>,
+  place: number,
+  gone: readonly Item[],
+  first: number,
+): number {
+  let count = 0;
+  for (; place < items.length; place++) {
+    const item = at(items, place);
+    if (first + count < gone.length && item === gone[first + count]) count += 1;
+    else {
+      items[place - count] = item;
+      heads[place - count] = heads[place] ?? 0;
+    }
+  }
+  items.length = heads.length = items.length - count;
+  return count;
 }
 
 /** Replaces all items. */
@@ -70,8 +89,8 @@ function prefixLengthOf(items: readonly Keyed[]): number {
 
 function headOf(key: string, offset: number): number {
   let head = 0;
-  for (let at = offset; at < offset + 3; at++) {
-    head = (head << 8) | (at < key.length ? key.charCodeAt(at) : 0);
+  for (let place = offset; place < offset + 3; place++) {
+    head = (head << 8) | (place < key.length ? key.charCodeAt(place) : 0);
   }
   return head;
 }

@@ -28,7 +28,7 @@ export class PersistentQueue<Item extends object> implements QueueView<Item> {
   }
 
   /** The items as they are now. None of them may be taken back by `pop`. */
-  view(): QueueView<Item> {
+  view(): PersistentQueue<Item> {
     const view = new PersistentQueue<Item>();
     view.start = this.start;
     view.end = this.end;
@@ -41,6 +41,12 @@ export class PersistentQueue<Item extends object> implements QueueView<Item> {
   push(item: Item): void {
     const number = (this.end++ - this.#offset) >> blockBits;
     (this.#blocks[number] ??= []).push(item);
+  }
+
+  /** Replaces an item with one that means the same, since views may see either. */
+  replace(position: number, item: Item): void {
+    const place = position - this.#offset;
+    at(this.#blocks, place >> blockBits)[place & (blockLength - 1)] = item;
   }
 
   /** Takes back the newest item. */

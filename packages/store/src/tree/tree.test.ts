@@ -86,6 +86,27 @@ test("a Tree and its copies each hold what an array would, as they grow and shri
   fc.assert(holds, { numRuns: sized(2, 8) });
 });
 
+test.for([1, 2, 61])(
+  "deleteAll removes every %i. item of a range, and leaves copies alone",
+  (step) => {
+    for (const [first, end] of [
+      [0, keyCount],
+      [5, 4000],
+    ] as const) {
+      const { tree, model } = full(2377);
+      const copy = tree.copy();
+      const isGone = (number: number): boolean =>
+        number >= first && number < end && number % step === 0;
+      tree.deleteAll(
+        model.filter((item, number): item is Item => item !== undefined && isGone(number)),
+      );
+      const left = model.map((item, number) => (isGone(number) ? undefined : item));
+      compare({ tree, model: left }, "", "z");
+      compare({ tree: copy, model }, "", "z");
+    }
+  },
+);
+
 test("set finds its place although the tree has changed since the key was read", () => {
   const { tree, model } = full(1);
   for (let number = 1; number < keyCount; number += 2) {

@@ -1,5 +1,5 @@
-import { at } from "@quorate/core";
-import { insertItem, type Keyed, type Leaf, placeFor, removeItem, setItems } from "./leaf.ts";
+import { assert, at } from "@quorate/core";
+import { insertItem, type Keyed, type Leaf, placeFor, removeItems, setItems } from "./leaf.ts";
 
 /** What a tree knows about each subtree, so that a walk can skip the subtree. */
 export interface Summary {
@@ -96,11 +96,24 @@ export class Tree<Item extends Keyed> {
   }
 
   delete(key: string): void {
-    if (key !== this.#sought) this.get(key);
-    this.#sought = undefined;
-    this.#root = this.#own(this.#root);
-    this.#delete(this.#root, key, 0);
-    if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
+    const item = this.get(key);
+    if (item !== undefined) this.deleteAll([item]);
+  }
+
+  /**
+   * Deletes `items`, which must be in the tree and in order. Those in one leaf are deleted together.
+   *
+   * @internal
+   */
+  deleteAll(items: readonly Item[]): void {
+    for (let first = 0; first < items.length;) {
+      const { key } = at(items, first);
+      if (key !== this.#sought) this.get(key);
+      this.#sought = undefined;
+      this.#root = this.#own(this.#root);
+      first += this.#delete(this.#root, items, first, 0);
+      if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
+    }
   }
 
   /**
@@ -134,39 +147,42 @@ export class Tree<Item extends Keyed> {
     return growth;
   }
 
-  /** Returns by how much the weight fell. */
-  #delete(node: Node<Item>, key: string, depth: number): number {
+  /** Deletes those of `items` from `first` on that share a leaf. Returns how many they are. */
+  #delete(node: Node<Item>, items: readonly Item[], first: number, depth: number): number {
     const place = this.#path[depth] ?? 0;
-    let loss: number;
     if (node.children === undefined) {
-      const old = itemAt(node, place, key);
-      if (old === undefined) return 0;
-      loss = this.#measure.weightOf(old);
-      removeItem(node, place);
-    } else {
-      const child = this.#own(at(node.children, place));
-      node.children[place] = child;
-      loss = this.#delete(child, key, depth + 1);
-      if (widthOf(child) < widthMax / 4) {
-        this.#join(node.keys, node.children, Math.max(1, place));
+      const count = removeItems(node, place, items, first);
+      assert(count > 0, "an item that is deleted is in the tree");
+      for (let number = first; number < first + count; number++) {
+        node.weight -= this.#measure.weightOf(at(items, number));
       }
+      return count;
     }
-    node.weight -= loss;
-    return loss;
+    const child = this.#own(at(node.children, place));
+    node.children[place] = child;
+    node.weight -= child.weight;
+    const count = this.#delete(child, items, first, depth + 1);
+    node.weight += child.weight;
+    if (widthOf(child) < widthMax / 4) this.#join(node.keys, node.children, Math.max(1, place));
+    return count;
   }
 
   /** Joins the child at `place` to the one before it. */
   #join(keys: string[], children: Node<Item>[], place: number): void {
-    const left = at(children, place - 1);
-    const right = at(children, place);
-    const joined = this.#newNode(
+    const joined = this.#joined(at(children, place - 1), at(children, place));
+    keys.splice(place, 1);
+    children.splice(place - 1, 2, joined);
+    this.#narrow(keys, children, place - 1);
+  }
+
+  #joined(left: Node<Item>, right: Node<Item>): Node<Item> {
+    if (widthOf(left) === 0) return right;
+    if (widthOf(right) === 0) return left;
+    return this.#newNode(
       left.keys.concat(right.keys),
       left.items.concat(right.items),
       left.children?.concat(right.children ?? []),
     );
-    keys.splice(place, 1);
-    children.splice(place - 1, 2, joined);
-    this.#narrow(keys, children, place - 1);
   }
 
   /** Splits the child at `place`, which this tree owns, if it is too wide. */

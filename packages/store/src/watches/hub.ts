@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
 import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
 import type { Change } from "../state/version.ts";
@@ -97,6 +98,11 @@ export class WatchHub implements WatcherDeps {
       this.#concerned.add(watcher);
     }
     return watchers.length;
+  }
+
+  /** Whether a change of `key` would concern a watcher. */
+  isWatched(key: ByteString): boolean {
+    return this.count > 0 && this.#listening.find(key).length > 0;
   }
 
   onRevision(revision: Revision): void {

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
+import { mayHaveStale } from "../state/stale-versions.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { Summary } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
@@ -232,8 +233,9 @@ export class Watcher implements RawWatch, Ranged {
     return { changes, revision: view.revision, isCurrent: view.revision >= this.#deps.revision };
   }
 
-  /** Whether any of its keys has a newer version or tombstone. After a snapshot, all watches ask at once. */
-  *#hasMissed({ keys }: View): Work<boolean> {
+  /** Whether any of its keys may have changed meanwhile. After a snapshot, all watches ask at once. */
+  *#hasMissed({ keys, stale }: View): Work<boolean> {
+    if (mayHaveStale(stale, this.#request)) return true;
     const told = this.#told;
     const skips = ({ stamp }: Summary): boolean => stamp <= told;
     for (const some of keys.walk({ from: this.from, to: this.to, skips })) {

@@ -1,0 +1,268 @@
+// More keys are due than one step may end. They are deleted in bulk, and leave the tree of keys later.
+import { Readable } from "node:stream";
+import { at } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
+import { describe, expect, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
+import { encodeStoreCommand, type Step } from "../src/format/command.ts";
+import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
+import { endOfKeys } from "../src/model/keys.ts";
+import { endedKeyCountMax } from "../src/model/limits.ts";
+import type { Operation, RangeRequest } from "../src/model/operations.ts";
+import type { RawWatch } from "../src/model/raw-store.ts";
+import { findRange } from "../src/state/range.ts";
+import { mayHaveStale } from "../src/state/stale-versions.ts";
+import type { View } from "../src/state/view.ts";
+import { atOnce, TimeSlicer } from "../src/tree/work.ts";
+import { entryOf, put, when } from "./driven-machine.ts";
+import { Members } from "./members.ts";
+
+const checkpoint = { ageMs: 0, wallMs: 0, boot: 0, uptimeMs: 0 };
+const clock: Step = { kind: "clock", term: 1, epoch: 0, checkpoint };
+const all = { key: "", end: endOfKeys };
+
+/** Two machines that end the same keys at the same revisions: one in bulk, and one key by key. */
+class Twins {
+  readonly bulk = new StoreMachine();
+  readonly single = new StoreMachine();
+  #index = 0;
+  #ttlMs = 0;
+
+  constructor(historyCountMax: number) {
+    const limits = { countMax: historyCountMax, bytesMax: 1e9 };
+    this.#apply([{ kind: "upgrade", limits, format: 4 }]);
+  }
+
+  /** Each key ends after those before it, so that a time says as well as a count which keys end. */
+  nextTtlMs(): number {
+    return ++this.#ttlMs;
+  }
+
+  write(...operations: Operation[]): void {
+    this.step(...operations.map((operation): Step => ({ kind: "write", operation })));
+  }
+
+  step(...steps: Step[]): void {
+    this.#apply([clock, ...steps]);
+  }
+
+  /** Ends the first `count` keys. If `isLast`, no others are due. */
+  expire(count: number, isLast: boolean): void {
+    const untilMs = [...this.single.implicit.from(0)].flat()[count - 1]?.endsAt;
+    if (untilMs === undefined) return;
+    this.#apply(
+      [clock, { kind: "expire-keys", untilMs: isLast ? untilMs : untilMs + 200, countMax: count }],
+      [clock, { kind: "expire-keys", untilMs, countMax: endedKeyCountMax }],
+    );
+  }
+
+  #apply(steps: Step[], ofSingle = steps): void {
+    const index = ++this.#index;
+    const results = this.bulk.applyNow([entryOf(index, encodeStoreCommand(steps))]);
+    expect(results).toEqual(this.single.applyNow([entryOf(index, encodeStoreCommand(ofSingle))]));
+  }
+}
+
+function viewOf({ view }: StoreMachine): View {
+  return at(view === undefined ? [] : [view], 0);
+}
+
+function answerOf(view: View, request: RangeRequest, slicer = new TimeSlicer()): string {
+  return JSON.stringify(atOnce(findRange(view, request, slicer)));
+}
+
+const snapshotOf = (view: View): string =>
+  Buffer.concat([...encodeStoreSnapshot(view)]).toString("hex");
+const summaryOf = (one: StoreMachine): unknown => [one.digest(), one.figures(), one.sizeBytes];
+
+function treeOf(machine: StoreMachine): string {
+  const versions = [...viewOf(machine).keys.walk({ from: "", to: endOfKeys })].flat();
+  return versions.map(({ key, modRevision, version }) => `${key} ${modRevision} ${version}`).join();
+}
+
+/** Twins with 4,000 keys that expire in another order than their own, between two that stay. */
+function filled(historyCountMax: number): Twins {
+  const twins = new Twins(historyCountMax);
+  twins.write(put("a"), put("z"));
+  for (let first = 0; first < 4000; first += 200) {
+    const keys = Array.from({ length: 200 }, (_, place) => `k${((first + place) * 2377) % 4000}`);
+    twins.write(...keys.map((key) => expiring(key, twins.nextTtlMs())));
+  }
+  return twins;
+}
+
+function expiring(key: string, ttlMs: number): Operation {
+  return { kind: "put", key, value: key.repeat(key.endsWith("7") ? 20 : 1), ttlMs };
+}
+
+describe("deletes in bulk", () => {
+  const seeds = Array.from({ length: sized(6, 40) }, (_, seed) => seed + 1);
+
+  test.for(seeds)("cannot be told from single ones, for the seed %i", (seed) => {
+    const random = new SeededRandom(seed);
+    const below = (count: number): number => random.uint32() % count;
+    const twins = filled(at([0, 150, 5000], seed % 3));
+    const { bulk, single } = twins;
+    const anyKey = (): string => `k${below(4000)}`;
+    const anyRange = (): { key: string; end?: string } => {
+      const key = anyKey();
+      return at(
+        [all, { key }, { key, end: `${key}9` }, { key, end: "l" }, { key: "l", end: "{" }],
+        below(5),
+      );
+    };
+    const anyWrite = (): Operation => {
+      const key = anyKey();
+      const exists = { key, is: ">", target: "version", operand: 0 } as const;
+      const operations: Operation[] = [
+        expiring(key, twins.nextTtlMs()),
+        put(key),
+        { kind: "put", key, value: "kept", keepLease: true, previous: true },
+        { kind: "delete", key, previous: true },
+        { kind: "delete", key, end: `${key}\0\0` },
+        when([exists], [{ kind: "range", key }], [expiring(key, twins.nextTtlMs())]),
+        when([], [put(key), put("fails", "v", "1".repeat(16))]),
+      ];
+      return at(operations, below(operations.length));
+    };
+    const views: [View, View][] = [];
+    let staleCountMax = 0;
+    for (let round = 0; round < 25; round++) {
+      twins.expire(1 + below(seed % 2 === 0 ? 20 : 300), below(3) === 0);
+      staleCountMax = Math.max(staleCountMax, bulk.staleCount);
+      views.push([viewOf(bulk), viewOf(single)]);
+      twins.write(...Array.from({ length: below(40) }, anyWrite));
+      twins.step({ kind: "increment", key: anyKey(), by: 1 });
+      if (below(8) === 0) {
+        twins.step({ kind: "compact", revision: viewOf(bulk).revision - below(50) });
+      }
+      bulk.prune(below(3) * below(1000));
+      views.push([viewOf(bulk), viewOf(single)]);
+      expect(summaryOf(bulk)).toEqual(summaryOf(single));
+    }
+    for (const [one, other] of views) {
+      const { revision, compactedRevision } = other;
+      for (const old of [0, compactedRevision + below(revision - compactedRevision + 1)]) {
+        const request = { ...anyRange(), revision: old, count: "also", limit: 30 } as const;
+        expect(answerOf(one, request)).toBe(answerOf(other, request));
+      }
+      if (below(10) === 0) expect(snapshotOf(one)).toBe(snapshotOf(other));
+    }
+    while (single.implicit.count > 0) twins.expire(Math.min(500, single.implicit.count), true);
+    expect([bulk.prune(Infinity), bulk.staleCount, single.staleCount]).toEqual([false, 0, 0]);
+    expect(staleCountMax).toBeGreaterThan(0);
+    expect(treeOf(bulk)).toBe(treeOf(single));
+  });
+
+  test("stay in the tree until the keys that were due at first are gone", () => {
+    const twins = filled(0);
+    twins.expire(100, false);
+    twins.expire(199, false);
+    expect([twins.bulk.prune(Infinity), twins.bulk.staleCount]).toEqual([false, 299]);
+    twins.expire(1, false);
+    expect([twins.bulk.prune(Infinity), twins.bulk.staleCount]).toEqual([false, 0]);
+  });
+
+  test("of a few keys are pruned without a pass through the tree", () => {
+    const twins = filled(0);
+    twins.expire(10, true);
+    // This is the last of those keys, which pruning comes to first.
+    twins.write(put(`k${(9 * 2377) % 4000}`));
+    expect([twins.bulk.prune(200), twins.bulk.staleCount]).toEqual([false, 0]);
+    expect(treeOf(twins.bulk)).toBe(treeOf(twins.single));
+  });
+
+  test("are not pruned in the middle of an entry", async () => {
+    const { bulk } = filled(0);
+    const machine = new StoreMachine(new TimeSlicer(1, { defer: queueMicrotask }));
+    await machine.snapshots.restore(Readable.from(bulk.snapshots.save()));
+    const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: 5 };
+    await machine.apply([entryOf(100, encodeStoreCommand([clock, expire]))]);
+    const applying = machine.apply([entryOf(101, encodeStoreCommand([clock]))]);
+    expect([machine.prune(Infinity), machine.staleCount]).toEqual([false, 5]);
+    await applying;
+    expect([machine.prune(Infinity), machine.staleCount]).toEqual([false, 0]);
+  });
+
+  test("are left out of a count, wherever its range begins or ends", () => {
+    const twins = filled(0);
+    twins.expire(2, false);
+    const ends = ["", "k0", "k0\0", "k2377", "k2377\0", "l"];
+    for (const [key, end] of ends.flatMap((one) => ends.map((other) => [one, other] as const))) {
+      const request = { key, end, count: "only" } as const;
+      expect(answerOf(viewOf(twins.bulk), request)).toBe(answerOf(viewOf(twins.single), request));
+    }
+    expect(mayHaveStale(viewOf(twins.bulk).stale, { key: "k2377" })).toBe(true);
+  });
+
+  test("release the memory of their values when the history forgets them", () => {
+    const twins = filled(0);
+    const home = viewOf(twins.bulk).keys.get("k2377")?.home;
+    for (let step = 0; step < 8; step++) twins.expire(500, true);
+    twins.write(put("a"));
+    expect(home).toMatchObject({ usedBytes: 0 });
+  });
+
+  test.for([all, { key: "k", end: "l" }, { key: "k6", end: "l" }])(
+    "do not slow down the count of a range that has all of them or none: %o",
+    (range) => {
+      const twins = filled(0);
+      twins.write(...Array.from({ length: 9 }, () => put("z")));
+      twins.expire(1, false);
+      const request = { ...range, count: "only" } as const;
+      const slicer = new TimeSlicer(50);
+      expect(answerOf(viewOf(twins.bulk), request, slicer)).toBe(
+        answerOf(viewOf(twins.single), request),
+      );
+      expect([twins.bulk.staleCount, slicer.spend(0)]).toEqual([1, false]);
+    },
+  );
+});
+
+describe("a group with a backlog", () => {
+  const keys = Array.from({ length: 2500 }, (_, number) => `k${(number * 2377) % 2500}`);
+
+  async function deletedKeys(group: Members, watch: RawWatch, count: number): Promise<string[]> {
+    const deleted: string[] = [];
+    while (deleted.length < count) {
+      const batch = await group.done(watch.next());
+      deleted.push(...(batch?.changes ?? []).map(({ entry }) => entry.key));
+    }
+    return deleted;
+  }
+
+  async function withBacklog(): Promise<Members> {
+    const group = await Members.ready({ history: { countMax: 10_000, bytesMax: 2 ** 24 } });
+    const { store } = group.leader;
+    await group.done(store.write(expiring("first", 600_000)));
+    await group.run(500);
+    await group.done(Promise.all(keys.map((key) => store.write(expiring(key, 5000)))));
+    await group.run(100);
+    return group;
+  }
+
+  test("tells its watchers of every key, and prunes the tree of every member", async () => {
+    const group = await withBacklog();
+    const [{ store }] = group.followers;
+    const watch = await group.done(store.watch({ key: "k1", end: "k2" }));
+    const watched = keys.filter((key) => key.startsWith("k1"));
+
+    expect(await deletedKeys(group, watch, watched.length)).toEqual(watched);
+    await group.run(1000);
+    expect(
+      group.all.map(({ store: { machine } }) => [machine.keyCount, machine.staleCount]),
+    ).toEqual(group.all.map(() => [1, 0]));
+  });
+
+  test("shows a watch from an earlier revision the deletes of keys that are still in the tree", async () => {
+    const group = await withBacklog();
+    const { store } = group.leader;
+    const from = store.status().revision + 1;
+    await group.until(() => store.machine.staleCount > 0);
+    const watch = await group.done(store.watch({ key: at(keys, 3), from }));
+    const batch = await group.done(watch.next());
+    expect(store.machine.staleCount).toBeGreaterThan(0);
+    expect(batch?.changes).toMatchObject([{ kind: "delete", entry: { modRevision: from + 3 } }]);
+  });
+});
