@@ -1,4 +1,3 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
@@ -15,7 +14,7 @@ const stepCount = 50_000;
 
 /**
  * Puts `keyCount` keys that expire at the same moment into a new group. Measures how long they take to go,
- * and other calls meanwhile and in the `quietMs` before.
+ * and other calls meanwhile, and in the `quietMs` before and after.
  */
 export function measureExpiry(
   dir: string,
@@ -27,7 +26,8 @@ export function measureExpiry(
     const fleet = await startGroup(processes, dir, build);
     const { endMs, failedCount } = await fill(fleet, keyCount, quietMs);
     const { "a follower": bystander } = await rolesIn(fleet);
-    await delay(Math.max(0, endMs - quietMs - Date.now()));
+    // These calls only warm up the code for single calls, which the large batches have not run often.
+    await bystander.ask("bystand", endMs - quietMs);
     const [, ...before] = await bystander.ask("bystand", endMs);
     const others = fleet.running.filter((each) => each !== bystander);
     const answers = await Promise.all([
@@ -35,9 +35,11 @@ export function measureExpiry(
       ...others.map((each) => each.ask("drain")),
     ]);
     const goneMs = Math.max(...answers.map((answer) => at(answer, 0)));
+    const [, ...after] = await bystander.ask("bystand", Date.now() + quietMs);
     const summaries = {
       meanwhile: summaryOf(at(answers, 0).slice(1)),
       "just before": summaryOf(before),
+      "just after": summaryOf(after),
     };
     const what = { group: "expiry", better: "less" } as const;
     const of = build.library === undefined ? "" : `, in ${build.name}`;

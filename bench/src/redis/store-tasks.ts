@@ -10,11 +10,15 @@ export type ComparedTask = LoadTask | "putUntil" | "drain" | "bystand";
 /** The prefix of the keys that expire together. */
 const prefix = "expiring/";
 
+/** Like the ids of sessions, these keys are scattered, which costs the store more than consecutive ones. */
+const keyOf = (number: number): string =>
+  prefix + (Math.imul(number, 0x9e3779b1) >>> 0).toString(36);
+
 /** The tasks of an instance whose store is compared with Redis. Each `endMs` is a time of day. */
 export function comparedTasks(store: MemberStore): Record<ComparedTask, Task> {
   const count = (of: string): Promise<number> => store.count(of, { consistency: "local" });
   const drain = async (): Promise<void> => {
-    while ((await count(prefix)) > 0) await delay(20);
+    while ((await count(prefix)) > 0) await delay(100);
   };
   return {
     ...loadTasks({
@@ -31,7 +35,7 @@ export function comparedTasks(store: MemberStore): Record<ComparedTask, Task> {
         let next = first;
         const client = async (): Promise<void> => {
           for (let nowMs = Date.now(); next < last && nowMs < endMs; nowMs = Date.now()) {
-            const put = store.put(`${prefix}${next++}`, 1, { ttlMs: endMs - nowMs });
+            const put = store.put(keyOf(next++), 1, { ttlMs: endMs - nowMs });
             await put.then(() => times.push(Date.now() - nowMs), onFailure);
           }
         };
