@@ -252,3 +252,21 @@ test("closing ends calls and watches, and leaves no timer", async () => {
   expect(await group.done(calls)).toMatchObject([closed, closed, closed, closed]);
   expect(group.clock.timerCount).toBe(0);
 });
+
+test("a read that is aborted while it walks through its keys ends there", async () => {
+  const group = await Members.ready({ tuning });
+  const { store } = group.leader;
+  const many = Array.from({ length: 200 }, (_, number) => store.write(put(`k${number}`)));
+  await group.done(Promise.all(many));
+  const controller = new AbortController();
+  const options = { consistency: "local", signal: controller.signal } as const;
+  const range = prefixRange("k");
+  const reads = [
+    store.range(range, options),
+    store.read({ kind: "range", ...range }, options),
+    store.scan(range, options)[Symbol.asyncIterator]().next(),
+  ];
+  controller.abort();
+  const aborted = { reason: { code: "aborted", outcome: "not-applied" } };
+  expect(await group.done(Promise.allSettled(reads))).toMatchObject([aborted, aborted, aborted]);
+});

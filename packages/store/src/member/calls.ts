@@ -36,6 +36,7 @@ import { inspect } from "../state/execution.ts";
 import { guardLease, guardOperation, guardRead } from "../state/guard.ts";
 import { findKey, findRange } from "../state/range.ts";
 import { keysOfLease, oldestRevisionOf, type View } from "../state/view.ts";
+import type { Work } from "../tree/work.ts";
 import { type MemberContext, unstarted } from "./context.ts";
 import type { MemberParts } from "./parts.ts";
 import type { Written } from "./writes.ts";
@@ -99,13 +100,16 @@ export class StoreCalls implements GuardedStore {
 
   async range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     checkRangeRequest(request);
-    const { views } = this.#context.running;
+    const { pace, running } = this.#context;
+    const { views } = running;
+    // One key takes no walk.
+    const scope = request.end === undefined ? undefined : views.deadlineOf(options);
     const view = views.atHand(options) ?? (await views.fresh(options));
     this.#guardRead(view, request);
     const { entries, more, count } =
-      request.end === undefined
+      scope === undefined
         ? findKey(view, request)
-        : await this.#context.pace.run(findRange(view, request, this.#context.pace));
+        : await pace.runWithin(scope, findRange(view, request, pace));
     return { entries, more, count, revision: view.revision };
   }
 
@@ -114,11 +118,15 @@ export class StoreCalls implements GuardedStore {
     if (!onlyReads(operation)) {
       throw new RaftError("invalid_argument", "a read must change nothing");
     }
-    const { pace: slicer, running } = this.#context;
+    const { pace, running } = this.#context;
+    const scope = running.views.deadlineOf(options);
     const view = await running.views.fresh(options);
     const caller = this.#caller;
-    if (caller !== undefined) await slicer.run(guardOperation(view, caller, operation, slicer));
-    return { revision: view.revision, result: await slicer.run(inspect(view, operation, slicer)) };
+    if (caller !== undefined) {
+      await pace.runWithin(scope, guardOperation(view, caller, operation, pace));
+    }
+    const result = await pace.runWithin(scope, inspect(view, operation, pace));
+    return { revision: view.revision, result };
   }
 
   async *scan(
@@ -128,21 +136,23 @@ export class StoreCalls implements GuardedStore {
     checkRangeRequest(request);
     const { revision, descending, keysOnly, limit: wanted = 0 } = request;
     let { key, end } = request;
+    const { pace } = this.#context;
+    let scope = this.#context.running.views.deadlineOf(options);
     const view = await this.#context.running.views.fresh(options);
     this.#guardRead(view, request);
     for (let left = wanted > 0 ? wanted : Infinity; ;) {
       const limit = Math.min(left, this.#context.options.pageCountMax);
       const asked = { key, end, revision, descending, keysOnly, limit, bytesMax: pageBytesMax };
-      const page = await this.#context.pace.run(findRange(view, asked, this.#context.pace));
+      const page = await pace.runWithin(scope, findRange(view, asked, pace));
       const last = page.entries.at(-1);
       left -= page.entries.length;
       yield { ...page, revision: view.revision };
       if (!page.more || last === undefined || left === 0) return;
       if (descending === true) end = last.key;
       else key = `${last.key}\0`;
-      await this.#context.pace.rest();
-      // This call throws if the store has been closed or the signal has aborted in the meantime.
-      this.#context.running.views.deadlineOf(options);
+      await pace.rest();
+      // Each page has the whole timeout. This throws if the store has been closed or the signal has aborted.
+      scope = this.#context.running.views.deadlineOf(options);
     }
   }
 
@@ -234,7 +244,7 @@ export class StoreCalls implements GuardedStore {
     const scope = views.deadlineOf(options);
     if (!views.isOpen) await views.reach(0, scope);
     if (this.#caller !== undefined) {
-      await this.#guardLease(await views.fresh(scope.left), "write", id);
+      await this.#guardLease(await views.fresh(scope.left), "write", id, scope);
     }
     const { originCount } = views;
     if (!(await this.#promote(id, scope))) return 0;
@@ -263,31 +273,23 @@ export class StoreCalls implements GuardedStore {
     const scope = views.deadlineOf(options);
     const view = await views.fresh(scope.left);
     this.#guardCaller(view);
-    if (options.keys === true) await this.#guardLease(view, "read", id);
+    if (options.keys === true) await this.#guardLease(view, "read", id, scope);
     const lease = view.leases.get(id);
     const leftMs = lease && (await this.#leftMs(id, scope));
     if (lease === undefined || leftMs === undefined) return undefined;
+    const { pace } = this.#context;
     const keys =
-      options.keys === true
-        ? await this.#context.pace.run(keysOfLease(view, id, this.#context.pace))
-        : [];
+      options.keys === true ? await pace.runWithin(scope, keysOfLease(view, id, pace)) : [];
     return { ttlMs: lease.ttlMs, leftMs: Math.min(leftMs, lease.ttlMs), keys };
   }
 
   async leases(after: LeaseId, limit: number, options: CallOptions = {}): Promise<LeaseId[]> {
     checkWhole("limit", limit, 1);
-    const view = await this.#context.running.views.fresh(options);
+    const { pace, running } = this.#context;
+    const scope = running.views.deadlineOf(options);
+    const view = await running.views.fresh(options);
     this.#guardCaller(view);
-    const { isEnabled } = view.admin.access;
-    const ids: LeaseId[] = [];
-    for (const some of view.leases.walk({ from: `${after}\0`, to: endOfKeys })) {
-      for (const { key } of some) {
-        if (isEnabled) await this.#guardLease(view, "read", key);
-        if (ids.push(key) === limit) return ids;
-      }
-      if (this.#context.pace.spend(some.length / 4)) await this.#context.pace.rest();
-    }
-    return ids;
+    return pace.runWithin(scope, this.#leaseIds(view, after, limit));
   }
 
   async close(): Promise<void> {
@@ -326,6 +328,20 @@ export class StoreCalls implements GuardedStore {
     return renewals.ask("look", id, scope);
   }
 
+  *#leaseIds(view: View, after: LeaseId, limit: number): Work<LeaseId[]> {
+    const { pace } = this.#context;
+    const caller = view.admin.access.isEnabled ? this.#caller : undefined;
+    const ids: LeaseId[] = [];
+    for (const some of view.leases.walk({ from: `${after}\0`, to: endOfKeys })) {
+      for (const { key } of some) {
+        if (caller !== undefined) yield* guardLease(view, caller, "read", key, pace);
+        if (ids.push(key) === limit) return ids;
+      }
+      if (pace.spend(some.length / 4)) yield;
+    }
+    return ids;
+  }
+
   async #submit(action: Action, options: RawWriteOptions = {}): Promise<RawWritten> {
     const { writes } = this.#context.running;
     const written = await writes.submit({ caller: this.#caller, ...action }, options);
@@ -336,10 +352,10 @@ export class StoreCalls implements GuardedStore {
     if (this.#caller !== undefined) guardRead(admin.access, this.#caller, range);
   }
 
-  async #guardLease(view: View, right: "read" | "write", id: LeaseId): Promise<void> {
-    const { pace: slicer } = this.#context;
+  async #guardLease(view: View, right: "read" | "write", id: LeaseId, scope: Scope): Promise<void> {
+    const { pace } = this.#context;
     if (this.#caller !== undefined) {
-      await slicer.run(guardLease(view, this.#caller, right, id, slicer));
+      await pace.runWithin(scope, guardLease(view, this.#caller, right, id, pace));
     }
   }
 

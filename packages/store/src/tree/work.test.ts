@@ -1,6 +1,8 @@
+import { Scope } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
 import fc from "fast-check";
-import { expect, test } from "vitest";
-import { sorted, TimeSlicer } from "./work.ts";
+import { expect, test, vi } from "vitest";
+import { sorted, TimeSlicer, type Work } from "./work.ts";
 
 const byRank = (one: { rank: number }, other: { rank: number }): number => one.rank - other.rank;
 
@@ -22,4 +24,22 @@ test("sorted is stable, however many share a TimeSlicer and wherever they rest",
     },
   );
   await fc.assert(holds, { numRuns: 20 });
+});
+
+test("work whose scope runs out of time is rejected then, and does not go on", async () => {
+  const clock = new ManualClock();
+  const slicer = new TimeSlicer(1, { defer: (work) => void clock.setTimer(10, work) });
+  let sliceCount = 0;
+  function* endless(): Work {
+    for (; ; sliceCount++) if (slicer.spend(1)) yield;
+  }
+  const outcome = vi.fn<(error: unknown) => void>();
+  Promise.resolve(slicer.runWithin(new Scope(clock, undefined, 35), endless())).catch(outcome);
+  for (let passedMs = 0; passedMs < 100; passedMs++) {
+    expect(outcome).toHaveBeenCalledTimes(passedMs < 35 ? 0 : 1);
+    clock.advance(1);
+    await new Promise(setImmediate);
+  }
+  expect(outcome).toHaveBeenCalledWith(expect.objectContaining({ code: "unavailable" }));
+  expect(sliceCount).toBe(3);
 });

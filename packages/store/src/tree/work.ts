@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import type { Clock, Scope } from "@quorate/runtime";
 
 /** A computation that may be long. Wherever it yields, other things may run before it continues. */
 export type Work<Result = void> = Generator<undefined, Result, undefined>;
@@ -58,6 +58,21 @@ export class TimeSlicer {
   run<Result>(work: Work<Result>): Result | Promise<Result> {
     const step = work.next();
     return step.done === true ? step.value : this.#continue(work);
+  }
+
+  /**
+   * Runs `work`, which must change nothing, as `run` does. If `scope` ends first, the work is abandoned,
+   * and the promise rejects as the scope's waits do.
+   *
+   * @internal
+   */
+  runWithin<Result>(scope: Scope, work: Work<Result>): Result | Promise<Result> {
+    const step = work.next();
+    if (step.done === true) return step.value;
+    const abandoned: Work<unknown> = work;
+    return scope
+      .wait("the member to walk through the keys: read fewer at once", this.#continue(work))
+      .finally(() => abandoned.return(undefined));
   }
 
   async #continue<Result>(work: Work<Result>): Promise<Result> {
