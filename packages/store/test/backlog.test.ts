@@ -30,6 +30,7 @@ class Twins {
   #ttlMs = 0;
 
   constructor(historyCountMax: number) {
+    this.bulk.prunesAtOnce = false;
     const limits = { countMax: historyCountMax, bytesMax: 1e9 };
     this.#apply([{ kind: "upgrade", limits, format: 4 }]);
   }
@@ -164,6 +165,24 @@ describe("deletes in bulk", () => {
     expect([twins.bulk.prune(Infinity), twins.bulk.staleCount]).toEqual([false, 0]);
   });
 
+  test("do not pile up while the leader never catches up", () => {
+    const twins = filled(0);
+    for (let round = 0; round < 100; round++) {
+      const keys = Array.from({ length: 100 }, (_, place) => `n${place}/${round}`);
+      twins.write(...keys.map((key) => expiring(key, twins.nextTtlMs())));
+      twins.expire(100, false);
+      twins.bulk.prune(600);
+    }
+    expect(twins.bulk.staleCount).toBeLessThan(1500);
+  });
+
+  test("are pruned at once by a machine that has no member", () => {
+    const twins = filled(0);
+    twins.bulk.prunesAtOnce = true;
+    twins.expire(100, true);
+    expect(treeOf(twins.bulk)).toBe(treeOf(twins.single));
+  });
+
   test("of a few keys are pruned without a pass through the tree", () => {
     const twins = filled(0);
     twins.expire(10, true);
@@ -176,6 +195,7 @@ describe("deletes in bulk", () => {
   test("are not pruned in the middle of an entry", async () => {
     const { bulk } = filled(0);
     const machine = new StoreMachine(new TimeSlicer(1, { defer: queueMicrotask }));
+    machine.prunesAtOnce = false;
     await machine.snapshots.restore(Readable.from(bulk.snapshots.save()));
     const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: 5 };
     await machine.apply([entryOf(100, encodeStoreCommand([clock, expire]))]);

@@ -158,6 +158,7 @@ test("results, digests and snapshots depend neither on restores nor on slices no
   const property = fc.asyncProperty(logs, points, sizes, async (log, restoresAt, size) => {
     const steady = new StoreMachine();
     const restored = new StoreMachine(new TimeSlicer(size, { defer: queueMicrotask }));
+    restored.prunesAtOnce = false;
     const saved: [unread: Chunks, text: string][] = [];
     for (const [place, command] of log.entries()) {
       if (restoresAt.includes(place)) {

@@ -4,7 +4,7 @@ import { type KeyValue, noLease } from "../model/keys.ts";
 import { numberOfLease } from "../model/lease-id.ts";
 import { keyBytesMax, storedValueBytesMax, storeFormat, valueBytesMax } from "../model/limits.ts";
 import { State } from "../state/state.ts";
-import { plainKey } from "../state/version.ts";
+import { live, plainKey } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { adminFrom } from "./admin.ts";
@@ -167,7 +167,7 @@ class Restorer {
     const { implicit, keys } = this.#state;
     for (const some of implicit.from(0)) {
       for (const { key, number } of some) {
-        const isOwn = numberOfLease(keys.get(key)?.lease ?? noLease) === number;
+        const isOwn = numberOfLease(live(keys.get(key))?.lease ?? noLease) === number;
         if (!isOwn) throw malformed("an implicit lease has no key");
       }
       if (this.#slicer.spend(some.length)) yield;

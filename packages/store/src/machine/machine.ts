@@ -57,6 +57,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
    * @internal
    */
   reserveBytes: () => number = () => 0;
+  /** Whether each apply prunes all that is due. Whoever turns this off must call `prune`. @internal */
+  prunesAtOnce = true;
 
   /** With a `slicer`, long work is done in slices. */
   constructor(slicer?: TimeSlicer, observer: MachineObserver = nobody) {
@@ -279,6 +281,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   #settle(): void {
     this.#isChanging = false;
+    if (this.prunesAtOnce) this.prune(Infinity);
     this.#observer.onSettled();
   }
 }

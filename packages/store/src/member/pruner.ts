@@ -17,6 +17,7 @@ export class Pruner {
   constructor(machine: StoreMachine, clock: Clock) {
     this.#machine = machine;
     this.#clock = clock;
+    machine.prunesAtOnce = false;
   }
 
   /** Call this when entries were applied. */

@@ -27,20 +27,20 @@ export type ImplicitLeaseView = Pick<
 >;
 
 /** Consecutive leases, in slots. An object for each lease would take three times the memory. */
-interface Chunk<Holder extends Keyed = Keyed> {
+interface Chunk<Item extends Keyed = Keyed> {
   /** The only table that may change it in place. */
   readonly owner: object;
   /** For each slot: the number, twice the time to live plus 1 for a window, and the end. */
   fields: number[];
-  /** What holds the lease of each slot, or undefined once that lease has ended. */
-  holders: (Holder | typeof nobody | undefined)[];
+  /** The version of each slot's key, or undefined once its lease has ended. */
+  items: (Item | typeof unattached | undefined)[];
   count: number;
   /** The earliest end of its leases, or `NaN` if that has to be found again. */
   endsAtMin: number;
 }
 
-/** Stands for the holder of a lease between `add` and `attach`. */
-const nobody = { key: "" } as const;
+/** Stands for the version of a lease's key between `add` and `attach`. */
+const unattached = { key: "" } as const;
 
 const fieldCount = 3;
 const slotCountMax = 256;
@@ -50,10 +50,10 @@ const usedShareMin = 2 / 3;
 /**
  * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
  * id and to find those that are due, since each chunk knows its earliest end. Copying the table
- * takes constant time, as it does for a `Tree`. Each lease refers to its holder, which is the newest
+ * takes constant time, as it does for a `Tree`. Each lease refers to the newest
  * version of its key, so that the key can expire without being looked up.
  */
-export class ImplicitLeases<Holder extends Keyed> {
+export class ImplicitLeases<Item extends Keyed> {
   count = 0;
   windowCount = 0;
   /** The total length of the keys of all windows. */
@@ -64,7 +64,7 @@ export class ImplicitLeases<Holder extends Keyed> {
   endsAtBound: number = Infinity;
   readonly hashes: HashSum = new HashSum();
   #owner: object = {};
-  #chunks: Chunk<Holder>[] = [];
+  #chunks: Chunk<Item>[] = [];
   #ownsChunks = true;
   /** The lease that was found last, and where it is. A lease is often used right after it was found. */
   #foundId: LeaseId | undefined;
@@ -72,7 +72,7 @@ export class ImplicitLeases<Holder extends Keyed> {
   #slot = 0;
 
   copy(): ImplicitLeaseView {
-    const copy = new ImplicitLeases<Holder>();
+    const copy = new ImplicitLeases<Item>();
     copy.#chunks = this.#chunks;
     copy.count = this.count;
     copy.lastNumber = this.lastNumber;
@@ -88,7 +88,7 @@ export class ImplicitLeases<Holder extends Keyed> {
     const place = this.#placeFor(number);
     const chunk = at(this.#chunks, place);
     const slot = slotFor(chunk, number);
-    if (chunk.holders[slot] === undefined || numberAt(chunk, slot) !== number) return false;
+    if (chunk.items[slot] === undefined || numberAt(chunk, slot) !== number) return false;
     this.#noteFound(id, place, slot);
     return true;
   }
@@ -103,8 +103,8 @@ export class ImplicitLeases<Holder extends Keyed> {
     for (let place = this.#placeFor(first); place < chunks.length; place++) {
       const chunk = at(chunks, place);
       const leases: ImplicitLease[] = [];
-      for (let slot = slotFor(chunk, first); slot < chunk.holders.length; slot++) {
-        if (chunk.holders[slot] !== undefined) leases.push(leaseAt(chunk, slot));
+      for (let slot = slotFor(chunk, first); slot < chunk.items.length; slot++) {
+        if (chunk.items[slot] !== undefined) leases.push(leaseAt(chunk, slot));
       }
       yield leases;
     }
@@ -114,7 +114,7 @@ export class ImplicitLeases<Holder extends Keyed> {
   add(number: number, ttlMs: number, isWindow: boolean, endsAt: number): LeaseId {
     const chunk = this.#own(this.#placeWithRoom());
     chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
-    const slot = chunk.holders.push(nobody) - 1;
+    const slot = chunk.items.push(unattached) - 1;
     chunk.count += 1;
     this.#countSlot(chunk, slot, 1);
     this.#noteEnd(chunk, endsAt);
@@ -124,15 +124,15 @@ export class ImplicitLeases<Holder extends Keyed> {
     return id;
   }
 
-  /** Records that `holder` has the lease `id`. Returns false if that is no implicit lease. */
-  attach(id: LeaseId, holder: Holder): boolean {
+  /** Records that `item` has the lease `id`. Returns false if that is no implicit lease. */
+  attach(id: LeaseId, item: Item): boolean {
     if (!this.has(id)) return false;
     const shared = at(this.#chunks, this.#place);
     const key = keyAt(shared, this.#slot);
     // Copies of the table show only the key, so they may share a newer version of it.
-    const chunk = key === holder.key ? shared : this.#own(this.#place);
-    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += holder.key.length - key.length;
-    chunk.holders[this.#slot] = holder;
+    const chunk = key === item.key ? shared : this.#own(this.#place);
+    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += item.key.length - key.length;
+    chunk.items[this.#slot] = item;
     return true;
   }
 
@@ -144,8 +144,8 @@ export class ImplicitLeases<Holder extends Keyed> {
     this.#foundId = undefined;
     this.#vacate(chunk, slot);
     // The number of a lease that a failed transaction has begun is used again.
-    const isLast = slot === chunk.holders.length - 1;
-    if (isLast) [chunk.holders.length, chunk.fields.length] = [slot, fieldCount * slot];
+    const isLast = slot === chunk.items.length - 1;
+    if (isLast) [chunk.items.length, chunk.fields.length] = [slot, fieldCount * slot];
     if (isSparse(chunk)) this.#rebuild(this.#place);
   }
 
@@ -157,9 +157,9 @@ export class ImplicitLeases<Holder extends Keyed> {
     let lookedCount = 0;
     for (let place = this.#placeFor(first); place < this.#chunks.length; place++) {
       const chunk = this.#own(place);
-      for (let slot = slotFor(chunk, first); slot < chunk.holders.length; slot++, lookedCount++) {
+      for (let slot = slotFor(chunk, first); slot < chunk.items.length; slot++, lookedCount++) {
         if (numberAt(chunk, slot) > last) return lookedCount;
-        if (chunk.holders[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
+        if (chunk.items[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
         this.#countSlot(chunk, slot, -1);
         chunk.fields[fieldCount * slot + 2] = endsAt;
@@ -172,20 +172,20 @@ export class ImplicitLeases<Holder extends Keyed> {
 
   /**
    * Removes the first `countMax` leases, by their numbers, that end no later than `untilMs`, and returns
-   * their holders. That is several times faster than finding and removing each.
+   * the versions of their keys. That is several times faster than finding and removing each.
    */
-  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Holder[] {
-    const holders: Holder[] = [];
+  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Item[] {
+    const items: Item[] = [];
     const sparse: number[] = [];
     this.#foundId = undefined;
-    for (let place = 0; place < this.#chunks.length && holders.length < countMax; place++) {
+    for (let place = 0; place < this.#chunks.length && items.length < countMax; place++) {
       if (earliestEndOf(at(this.#chunks, place)) > untilMs) continue;
       const chunk = this.#own(place);
-      for (let slot = 0; slot < chunk.holders.length && holders.length < countMax; slot++) {
-        const holder = chunk.holders[slot];
-        if (!isHolder(holder) || endAt(chunk, slot) > untilMs) continue;
+      for (let slot = 0; slot < chunk.items.length && items.length < countMax; slot++) {
+        const item = chunk.items[slot];
+        if (!isAttached(item) || endAt(chunk, slot) > untilMs) continue;
         if (onlyWindows && !isWindowAt(chunk, slot)) continue;
-        holders.push(holder);
+        items.push(item);
         this.#vacate(chunk, slot);
       }
       if (isSparse(chunk)) sparse.push(place);
@@ -195,7 +195,7 @@ export class ImplicitLeases<Holder extends Keyed> {
       const chunk = this.#chunks[place];
       if (chunk !== undefined && isSparse(chunk)) this.#rebuild(place);
     }
-    return holders;
+    return items;
   }
 
   /** Whether any lease ends no later than `untilMs`. If none does, `endsAtBound` is later afterwards. */
@@ -217,8 +217,8 @@ export class ImplicitLeases<Holder extends Keyed> {
     const keepEarliest = (): number[] => ends.sort((one, other) => one - other).slice(0, count);
     for (const chunk of this.#chunks) {
       if (earliestEndOf(chunk) >= boundMs) continue;
-      for (let slot = 0; slot < chunk.holders.length; slot++) {
-        const isCandidate = chunk.holders[slot] !== undefined && isWindowAt(chunk, slot);
+      for (let slot = 0; slot < chunk.items.length; slot++) {
+        const isCandidate = chunk.items[slot] !== undefined && isWindowAt(chunk, slot);
         if (isCandidate && endAt(chunk, slot) < boundMs) ends.push(endAt(chunk, slot));
       }
       if (ends.length < 2 * count) continue;
@@ -242,7 +242,7 @@ export class ImplicitLeases<Holder extends Keyed> {
   #vacate(chunk: Chunk, slot: number): void {
     this.#countSlot(chunk, slot, -1);
     if (endAt(chunk, slot) === chunk.endsAtMin) chunk.endsAtMin = NaN;
-    chunk.holders[slot] = undefined;
+    chunk.items[slot] = undefined;
     chunk.count -= 1;
   }
 
@@ -273,7 +273,7 @@ export class ImplicitLeases<Holder extends Keyed> {
 
   #placeWithRoom(): number {
     const last = this.#chunks.at(-1);
-    if (last !== undefined && last.holders.length < slotCountMax) return this.#chunks.length - 1;
+    if (last !== undefined && last.items.length < slotCountMax) return this.#chunks.length - 1;
     const chunks = this.#ownChunks();
     // Arrays that have grown have room to spare, which their copies lack.
     if (last !== undefined) chunks[chunks.length - 1] = this.#copyOf(last);
@@ -290,55 +290,55 @@ export class ImplicitLeases<Holder extends Keyed> {
     const end = first === place && fits(chunks[place + 1]) ? place + 2 : place + 1;
     while (first > 0 && at(chunks, first - 1).count === 0) first -= 1;
     const fields: number[] = [];
-    const holders: Chunk<Holder>["holders"] = [];
+    const items: Chunk<Item>["items"] = [];
     for (const chunk of chunks.slice(first, end)) {
-      for (let slot = 0; slot < chunk.holders.length; slot++) {
-        const holder = chunk.holders[slot];
-        if (holder === undefined) continue;
-        holders.push(holder);
+      for (let slot = 0; slot < chunk.items.length; slot++) {
+        const item = chunk.items[slot];
+        if (item === undefined) continue;
+        items.push(item);
         for (let field = 0; field < fieldCount; field++) fields.push(fieldAt(chunk, slot, field));
       }
     }
-    if (holders.length === 0) chunks.splice(first, end - first);
-    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), holders.slice()));
+    if (items.length === 0) chunks.splice(first, end - first);
+    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), items.slice()));
   }
 
-  #own(place: number): Chunk<Holder> {
+  #own(place: number): Chunk<Item> {
     const chunk = at(this.#chunks, place);
     if (chunk.owner === this.#owner) return chunk;
     return (this.#ownChunks()[place] = this.#copyOf(chunk));
   }
 
-  #ownChunks(): Chunk<Holder>[] {
+  #ownChunks(): Chunk<Item>[] {
     if (!this.#ownsChunks) this.#chunks = this.#chunks.slice();
     this.#ownsChunks = true;
     return this.#chunks;
   }
 
-  #copyOf({ fields, holders, count, endsAtMin }: Chunk<Holder>): Chunk<Holder> {
+  #copyOf({ fields, items, count, endsAtMin }: Chunk<Item>): Chunk<Item> {
     return {
       owner: this.#owner,
       fields: fields.slice(),
-      holders: holders.slice(),
+      items: items.slice(),
       count,
       endsAtMin,
     };
   }
 
-  #newChunk(fields: number[], holders: Chunk<Holder>["holders"]): Chunk<Holder> {
-    return { owner: this.#owner, fields, holders, count: holders.length, endsAtMin: NaN };
+  #newChunk(fields: number[], items: Chunk<Item>["items"]): Chunk<Item> {
+    return { owner: this.#owner, fields, items, count: items.length, endsAtMin: NaN };
   }
 }
 
-function isSparse({ count, holders }: Chunk): boolean {
-  return count <= usedShareMin * holders.length;
+function isSparse({ count, items }: Chunk): boolean {
+  return count <= usedShareMin * items.length;
 }
 
 function earliestEndOf(chunk: Chunk): number {
   if (!Number.isNaN(chunk.endsAtMin)) return chunk.endsAtMin;
   let endsAt = Infinity;
-  for (let slot = 0; slot < chunk.holders.length; slot++) {
-    if (chunk.holders[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
+  for (let slot = 0; slot < chunk.items.length; slot++) {
+    if (chunk.items[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
   }
   return (chunk.endsAtMin = endsAt);
 }
@@ -346,7 +346,7 @@ function earliestEndOf(chunk: Chunk): number {
 /** The first slot whose number is not less than `number`. */
 function slotFor(chunk: Chunk, number: number): number {
   let low = 0;
-  for (let high = chunk.holders.length; low < high;) {
+  for (let high = chunk.items.length; low < high;) {
     const middle = (low + high) >> 1;
     if (numberAt(chunk, middle) < number) low = middle + 1;
     else high = middle;
@@ -364,12 +364,12 @@ function leaseAt(chunk: Chunk, slot: number): ImplicitLease {
   };
 }
 
-function isHolder<Holder extends Keyed>(one: Chunk<Holder>["holders"][number]): one is Holder {
-  return one !== undefined && one !== nobody;
+function isAttached<Item extends Keyed>(one: Chunk<Item>["items"][number]): one is Item {
+  return one !== undefined && one !== unattached;
 }
 
-function keyAt({ holders }: Chunk, slot: number): ByteString {
-  return holders[slot]?.key ?? "";
+function keyAt({ items }: Chunk, slot: number): ByteString {
+  return items[slot]?.key ?? "";
 }
 
 function fieldAt({ fields }: Chunk, slot: number, field: number): number {

@@ -7,6 +7,8 @@ import type { Version } from "./version.ts";
 
 /** A pass through the tree costs as much as looking up one in so many of its keys. */
 const keysPerLookup = 64;
+/** Pruning that has begun waits for another backlog only if at most this share of the tree is stale. */
+const staleShareMax = 1 / 8;
 
 /** How many stale versions a tree has, and where. Its summaries still count them. */
 export interface StaleOutline {
@@ -32,7 +34,7 @@ export class StaleVersions implements StaleOutline {
   count = 0;
   first: ByteString = endOfKeys;
   last: ByteString = "";
-  /** The backlog consists of the leases that end by this time. Undefined once pruning has begun. */
+  /** Pruning waits until the leases that end by this time are gone. Undefined if it need not wait. */
   backlogUntilMs: number | undefined;
   readonly #keys: Tree<Version>;
   readonly #history: History;
@@ -58,8 +60,8 @@ export class StaleVersions implements StaleOutline {
       if (version.key < this.first) this.first = version.key;
       if (version.key > this.last) this.last = version.key;
     }
-    // A backlog does not grow, so that it ends even if the leader never catches up.
-    this.backlogUntilMs ??= untilMs;
+    // Even if the leader never catches up, a backlog ends, and the next one cannot stop the pruning.
+    if (this.count <= staleShareMax * this.#keys.weight) this.backlogUntilMs ??= untilMs;
     this.count += versions.length;
     this.#few?.push(...versions);
     if (keysPerLookup * (this.#few?.length ?? 0) > this.#keys.weight) this.#few = undefined;

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { viewOfSnapshot } from "../format/restorer.ts";
+import { encodeStoreSnapshot } from "../format/snapshot.ts";
 import { State } from "./state.ts";
 import { tombstone } from "./version.ts";
 
@@ -27,4 +29,12 @@ test("a key that expires leaves the same digest and sizes as one that is deleted
 
   expect(figuresOf(expired)).toEqual(figuresOf(deleted));
   expect(expired).toMatchObject({ heapBytes: 0, arrayBytes: 0 });
+});
+
+test("a snapshot in which a deleted key has an implicit lease is refused", () => {
+  const { state, lease } = withExpiringKey();
+  state.change(state.keys.get("k"), { ...tombstone("k", 2, 2), lease });
+  state.revision = 2;
+  const chunks = [...encodeStoreSnapshot(state.view())];
+  expect(() => viewOfSnapshot(chunks)).toThrow("an implicit lease has no key");
 });

@@ -58,7 +58,7 @@ export class State implements View {
   readonly #keySum = new HashSum();
   /** Of the history without its tombstones, the leases and the administration. */
   readonly #otherSum = new HashSum();
-  /** Of the tombstones in the history. It counts only before format 4, which has bulk deletes. */
+  /** Of the tombstones in the history. From format 4 on, digests leave it out: bulk deletes make none. */
   readonly #tombstoneSum = new HashSum();
   #admin = blankAdmin;
   /** The memory in the heap, without that of implicit leases. */
@@ -107,8 +107,11 @@ export class State implements View {
     };
   }
 
-  /** Returns the version or tombstone that a change of `key` would replace. Not during a walk. */
-  newestOf(key: ByteString): Version | undefined {
+  /**
+   * Returns the version or tombstone that a change of `key` will replace. A stale version is first removed
+   * from the tree, so this must not be called during a walk.
+   */
+  prepareChange(key: ByteString): Version | undefined {
     const version = this.keys.get(key);
     return version !== undefined && version.endPosition >= 0 ? this.stale.settle(version) : version;
   }

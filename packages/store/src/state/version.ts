@@ -6,8 +6,8 @@ import { Hash, type Hashed } from "./hash.ts";
 import { type Holder, lengthOf, type Page, peekAt, valueOf } from "./values.ts";
 
 /**
- * The immutable state of a key after one change. A delete leaves a *tombstone*, which has the
- * `version` 0 and no value.
+ * The state of a key after one change. Its contents never change. A delete leaves a *tombstone*, which has
+ * the `version` 0 and no value.
  */
 export class Version implements KeyValue, Holder, Hashed, Change {
   readonly key: ByteString;

@@ -91,7 +91,8 @@ type Readable<Item extends Keyed> = Pick<Tree<Item>, "get" | "walk" | "weight">;
 export interface View extends StateHead {
   /**
    * The newest version of each key. In the tree's summaries, a version's stamp is its revision, and
-   * a tombstone has no weight. Read a version through `versionAt`, because it may be stale.
+   * a tombstone has no weight. For some seconds after a large number of keys have expired at
+   * once, the tree may still have their last versions, which reads of the store skip.
    */
   readonly keys: Readable<Version>;
   /** The versions in `keys` that have expired. @internal */

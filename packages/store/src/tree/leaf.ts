@@ -44,8 +44,8 @@ export function insertItem<Item extends Keyed>(leaf: Leaf<Item>, place: number, 
 }
 
 /**
- * Removes as many of `gone` as the leaf has, beginning with the one at `first`, which it has at `place`.
- * They must be in order. Returns how many it has removed.
+ * Removes the items of `gone` from `first` on, until one of these very objects is not in the leaf. They must
+ * be in order, and the first must be at `place`. Returns how many items were removed.
  */
 export function removeItems<Item extends Keyed>(
   { items, heads }: Leaf<Item>,
