@@ -117,6 +117,28 @@ describe("leaving", () => {
     await world.until(() => countsOf(next[0]) === "3+0", 200);
   });
 
+  test("the backups of instances that stop together leave the earlier ones in place", async () => {
+    const { world, target } = backedUp();
+    const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
+    await saved(world, target, all[0]);
+    for (const value of ["a", "b"]) {
+      await world.write(all[0], value);
+      await world.run(61_000);
+    }
+    const before = target.backups;
+    for (const { instance } of all) {
+      instance.evict();
+      void instance.leave();
+    }
+    for (const value of ["c", "d", "e"]) {
+      await world.write(all[0], value);
+      await saved(world, target, all[0]);
+    }
+    await world.run(100);
+    expect(before).toHaveLength(3);
+    expect(target.backups.slice(3)).toEqual(expect.arrayContaining([...before]));
+  });
+
   test("the last instance saves when it begins to leave, and again when it ends", async () => {
     const { world, target } = backedUp();
     const all = await world.joined(1, { backupTarget: target, expect: 1 });

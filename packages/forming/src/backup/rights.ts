@@ -23,8 +23,13 @@ export interface Claimant extends Service {
   readonly formerOrigins: readonly string[];
 }
 
-/** How many of the newest backups are kept, besides the first of the last two hours and days. */
+/**
+ * How many of the newest backups are kept, and how many of the newest distinct ones, besides the first of the
+ * last two hours and days.
+ */
 const newestCount = 3;
+/** How far apart distinct backups are at least, in milliseconds. Leaving instances save for up to 25 s. */
+const distinctMs = 30_000;
 const periodsMs = [3_600_000, 86_400_000];
 
 /** Returns the error for a target that another cluster or service has, or undefined if it is none. */
@@ -81,11 +86,29 @@ export function stillHeld({ claim }: Survey): RaftError {
 
 /** Returns the backups that can go. `backups` has the newest first. */
 export function surplusOf(backups: readonly BackupFile[]): BackupFile[] {
-  const kept = new Set(backups.slice(0, newestCount));
+  const kept = new Set([
+    ...backups.slice(0, newestCount),
+    ...distinctIn(backups).slice(-newestCount),
+  ]);
   for (const periodMs of periodsMs) {
     // A map keeps the place of a key's first entry, and the value of its last.
     const firsts = new Map(backups.map((file) => [Math.floor(file.savedAt / periodMs), file]));
     for (const file of [...firsts.values()].slice(0, 2)) kept.add(file);
   }
   return backups.filter((file) => !kept.has(file));
+}
+
+/**
+ * Returns the first of each series of backups that are seconds apart or of one state, the oldest first. Later
+ * backups do not change which is the first, so a series that never ends still leaves one every `distinctMs`.
+ */
+function distinctIn(backups: readonly BackupFile[]): BackupFile[] {
+  const distinct: BackupFile[] = [];
+  for (const file of backups.toReversed()) {
+    const last = distinct.at(-1);
+    const isSameState = last?.origin === file.origin && last.index === file.index;
+    const isClose = last !== undefined && Math.abs(file.savedAt - last.savedAt) < distinctMs;
+    if (!isSameState && !isClose) distinct.push(file);
+  }
+  return distinct;
 }
