@@ -103,7 +103,7 @@ const leaderlessCauses = [
 
 function sectionOfWait({ cause, code }: Wait): Section {
   if (cause.startsWith("backup ")) return "backups-fail";
-  if (cause.startsWith("stranger ")) return "instances-refuse-each-other";
+  if (cause.startsWith("stranger ") || cause === "refusing") return "instances-refuse-each-other";
   if (leaderlessCauses.includes(cause)) return "calls-fail-because-there-is-no-leader";
   if (code === "unsupported_version") return "a-feature-is-refused-during-an-upgrade";
   return "an-instance-never-becomes-ready";

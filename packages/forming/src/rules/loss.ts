@@ -13,8 +13,8 @@ import {
   type MemberAnnouncement,
   membersIn,
   otherIn,
+  refusalIn,
   silentIn,
-  strangerIn,
   type View,
   type Wait,
   waitFor,
@@ -65,7 +65,10 @@ export function stepWithoutLeader(
   if ([own, ...fellows].some(({ member }) => hasMajority(member, everybody))) {
     return electionOf(origin);
   }
-  const refusal = refusalIn(view);
+  const { goneMs } = lossTimesOf(lossWaitMs);
+  const obstacle = obstacleToProof(view, goneMs);
+  // A group that discovery no longer names holds back, so a refusal there does not stop the proof.
+  const refusal = mayContinue && obstacle === undefined ? undefined : refusalIn(view);
   if (refusal !== undefined) return refusal;
   const lost = `the group ${shortOrigin(origin)} has no leader: a majority of its voters is gone or cut off`;
   if (isOrdered) {
@@ -75,31 +78,17 @@ export function stepWithoutLeader(
     return waitFor("no-majority", 5000, `${lost}. ${next}`);
   }
   if (!mayContinue) return helplessIn(view, origin, lost);
-  const { goneMs } = lossTimesOf(lossWaitMs);
-  const proof = missingProof(view, goneMs, leaderlessMs);
+  const proof = obstacle ?? countdownOf(view, goneMs, leaderlessMs);
   if (proof !== undefined) return waitFor("no-majority", 5000, `${lost}. ${proof}`);
   return deferralOf(own, goneMs, view) ?? { kind: "continue", isProven: true };
 }
 
 /**
- * Returns the wait for a listed address at which something runs that refuses this instance. The advice for a
- * lost majority would then make a second group.
- */
-function refusalIn(view: View): Wait | undefined {
-  const listed = view.unreached.filter(({ isListed }) => isListed).map(({ address }) => address);
-  return strangerIn(
-    { ...view, probes: view.probes.filter(({ address }) => listed.includes(address)) },
-    "This instance has no leader, but its group may be running at that address, so do not make it " +
-      "continue with QUORATE_ON_LOSS. If another program has that address, take it out of discovery",
-  );
-}
-
-/**
- * Says what is missing from the proof that no part of the group runs elsewhere, or returns undefined if
- * nothing is. Every address that discovery has named in the last `goneMs` must answer, whether or not it was
+ * Says what prevents the proof that no part of the group runs elsewhere, or returns undefined if that only
+ * takes time. Every address that discovery has named in the last `goneMs` must answer, whether or not it was
  * a voter's: the group may have replaced all its voters since this member lost touch.
  */
-function missingProof(view: View, goneMs: number, leaderlessMs: number): string | undefined {
+function obstacleToProof(view: View, goneMs: number): string | undefined {
   const remedy =
     "or, if you accept that the last writes may be lost, start an instance with " +
     "QUORATE_ON_LOSS=continue";
@@ -115,6 +104,11 @@ function missingProof(view: View, goneMs: number, leaderlessMs: number): string 
     const fault = view.undiscovered ?? "it does not name this instance";
     return `Only discovery can show that they are gone, and ${fault}. Fix discovery; ${remedy}`;
   }
+  return undefined;
+}
+
+/** Says how long the proof still takes, or returns undefined if it is complete. */
+function countdownOf(view: View, goneMs: number, leaderlessMs: number): string | undefined {
   const absences = view.unreached.map(({ absentMs }) => absentMs);
   // A listed instance may have assured the former group until it answered. That lasts for half of the time.
   const answeredMs = view.leaderlessMs + goneMs / 2;

@@ -11,6 +11,7 @@ import {
   type Join,
   joinsIn,
   membersIn,
+  refusalIn,
   strangerIn,
   unseenIn,
   type View,
@@ -134,6 +135,8 @@ function leaderlessIn(view: View): Wait | undefined {
   if (able !== undefined) return electionOf(able.member.origin);
   const leaderless = members.find(({ member }) => member.confState && member.last.index !== none);
   if (leaderless === undefined) return foundingOf(first.member.origin);
+  const refusal = refusalIn(view);
+  if (refusal !== undefined) return refusal;
   const remedy =
     leaderless.member.mayContinue === true
       ? "The group continues by itself once discovery shows that the majority is gone, and that " +

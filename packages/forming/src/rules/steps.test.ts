@@ -92,6 +92,10 @@ const refused: ProbeResult = { kind: "refused", address: "a", forMs: 0 };
 const error = new RaftError("unauthenticated", "it has another secret");
 const stranger: ProbeResult = { kind: "stranger", error, address: "x", forMs: 0 };
 const nothing = { term: 0, index: 0 };
+const otherService: ProbeResult = {
+  ...stranger,
+  error: new RaftError("wrong_identity", "it belongs to another service"),
+};
 const founding = { origin: ours, founders: [a, b, c] };
 
 test.each<[string, Seeker, View]>([
@@ -109,6 +113,8 @@ test.each<[string, Seeker, View]>([
   ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { last: nothing })])],
   ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { confState: undefined })])],
   ["wait: stranger unauthenticated", seeker("a"), viewOf([b, c, stranger])],
+  ["wait: refusing", seeker("a"), viewOf([member("y"), stranger])],
+  ["wait: leaderless", seeker("a"), viewOf([member("y"), otherService])],
   ["wait: undiscovered", seeker("a"), { ...viewOf([b, c]), undiscovered: "no such name" }],
   ["wait: forbidden", seeker("a", { mayFound: false }), viewOf([b, c])],
   ["join y", seeker("a"), viewOf([b, c, led("x", younger), led("y", older)])],
@@ -197,12 +203,14 @@ test.each<[string, MemberAnnouncement, View]>([
   ["wait: no-majority", able, { ...viewOf([]), undiscovered: "no such name" }],
   ["wait: no-majority", member("m", { mayContinue: true, leaderlessMs: goneMs - 1 }), viewOf([])],
   // The majority may be running behind an address that refuses this instance's secret.
-  ["wait: stranger unauthenticated", able, { ...missing({ isListed: true }), probes: [stranger] }],
-  [
-    "wait: stranger unauthenticated",
-    member("m"),
-    { ...missing({ isListed: true }), probes: [stranger] },
-  ],
+  ["wait: refusing", able, { ...missing({ isListed: true }), probes: [stranger] }],
+  ["wait: refusing", member("m"), { ...missing({ isListed: true }), probes: [stranger] }],
+  // Only the log names that address.
+  ["wait: refusing", member("m"), viewOf([stranger])],
+  ["wait: refusing", able, { ...viewOf([stranger]), undiscovered: "no such name" }],
+  ["wait: refusing", able, { ...viewOf([stranger]), isOwnListed: false }],
+  ["wait: no-majority", member("m"), viewOf([otherService])],
+  ["wait: no-majority", able, { ...missing({ absentMs: goneMs - 1 }), probes: [stranger] }],
   ["continue with proof", able, { ...missing({ absentMs: goneMs }), probes: [stranger] }],
   ["wait: better", able, viewOf([ahead])],
   ["join x", able, viewOf([led("x", younger)])],
@@ -231,6 +239,7 @@ test.each<[string, Partial<Returner>, View]>([
   ["stay", { ...moved, isConfirmed: true }, viewOf([leader])],
   ["join y", { ...moved, isConfirmed: true }, viewOf([leader, twin])],
   ["wait: twin", moved, viewOf([twin])],
+  ["wait: refusing", moved, { ...missing({ isListed: true }), probes: [stranger] }],
   ["wait: twin", moved, viewOf([member("a", { confState: undefined })])],
   ["stay", moved, viewOf([member("z", { confState: undefined })])],
   ["join y", moved, viewOf([led("y", younger)])],

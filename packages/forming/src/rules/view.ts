@@ -213,13 +213,14 @@ export function unseenIn(view: View, consequence: string): Wait | undefined {
   if (view.undiscovered !== undefined) return waitFor("undiscovered", 3000, view.undiscovered);
   const listed = view.unreached.find(({ isListed, isVacant }) => isListed && !isVacant);
   if (listed !== undefined) {
-    return waitFor(
+    const wait = waitFor(
       "silent",
       5000,
       `${listed.address} does not answer, and may belong to a group: ${consequence} while discovery names ` +
         "it. If it runs, let the instances reach one another's port. If it is gone for good, take it out " +
         `of discovery, or set QUORATE_IGNORE=${listed.address} on all instances`,
     );
+    return refusalIn(view) ?? wait;
   }
   const silent = silentIn(view);
   if (silent === undefined) return undefined;
@@ -264,6 +265,29 @@ export function strangerIn({ probes }: View, consequence: string): Wait | undefi
     reason: `discovery names ${stranger.address}, but ${reason}. ${consequence}`,
     usualMs: 0,
   };
+}
+
+/**
+ * Returns the wait for a candidate that refuses this instance, as for its secret, without showing that it is
+ * of another service. The group may be running there, so this takes the place of any advice to go on without
+ * that candidate, which would make a second group.
+ */
+export function refusalIn({ probes }: View): Wait | undefined {
+  for (const probe of probes) {
+    if (probe.kind !== "stranger" || probe.error.code === "wrong_identity") continue;
+    const { code, reason } = probe.error;
+    return {
+      kind: "wait",
+      cause: "refusing",
+      code,
+      reason:
+        `this instance has no leader, and has asked ${probe.address}, but ${reason}. Its group may be ` +
+        "running at that address, so do not make it continue with QUORATE_ON_LOSS, unless you are sure " +
+        "that another program has that address. In that case, see that discovery does not name it",
+      usualMs: 0,
+    };
+  }
+  return undefined;
 }
 
 /** Creates a wait with the code `unavailable`, for a cause that is not a mistake in the configuration. */
