@@ -30,7 +30,8 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   address: /node\/src\/addresses\/address\./,
   "node-store": /node\/src\/platform\/(store|jobs)/,
   // A client loads these only when it looks into a data directory.
-  "node-sockets": /node\/src\/(disk\/(member-sockets|temporary-directory)|addresses\/reachability)/,
+  "node-sockets":
+    /node\/src\/(disk\/(data-directory|member-sockets|temporary-directory)|addresses\/reachability)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,
   // What both a host and the overview of a single group need.
   load: /packages\/runtime\/src\/observe\//,

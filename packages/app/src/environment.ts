@@ -5,6 +5,7 @@ import { decodeText, isLoopback, UsableTls, userIn } from "@quorate/client/inter
 import { messageOf, type NodeId, shortened } from "@quorate/core";
 import {
   booleanOf,
+  defaultDataDir,
   type DiscoverOptions,
   discoverOptionsIn,
   type VariableName,
@@ -173,7 +174,7 @@ function instanceConfigOf(
     if (own(name) === undefined) continue;
     throw misconfigured(`set QUORATE_DISCOVER or QUORATE_${name}, not both: ${reason}`);
   }
-  const dataDir = resolve(own("DATA_DIR") ?? "quorate-data");
+  const dataDir = resolve(own("DATA_DIR") ?? defaultDataDir);
   // It would be another directory than the fixed member's, and so an empty one.
   if (own("DATA_DIR")?.includes("{id}") === true) {
     throw misconfigured(
@@ -209,7 +210,7 @@ function memberConfigOf(
   if (!joining.every((one) => cluster.has(one))) {
     throw misconfigured("QUORATE_JOIN must list the ids in QUORATE_CLUSTER that were added later");
   }
-  const dataDir = resolve(own("DATA_DIR") ?? "quorate-data", `${id}`);
+  const dataDir = resolve(own("DATA_DIR") ?? defaultDataDir, `${id}`);
   const clusterId = own("CLUSTER_ID") ?? "default";
   const join = joining.includes(id);
   const isFounderAmongOthers = !join && cluster.size - joining.length > 1;

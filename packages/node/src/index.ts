@@ -8,6 +8,7 @@ export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
 export { type BackupTarget, isBackupTarget } from "@quorate/forming";
 export { parseS3Place } from "./backup/s3.ts";
 export { backupTargetOf } from "./backup/target-of.ts";
+export { defaultDataDir, numberedFoldersIn } from "./disk/data-directory.ts";
 export {
   type DirectoryHolder,
   type DirectoryLock,

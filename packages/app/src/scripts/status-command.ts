@@ -1,10 +1,11 @@
 import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
+import { defaultDataDir } from "@quorate/node";
 
 /** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */
 export function statusCommand(dataDir: string): string {
   const path = resolve(dataDir);
-  if (path === resolve("quorate-data")) return "npx quorate status";
+  if (path === resolve(defaultDataDir)) return "npx quorate status";
   return `npx quorate status --endpoints ${quoted(endpointIn(path))}`;
 }
 

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { booleanOf, type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
+import { booleanOf, defaultDataDir, type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
 import { integer } from "../shell/options.ts";
@@ -16,7 +16,7 @@ const sharedFlags = [
   ...["--peer-tls-ca", "--peer-tls-cert", "--peer-tls-key"],
 ];
 
-const defaults = { "--http": "127.0.0.1:8001", "--data-dir": "quorate-data" };
+const defaults = { "--http": "127.0.0.1:8001", "--data-dir": defaultDataDir };
 
 /** Adds the options for a group that forms itself. */
 export function addDiscover(command: Command): void {

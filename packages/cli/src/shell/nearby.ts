@@ -1,9 +1,14 @@
 // Without `--endpoints`, a command may be run inside an instance of an application, or beside one.
-import { readdir } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
 import { hasCode, RaftError } from "@quorate/core";
-import { connectInDirectory, machineAnswers, temporaryFor } from "@quorate/node";
+import {
+  connectInDirectory,
+  defaultDataDir,
+  machineAnswers,
+  numberedFoldersIn,
+  temporaryFor,
+} from "@quorate/node";
 import { CommandError, exitStatus } from "./exit-status.ts";
 
 /** How long the loopback has to accept a connection, in milliseconds. */
@@ -42,12 +47,9 @@ export async function nearbyEndpoints(usualPorts: readonly number[]): Promise<st
 /** The directory itself, the temporary one that may stand for it, and the folders of fixed members. */
 async function directoriesOfApplication(): Promise<string[]> {
   const given = variable("DATA_DIR");
-  const root = resolve(given ?? "quorate-data");
-  const names = await readdir(root).catch(() => undefined);
-  if (names !== undefined) {
-    const folders = names.filter((name) => /^[1-9]\d*$/.test(name));
-    return [root, ...folders.map((name) => join(root, name))];
-  }
+  const root = resolve(given ?? defaultDataDir);
+  const folders = await numberedFoldersIn(root);
+  if (folders !== undefined) return [root, ...folders];
   const temporary = given === undefined ? await temporaryFor(root) : undefined;
   return [temporary ?? root];
 }

@@ -1,9 +1,7 @@
 // This has a file of its own so that only a client of a data directory loads it.
-import { readdir } from "node:fs/promises";
 import type { Socket } from "node:net";
-import { join } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
-import { connectInDirectory } from "@quorate/node";
+import { connectInDirectory, numberedFoldersIn } from "@quorate/node";
 
 /**
  * Connects to the instance in `directory`, or else to the running fixed member with the lowest id that has
@@ -22,12 +20,10 @@ export async function socketIn(directory: string): Promise<Socket> {
 /** Tries the folders of fixed members, if `failure` says that no instance runs in `directory` itself. */
 async function connectBelow(directory: string, failure: unknown): Promise<{ socket: Socket }> {
   if (!hasCode(failure, "unavailable")) throw failure;
-  const names = await readdir(directory).catch(() => []);
-  const ids = names.filter((name) => /^[1-9]\d*$/.test(name));
   let reported: unknown = failure;
-  for (const id of ids.toSorted((a, b) => Number(a) - Number(b))) {
+  for (const folder of (await numberedFoldersIn(directory)) ?? []) {
     try {
-      return await connectInDirectory(join(directory, id));
+      return await connectInDirectory(folder);
     } catch (error) {
       if (!hasCode(error, "unavailable")) reported = error;
     }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { messageOf, RaftError } from "@quorate/core";
 import { InstanceFolder } from "@quorate/forming";
 import { parseFileName } from "@quorate/wal";
+import { numberedFoldersIn } from "../disk/data-directory.ts";
 import { type DirectoryHolder, findHolder, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
@@ -25,7 +26,8 @@ export interface FoundFolder {
 
 /** Reads the folders in `root`, with the latest log first. Rejects with `corrupt` or `storage_failed`. */
 export async function foldersIn(root: string): Promise<FoundFolder[]> {
-  const folders = await Promise.all((await pathsIn(root)).map(folderAt));
+  const paths = (await numberedFoldersIn(root)) ?? [];
+  const folders = await Promise.all(paths.map(folderAt));
   return folders.toSorted((a, b) => b.loggedAt - a.loggedAt);
 }
 
@@ -35,7 +37,8 @@ export async function addressesIn(root: string): Promise<string[]> {
     const holder = await findHolder(path);
     return holder && addressOf(path, holder);
   };
-  const addresses = await Promise.all((await pathsIn(root)).map(find));
+  const paths = (await numberedFoldersIn(root)) ?? [];
+  const addresses = await Promise.all(paths.map(find));
   return addresses.flatMap((address) => address || []);
 }
 
@@ -107,14 +110,6 @@ async function folderAt(path: string): Promise<FoundFolder> {
     throw unusable(path, error);
   });
   return { path, holder, ...content, loggedAt: content.hasLog ? await loggedAt(path) : 0 };
-}
-
-async function pathsIn(root: string): Promise<string[]> {
-  const entries = await readdir(root, { withFileTypes: true }).catch(() => []);
-  return entries
-    .filter((entry) => !entry.isFile() && /^[1-9]\d*$/.test(entry.name))
-    .toSorted((a, b) => Number(a.name) - Number(b.name))
-    .map(({ name }) => join(root, name));
 }
 
 async function loggedAt(path: string): Promise<number> {
