@@ -7,7 +7,6 @@ export { machineAnswers } from "./addresses/reachability.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
 export { type BackupTarget, isBackupTarget } from "@quorate/forming";
 export { parseS3Place } from "./backup/s3.ts";
-export { backupTargetOf } from "./backup/target-of.ts";
 export { defaultDataDir, numberedFoldersIn } from "./disk/data-directory.ts";
 export {
   type DirectoryHolder,
@@ -98,7 +97,6 @@ export {
   type VariableName,
   warnOfUnknownVariables,
 } from "./system/variables.ts";
-export { withWhereabouts } from "./forming/first-start.ts";
 export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
 export { certificateProblem, lacksTls } from "./tls/certificate-problem.ts";

@@ -1,18 +1,11 @@
 import type { Socket } from "node:net";
 import { RaftError } from "@quorate/core";
-import {
-  GuestClock,
-  listenInDirectory,
-  type Warn,
-  warnThrough,
-  withWhereabouts,
-} from "@quorate/node";
+import { GuestClock, listenInDirectory, type Warn, warnThrough } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { InstanceHttpServer } from "@quorate/server/internal";
 import type { ApplicationMember } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { labelOf } from "./label.ts";
-import { statusCommand } from "./status-command.ts";
 
 /**
  * A member that has not opened after this time, in milliseconds, has its directory and waits for its group.
@@ -50,8 +43,7 @@ export class MemberListener {
   /** Takes the place of `onError`. Until a member has opened, its warnings are all that it tells. */
   readonly warn: Warn = (error, job) => {
     if (error instanceof RaftError) this.#lastWarning = error.reason;
-    const { dataDir } = this.#options;
-    this.#warn(withWhereabouts(error, this.#options, dataDir && statusCommand(dataDir)), job);
+    this.#warn(error, job);
   };
 
   /** Serves the member from now on, until it stops. Never rejects. */

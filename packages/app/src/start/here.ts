@@ -20,6 +20,7 @@ import {
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
+import { statusCommand } from "./status-command.ts";
 
 /** What the member of an application needs from the thread on which it runs. */
 export interface ApplicationPorts {
@@ -29,6 +30,8 @@ export interface ApplicationPorts {
   readonly applicationId: number;
   /** The member's directory, if the caller has already locked it. */
   readonly claimed?: ClaimedDirectory | undefined;
+  /** The application's main file, if it runs on another thread. */
+  readonly programPath?: string | undefined;
   /** Called as soon as there is an instance, before it has joined. */
   readonly onInstance?: (instance: Departing) => void;
   /** Present if the application runs on another thread: see `Companion`. */
@@ -85,11 +88,12 @@ export async function runHere(
 /** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */
 async function start(
   options: AnyStoreOptions,
-  { platform, claimed, onInstance }: ApplicationPorts,
+  { platform, claimed, programPath, onInstance }: ApplicationPorts,
   own: StoreProgram & Pick<ReplicaSettings, "observer">,
 ): Promise<StartedReplica & Directories> {
   if (discovers(options)) {
-    const started = await startInstance({ ...options, ...own }, { claimed });
+    const setting = { claimed, programPath, statusCommand };
+    const started = await startInstance({ ...options, ...own }, setting);
     const { instance, dataDir } = started;
     onInstance?.(instance);
     const replica = await instance.joined;

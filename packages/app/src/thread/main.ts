@@ -1,6 +1,6 @@
 // The program of the store's thread. The bundle holds it as a text: see program.ts.
 import { type Link, MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
-import { backupTargetOf, discovers, GuestClock, linkToParent, storePlatform } from "@quorate/node";
+import { discovers, GuestClock, linkToParent, storePlatform } from "@quorate/node";
 import { runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { remoteTarget } from "./backup.ts";
@@ -16,15 +16,11 @@ async function start(
   request: ThreadRequest,
   { signal, warn, ...offered }: MemberStart,
 ): Promise<RunningMember> {
-  const { applicationId, claimedPath, hooks, observed } = request;
+  const { applicationId, claimedPath, hooks, observed, programPath } = request;
   const given = {
     ...request.options,
     ...Object.fromEntries(hooks.map((name) => [name, hookOf(link, name)])),
-    ...(discovers(request.options) && {
-      backup: request.servesBackup
-        ? remoteTarget(link)
-        : backupTargetOf(request.options.backup, request.programPath),
-    }),
+    ...(discovers(request.options) && request.servesBackup && { backup: remoteTarget(link) }),
     observer: forwardingObserver(link, clock, observed),
     onError: warn,
     signal,
@@ -37,6 +33,7 @@ async function start(
     warn,
     applicationId,
     claimed,
+    programPath,
     ...offered,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the replica checks its options

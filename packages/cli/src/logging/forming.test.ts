@@ -3,22 +3,20 @@ import { expect, test } from "vitest";
 import { formingLogger } from "./forming.ts";
 
 test.for([
-  [true, "info", /^founded\. Its data is in .*data, and its backups go to s3:\/\/a\/b\.$/],
-  [false, "warn", /^founded$/],
+  [true, "info"],
+  [false, "warn"],
 ] as const)(
   "a founding is logged once, and as information if it is a first start: %s",
-  ([isNews, level, text]) => {
+  ([isNews, level]) => {
     const lines: unknown[][] = [];
     const log = {
       info: (...line: unknown[]) => lines.push(["info", ...line]),
       warn: (...line: unknown[]) => lines.push(["warn", ...line]),
     };
-    const logger = formingLogger(log as never, { dataDir: "data", backup: "s3://a/b" });
+    const logger = formingLogger(log as never);
     const event = { kind: "founded", origin: "abc", id: 1 } as const;
     logger.onError(presented(new RaftError("log_lost", "founded", { cause: event }), { isNews }));
     logger.onForming(event);
-    expect(lines).toEqual([
-      [level, { event: "founded", node: 1, origin: "abc" }, expect.stringMatching(text)],
-    ]);
+    expect(lines).toEqual([[level, { event: "founded", node: 1, origin: "abc" }, "founded"]]);
   },
 );

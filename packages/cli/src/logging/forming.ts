@@ -1,6 +1,5 @@
 import { presentationOf, RaftError } from "@quorate/core";
 import { formingWarningOf } from "@quorate/forming";
-import { withWhereabouts } from "@quorate/node";
 import type { FormingEvent } from "@quorate/runtime";
 import type { Logger } from "pino";
 
@@ -12,10 +11,7 @@ const usual: Partial<Record<FormingEvent["kind"], string>> = {
 };
 
 /** Logs what happens to an instance, and what it waits for, in the same way as the events of a replica. */
-export function formingLogger(
-  log: Logger,
-  options: Parameters<typeof withWhereabouts>[1],
-): {
+export function formingLogger(log: Logger): {
   onForming(event: FormingEvent): void;
   onError(error: Error): void;
 } {
@@ -35,7 +31,7 @@ export function formingLogger(
       // The warning of an event has that as its cause.
       const isOfEvent = typeof cause === "object" && cause !== null && "origin" in cause;
       if (!(error instanceof RaftError)) log.warn(error.message);
-      else if (isOfEvent) warnings.set(cause, withWhereabouts(error, options));
+      else if (isOfEvent) warnings.set(cause, error);
       else log.warn({ event: "waiting", code: error.code }, error.reason);
     },
   };

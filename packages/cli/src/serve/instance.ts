@@ -69,7 +69,7 @@ export class InstanceNode {
       {
         ...plan.instance,
         ...own,
-        ...formingLogger(log, plan.instance),
+        ...formingLogger(log),
         signal: this.#abortedAt(stop),
         // The signal is this process's to handle: it must drain, too.
         leavesAtSignal: false,

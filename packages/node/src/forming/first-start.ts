@@ -1,5 +1,5 @@
-// The rules of founding know that a start is the first. Only the function that a program has called knows
-// where the data is, and whether the command can reach it.
+// The rules of founding know that a start is the first. They know neither where the data is, nor whether
+// the command can reach it.
 import { resolve } from "node:path";
 import { presentationOf, presented, RaftError } from "@quorate/core";
 
@@ -10,19 +10,19 @@ interface Whereabouts {
 }
 
 /**
- * If `warning` is the news of a first start, adds where the data is, and the `command` that shows the group.
+ * If `warning` is the news of a first start, adds where the data is, and the command that shows the group.
  * Returns any other warning as it is.
  */
 export function withWhereabouts<Warning>(
   warning: Warning,
   { dataDir, backup }: Whereabouts,
-  command?: string,
+  commandFor?: (dataDir: string) => string,
 ): Warning | RaftError {
   const presentation = presentationOf(warning);
   if (!(warning instanceof RaftError) || presentation?.isNews !== true) return warning;
   if (warning.code !== "log_lost" || dataDir === undefined) return warning;
   const backups = typeof backup === "string" ? `, and its backups go to ${backup}` : "";
-  const look = command === undefined ? "" : ` To look at the group, run: ${command}`;
+  const look = commandFor ? ` To look at the group, run: ${commandFor(dataDir)}` : "";
   const reason = `${warning.reason}. Its data is in ${resolve(dataDir)}${backups}.${look}`;
   const { code, cause } = warning;
   return presented(new RaftError(code, reason, cause === undefined ? {} : { cause }), presentation);

@@ -1,8 +1,6 @@
 import type { Replica } from "@quorate/runtime";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { startMember } from "../replica/start.ts";
-import { type Warn, warnThrough } from "../system/warnings.ts";
-import { withWhereabouts } from "./first-start.ts";
 import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "./start.ts";
 
 /**
@@ -62,9 +60,7 @@ export async function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
   if (!discovers(options)) return startMember(options);
-  const warn = warnThrough(options.onError);
-  const onError: Warn = (error, job) => warn(withWhereabouts(error, options), job);
-  return (await startInstance({ ...options, onError })).instance.joined;
+  return (await startInstance(options)).instance.joined;
 }
 
 /** Whether `options`, which may come from JavaScript, are those of a group that forms itself. */

@@ -29,6 +29,7 @@ import { tlsOfSecrets } from "../tls/secret.ts";
 import { type Discover, type Discovery, discoveryOf } from "./discovery.ts";
 import { folderWithLog } from "./earlier-folder.ts";
 import { TcpEndpoint } from "./endpoint.ts";
+import { withWhereabouts } from "./first-start.ts";
 import { LocalPool } from "./local.ts";
 import { checkOwnHostKnown, defaultPlaces } from "./own-host.ts";
 import { leaveAtSignals } from "./signals.ts";
@@ -131,6 +132,10 @@ export interface InstanceSetting {
   readonly warnsOfFindings?: boolean;
   /** The result of `claimFolder`, if the caller has made that call itself. */
   readonly claimed?: ClaimedDirectory | undefined;
+  /** The application's main file, which a thread cannot see for itself: see `backupTargetOf`. */
+  readonly programPath?: string | undefined;
+  /** Gives the command that shows the group, which the news of a first start then names. */
+  readonly statusCommand?: ((dataDir: string) => string) | undefined;
 }
 
 /**
@@ -139,11 +144,11 @@ export interface InstanceSetting {
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
-  { warnsOfFindings = true, claimed }: InstanceSetting = {},
+  { warnsOfFindings = true, claimed, programPath, statusCommand }: InstanceSetting = {},
 ): Promise<StartedInstance<Query, Answer>> {
   const { dataDir, signal } = options;
   const { discovery, tls } = checkInstanceOptions(options);
-  const backupTarget = backupTargetOf(options.backup);
+  const backupTarget = backupTargetOf(options.backup, programPath);
   checkWanted(signal);
   const home =
     discovery === undefined
@@ -156,7 +161,7 @@ export async function startInstance<Query, Answer>(
     return {
       instance: newInstance(
         { ...options, backupTarget },
-        { home, endpoint, discovery, warnsOfFindings },
+        { home, endpoint, discovery, warnsOfFindings, statusCommand },
       ),
       get dataDir() {
         return home.path;
@@ -237,7 +242,8 @@ function newInstance<Query, Answer>(
     endpoint,
     discovery,
     warnsOfFindings,
-  }: Omit<Prepared, "tls"> & { endpoint: TcpEndpoint; warnsOfFindings: boolean },
+    statusCommand,
+  }: Omit<Prepared, "tls"> & InstanceSetting & { endpoint: TcpEndpoint; warnsOfFindings: boolean },
 ): Instance<Query, Answer> {
   const { clusterId = "default", onFlightRecord = () => {} } = options;
   const warn = warnThrough(options.onError);
@@ -258,7 +264,7 @@ function newInstance<Query, Answer>(
     clock: new NodeClock(),
     random: new NodeRandom(),
     endpoint,
-    warn,
+    warn: (error) => warn(withWhereabouts(error, options, statusCommand)),
     onEnded: async () => {
       unlisten?.();
       await recorded();
