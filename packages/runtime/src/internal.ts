@@ -11,7 +11,13 @@ export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { noMemory } from "./calls/memory-guard.ts";
-export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
+export {
+  hasBadDisk,
+  instancesOf,
+  type NextLoss,
+  nextLoss,
+  type InstanceWithRole,
+} from "./explain/loss.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
 export { backupInWords } from "./explain/backup.ts";

@@ -5,6 +5,7 @@ import {
   explainGroup,
   explainIndex,
   type Finding,
+  type FormingStatus,
   type GroupReport,
 } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
@@ -202,6 +203,10 @@ test("an election that has just begun is information, and passes", async () => {
       /^Node \d is not connected to node \d, and has not been for \d+ s/,
     );
     expect(found(member)[0]?.message).toContain("the group tolerates 0 more voter failures");
+    const ifFull = explain({ ...member.replica.status(), state: "full" });
+    expect(ifFull.find(({ code }) => code === "peer_unreachable")?.message).toContain(
+      "too few voters are working",
+    );
   }
   expect(explainGroup([one, two].map(reportOf))).toEqual([
     expect.objectContaining({ code: "peer_unreachable", saidBy: [one.id, two.id] }),
@@ -366,5 +371,20 @@ test("a candidate whose own disk keeps its vote back is not told that others wit
   expect(codes(cluster.node(1))).toEqual(["disk_stuck"]);
   for (const { disk } of cluster.nodes) disk.release();
   await cluster.untilLed();
+  await cluster.close();
+});
+
+test("an instance whose own disk is full finds that no voter can be spared", async () => {
+  const { cluster, one } = await three();
+  const status = one.replica.status();
+  const well = { zone: "", host: "", health: "healthy", isLeaving: false };
+  const instances = status.confState.voters.map((id) => ({ id, ...well }));
+  const forming = { phase: "joined", onLoss: "stop", instances } as unknown as FormingStatus;
+  expect(explain({ ...status, forming, state: "full" })).toContainEqual(
+    expect.objectContaining({
+      code: "no_spare_voter",
+      remedy: `Check the disk of node ${one.id}.`,
+    }),
+  );
   await cluster.close();
 });

@@ -7,7 +7,7 @@ import type { NodeReport } from "./node-report.ts";
 
 type Said = Pick<
   NodeStatus,
-  "id" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming"
+  "id" | "state" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming"
 >;
 
 const healthText: Record<InstanceWithRole["health"], () => string> = {
@@ -18,7 +18,7 @@ const healthText: Record<InstanceWithRole["health"], () => string> = {
 
 /**
  * All instances of a group that forms itself, and what the next loss would cost. Any one member that is in
- * touch with the leader knows that, and the leader knows it best.
+ * touch with the leader knows that, and the leader knows it best. But only a member itself knows of its disk.
  */
 export function formingLines(statuses: readonly Said[]): string[] {
   const [best] = statuses
@@ -26,7 +26,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
     .toSorted(
       (a, b) => b.term - a.term || Number(b.role === "leader") - Number(a.role === "leader"),
     );
-  const loss = best && nextLoss(best);
+  const loss = best && nextLoss(best, statuses);
   if (best === undefined || loss === undefined) return [];
   const table = new Table({
     head: ["instance", "role", "health", "zone", "host"],

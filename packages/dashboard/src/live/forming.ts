@@ -49,7 +49,7 @@ export function formingOf(update: GroupUpdate): FormingGroup | undefined {
       Number(b.role === "leader") - Number(a.role === "leader"),
   );
   if (speaker === undefined) return undefined;
-  const loss = speaker.leader === none ? undefined : nextLoss(speaker);
+  const loss = speaker.leader === none ? undefined : nextLoss(speaker, statuses);
   const told = new Map(instancesOf(speaker).map((instance) => [instance.id, instance]));
   const instances = update.members.map((member) =>
     shown(member, told.get(member.id), loss !== undefined),

@@ -1,5 +1,11 @@
 import { type ConfState, type NodeId, quorum } from "@quorate/core";
-import { type Finding, type GroupUpdate, type MemberUpdate, spareVoters } from "@quorate/runtime";
+import {
+  type Finding,
+  type GroupUpdate,
+  hasBadDisk,
+  type MemberUpdate,
+  spareVoters,
+} from "@quorate/runtime";
 import { presentStatuses } from "./history.ts";
 import type { Verdict } from "./verdict.ts";
 
@@ -49,16 +55,14 @@ export function voterCountsOf(update: GroupUpdate, { forming }: Verdict): VoterC
     update.members.some((member) => member.id === id && isUp(member)) &&
     forming?.instances.get(id)?.state !== "silent";
   const { voters } = confState;
-  const hasBadDisk = (id: NodeId): boolean =>
-    presentStatuses(update).some(
-      (status) => status.id === id && (status.state === "full" || status.strain.diskIsStuck),
-    );
+  const cannotWrite = (id: NodeId): boolean =>
+    presentStatuses(update).some((status) => status.id === id && hasBadDisk(status));
   return {
     all: voters.length,
     working: voters.filter(works).length,
     hasMajority: spareVoters(confState, works) >= 0,
-    withBadDisk: voters.filter(works).filter(hasBadDisk),
-    spare: spareVoters(confState, (id) => works(id) && !hasBadDisk(id)),
+    withBadDisk: voters.filter(works).filter(cannotWrite),
+    spare: spareVoters(confState, (id) => works(id) && !cannotWrite(id)),
   };
 }
 

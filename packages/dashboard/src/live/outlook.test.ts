@@ -224,3 +224,8 @@ test.for<[Partial<Sketch>, string, string[]]>([
 ])("health %#", ([sketch, health, codes]) => {
   expect(said({ voters: 3, ...sketch })).toMatchObject({ health, codes });
 });
+
+test("the card of a group that forms itself does not count a follower with a full disk", () => {
+  const { forming } = verdictOf(historyOf(updateOf({ voters: 3, full: [2], forming: auto })));
+  expect(forming?.loss).toMatchObject({ spareCount: 0, fatalVoters: [1, 3] });
+});

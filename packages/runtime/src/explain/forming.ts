@@ -120,7 +120,7 @@ function links(status: InstanceStatus, instances: readonly InstanceWithRole[]): 
 function noSpare(
   status: InstanceStatus,
   instances: readonly InstanceWithRole[],
-  { spareCount, ready, sentences }: NextLoss,
+  { spareCount, withBadDisk, ready, sentences }: NextLoss,
 ): readonly Finding[] {
   if (spareCount !== 0) return [];
   const away = instances.filter(({ isVoter, health }) => isVoter && health === "silent");
@@ -132,12 +132,13 @@ function noSpare(
     return awayMs > (isLeaving ? restartMs : lastingMs);
   });
   const more = away.length === 0 ? "Run three instances or more." : "Start another instance.";
+  const usual = ready.length === 0 ? more : "";
   return [
     {
       code: "no_spare_voter",
       severity: isOverdue && ready.length === 0 ? "warning" : "info",
       message: sentences.join(" "),
-      remedy: ready.length === 0 ? more : "",
+      remedy: withBadDisk.length > 0 ? `Check the disk of ${nodes(withBadDisk)}.` : usual,
       peers: [],
     },
   ];

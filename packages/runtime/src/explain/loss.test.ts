@@ -118,3 +118,28 @@ test.each([
 ])("nextLoss says for how long the group would stop: %s", (_, status, sentence) => {
   expect(nextLoss(status)?.sentences[0]).toMatch(sentence);
 });
+
+test("nextLoss does not count on a member whose disk is full or stuck", () => {
+  const three = { ...group([a, b, c], [{}]), id: 1 };
+  const full = (id: number) => ({ id, state: "full" }) as const;
+  const stuck = { id: 2, strain: { diskIsStuck: true } };
+  expect(nextLoss(three, [full(3), full(4)])).toMatchObject({
+    spareCount: 0,
+    sentences: [
+      "The loss of any one of nodes 1, 2 would stop writes until that node is back, or a disk has " +
+        "recovered. Node 3 does not count, since its disk is full or stuck.",
+      nobody,
+    ],
+  });
+  expect(nextLoss({ ...three, ...full(1) }, [stuck])).toMatchObject({
+    spareCount: -1,
+    sentences: [
+      "Too few voters have a working disk, so writes may already fail. Nodes 1, 2 do not count, since " +
+        "their disks are full or stuck.",
+      "1 learner is ready to replace a voter.",
+    ],
+  });
+  const five = nextLoss(group([a, a, b, b, c]), [full(5)]);
+  expect(five).toMatchObject({ spareCount: 1, fatalZones: ["a", "b"] });
+  expect(nextLoss(three, [{ ...full(3), origin: { id: "another" } }])?.spareCount).toBe(1);
+});

@@ -1,9 +1,16 @@
 import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { FormingStatus, InstanceView } from "../api/forming.ts";
+import type { ReplicaStatus } from "../api/status.ts";
 import { counted, nodes, spareVoters, votersIn } from "./words.ts";
 
+/** The part of a status that says whose disk it is, and whether that disk can be written to. */
+interface DiskStatus extends Partial<Pick<ReplicaStatus, "id" | "state">> {
+  readonly origin?: { readonly id: string } | undefined;
+  readonly strain?: { readonly diskIsStuck: boolean } | undefined;
+}
+
 /** The part of a status that says who is in a group that forms itself. */
-export interface StatusWithInstances {
+export interface StatusWithInstances extends DiskStatus {
   readonly confState: ConfState;
   readonly forming?:
     | Pick<FormingStatus, "phase" | "onLoss" | "continuesAfterMs" | "recovery" | "instances">
@@ -23,6 +30,8 @@ export interface NextLoss {
   readonly fatalVoters: readonly NodeId[];
   readonly fatalZones: readonly string[];
   readonly fatalHosts: readonly string[];
+  /** The voters that answer, but do not count, since their disks are full or stuck. */
+  readonly withBadDisk: readonly NodeId[];
   /** The learners that could be promoted now, and those that are still catching up. */
   readonly ready: readonly NodeId[];
   readonly catchingUp: readonly NodeId[];
@@ -47,14 +56,31 @@ export function instancesOf({
   }));
 }
 
-/** Undefined unless the group forms itself, and a leader has lately told this member how the others are. */
-export function nextLoss(status: StatusWithInstances): NextLoss | undefined {
+/** Whether a member cannot be relied on to acknowledge writes, although it answers. */
+export function hasBadDisk({ state, strain }: DiskStatus): boolean {
+  return state === "full" || strain?.diskIsStuck === true;
+}
+
+/**
+ * Undefined unless the group forms itself, and a leader has lately told this member how the others are.
+ * The leader says nothing of disks, so only those of this member and of `others` are known.
+ */
+export function nextLoss(
+  status: StatusWithInstances,
+  others: readonly DiskStatus[] = [],
+): NextLoss | undefined {
   const { confState, forming } = status;
   if (forming === undefined || forming.instances.length === 0) return undefined;
   if (forming.phase === "stranded" || forming.phase === "seeking") return undefined;
   if (confState.voters.length === 0) return undefined;
   const instances = instancesOf(status);
-  const working = instances.filter(({ isVoter, health }) => isVoter && health !== "silent");
+  const badDisks = new Set(
+    [status, ...others]
+      .filter((one) => one.origin?.id === status.origin?.id && hasBadDisk(one))
+      .map(({ id }) => id),
+  );
+  const answering = instances.filter(({ isVoter, health }) => isVoter && health !== "silent");
+  const working = answering.filter(({ id }) => !badDisks.has(id));
   const spareWithout = (isLost: (voter: InstanceView) => boolean): number =>
     spareVoters(confState, (id) => working.some((voter) => voter.id === id && !isLost(voter)));
   const fatal = <Key extends "id" | "zone" | "host">(key: Key): InstanceView[Key][] =>
@@ -70,13 +96,14 @@ export function nextLoss(status: StatusWithInstances): NextLoss | undefined {
     fatalVoters: fatal("id"),
     fatalZones: fatal("zone"),
     fatalHosts: fatal("host"),
-    ready: learners("healthy"),
+    withBadDisk: answering.map(({ id }) => id).filter((id) => badDisks.has(id)),
+    ready: learners("healthy").filter((id) => !badDisks.has(id)),
     catchingUp: learners("behind"),
   };
-  const areAllLeaving = working.every(({ isLeaving }) => isLeaving);
+  const areAllLeaving = answering.every(({ isLeaving }) => isLeaving);
   const hasOthers = instances.filter(({ health }) => health !== "silent").length > 1;
   const sentences = [
-    ofVoters(loss, outageOf(forming, hasOthers)),
+    [ofVoters(loss, outageOf(forming, hasOthers)), ...ofDisks(loss)].join(" "),
     ofLearners(loss, areAllLeaving),
     ...ofPlaces(loss),
   ];
@@ -85,14 +112,29 @@ export function nextLoss(status: StatusWithInstances): NextLoss | undefined {
 
 type Figures = Omit<NextLoss, "sentences">;
 
-function ofVoters({ spareCount, fatalVoters }: Figures, outage: string): string {
-  if (spareCount < 0) return "Too few voters answer, so the group cannot work.";
+function ofVoters({ spareCount, fatalVoters, withBadDisk }: Figures, outage: string): string {
+  if (spareCount + withBadDisk.length < 0) {
+    return "Too few voters answer, so the group cannot work.";
+  }
+  if (spareCount < 0) return "Too few voters have a working disk, so writes may already fail.";
   if (spareCount > 0) {
     const lost = spareCount === 1 ? "any one voter" : `any ${spareCount} voters at once`;
     return `The group keeps working if it loses ${lost}.`;
   }
   const who = `${fatalVoters.length > 1 ? "any one of " : ""}${nodes(fatalVoters)}`;
-  return `The loss of ${who} would stop the group ${outage}.`;
+  // A majority would still answer, so what the group does without one does not apply.
+  return withBadDisk.length > 0
+    ? `The loss of ${who} would stop writes until that node is back, or a disk has recovered.`
+    : `The loss of ${who} would stop the group ${outage}.`;
+}
+
+function ofDisks({ withBadDisk }: Figures): readonly string[] {
+  if (withBadDisk.length === 0) return [];
+  const why =
+    withBadDisk.length === 1
+      ? "does not count, since its disk is"
+      : "do not count, since their disks are";
+  return [`N${nodes(withBadDisk).slice(1)} ${why} full or stuck.`];
 }
 
 /** For how long a group stops without its majority. Only one with a survivor can continue. */

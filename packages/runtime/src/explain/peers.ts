@@ -1,5 +1,6 @@
 import { isJoint, membersOf, none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+import { hasBadDisk } from "./loss.ts";
 import {
   contactOf,
   counted,
@@ -123,7 +124,7 @@ export function explainLinks({ id, peers }: ReplicaStatus): readonly Finding[] {
 function tolerance(status: ReplicaStatus): string {
   const { id, confState, electionTimeoutMs, role } = status;
   const spare = spareVoters(confState, (voter) => {
-    if (voter === id) return true;
+    if (voter === id) return !hasBadDisk(status);
     const contact = contactOf(status, voter);
     if (contact?.connected !== true) return false;
     return role !== "leader" || (contact.heardAgoMs ?? 0) <= 2 * electionTimeoutMs;
