@@ -78,7 +78,7 @@ async function run(args: readonly string[], variables: Variables, processes: Pro
   return {
     status,
     lines: linesOf(started).filter(
-      (line) => !/trying again for|keep trying$|^It may or may not/.test(line),
+      (line) => !/trying again for|keep trying\. See |^It may or may not/.test(line),
     ),
   };
 }
@@ -292,7 +292,8 @@ test.concurrent("clients, and a node that joins, log in", async (context) => {
   const [etcd] = await addresses(1);
   const flags = ["--etcd", `${etcd}`];
   const { started, http } = await serve(1, flags, {}, processes);
-  await lineOf(started, /node 1 leads/);
+  // A node may lead before it listens for clients of etcd, and `fetch` does not try again.
+  await lineOf(started, /ready to serve client requests/);
   const endpoints = `http://${http}`;
   const [, put = []] = clients;
   await run(put, { QUORATE_ENDPOINTS: endpoints }, processes);
