@@ -51,8 +51,12 @@ longTest(
     await until("another retries it", () => numbers(/retry (\d+)/g).includes(hung));
     start("scheduler.mjs", {}, "0");
     const later = [1, 2, 3, 4].map((second) => hung + second * 1000);
-    await until("no later slot is left out", () => later.every((slot) => numbers().includes(slot)));
+    // If a process stalls for longer than `ttlMs` just after it has claimed a slot, only the retry runs.
+    const hasRun = (slot: number): boolean => numbers(/(?:report|retry) (\d+)/g).includes(slot);
+    await until("no later slot is left out", () => later.every(hasRun));
     expect(numbers(), ahead.output).toEqual([...new Set(numbers())]);
+    const retried = numbers(/retry (\d+)/g);
+    expect(retried).toEqual([...new Set(retried)]);
     const { stdout } = await runHere(["jobs", "--endpoints", url]);
     expect(stdout).toMatch(/^report: (\* ){6}\(UTC\)\n[^]*succeeded on .*: "done"\n[^]*next +20/);
     const json = await runHere(["jobs", "--json", "--endpoints", url]);
@@ -112,6 +116,8 @@ async function reportOnce(name: string): Promise<void> {
   const count = numbers().length;
   await until("the others go on", () => numbers().length > count);
   expect(numbers()).toEqual([...new Set(numbers())]);
+  const retried = numbers(/retry (\d+)/g);
+  expect(retried).toEqual([...new Set(retried)]);
 }
 
 longTest("node-cron runs each slot once, with clocks 2 s apart", () => claimOnce("node-cron"));
