@@ -13,7 +13,10 @@ export function writeUint48(view: DataView, offset: number, value: number): numb
 
 /** Reads the number at `offset`. */
 export function readUint48(view: DataView, offset: number): number {
-  return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2);
+  const high = view.getUint16(offset);
+  const low = view.getUint32(offset + 2);
+  // Even a product of 0 is a float to V8, which would box the field that holds it.
+  return high === 0 ? low : high * 2 ** 32 + low;
 }
 
 /** Whether `value` is an integer from `least` to `uint48Max`. */

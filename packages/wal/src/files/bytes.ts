@@ -13,7 +13,10 @@ export function setUint64(view: DataView, offset: number, value: number): void {
 
 /** The number in the 8 bytes at `offset`. Beyond 2^53 it is inexact, but then also no safe integer. */
 export function getUint64(view: DataView, offset: number): number {
-  return view.getUint32(offset + 4, true) * two32 + view.getUint32(offset, true);
+  const high = view.getUint32(offset + 4, true);
+  const low = view.getUint32(offset, true);
+  // Even a product of 0 is a float to V8. One such index would make it box the index of every entry.
+  return high === 0 ? low : high * two32 + low;
 }
 
 /** The bytes of `text`, which must be ASCII. */
