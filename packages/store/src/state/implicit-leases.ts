@@ -180,15 +180,9 @@ export class ImplicitLeases<Item extends Keyed> {
     this.#foundId = undefined;
     for (let place = 0; place < this.#chunks.length && items.length < countMax; place++) {
       if (earliestEndOf(at(this.#chunks, place)) > untilMs) continue;
-      const chunk = this.#own(place);
-      for (let slot = 0; slot < chunk.items.length && items.length < countMax; slot++) {
-        const item = chunk.items[slot];
-        if (!isAttached(item) || endAt(chunk, slot) > untilMs) continue;
-        if (onlyWindows && !isWindowAt(chunk, slot)) continue;
-        items.push(item);
-        this.#vacate(chunk, slot);
-      }
-      if (isSparse(chunk)) sparse.push(place);
+      const slots = slotsEnding(at(this.#chunks, place), untilMs, onlyWindows);
+      this.#removeAll(place, slots.slice(0, countMax - items.length), items);
+      if (isSparse(at(this.#chunks, place))) sparse.push(place);
     }
     // A rebuild moves the later chunks, and takes the empty ones before it along.
     for (const place of sparse.reverse()) {
@@ -237,6 +231,20 @@ export class ImplicitLeases<Item extends Keyed> {
   #noteEnd(chunk: Chunk, endsAt: number): void {
     if (endsAt < chunk.endsAtMin) chunk.endsAtMin = endsAt;
     if (endsAt < this.endsAtBound) this.endsAtBound = endsAt;
+  }
+
+  /** Removes the leases in `slots` of the chunk at `place`, and adds their items to `removed`. */
+  #removeAll(place: number, slots: readonly number[], removed: Item[]): void {
+    const old = at(this.#chunks, place);
+    // A chunk that loses all its leases is not copied. The copies would soon fill the old generation.
+    const isAll = slots.length === old.count;
+    for (const slot of slots) {
+      const item = old.items[slot];
+      if (isAttached(item)) removed.push(item);
+      if (isAll) this.#countSlot(old, slot, -1);
+      else this.#vacate(this.#own(place), slot);
+    }
+    if (isAll) this.#ownChunks()[place] = this.#newChunk([], []);
   }
 
   #vacate(chunk: Chunk, slot: number): void {
@@ -341,6 +349,15 @@ function earliestEndOf(chunk: Chunk): number {
     if (chunk.items[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
   }
   return (chunk.endsAtMin = endsAt);
+}
+
+function slotsEnding(chunk: Chunk, untilMs: number, onlyWindows: boolean): number[] {
+  const slots: number[] = [];
+  for (let slot = 0; slot < chunk.items.length; slot++) {
+    if (chunk.items[slot] === undefined || endAt(chunk, slot) > untilMs) continue;
+    if (!onlyWindows || isWindowAt(chunk, slot)) slots.push(slot);
+  }
+  return slots;
 }
 
 /** The first slot whose number is not less than `number`. */
