@@ -50,8 +50,8 @@ const usedShareMin = 2 / 3;
 /**
  * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
  * id and to find those that are due, since each chunk knows its earliest end. Copying the table
- * takes constant time, as it does for a `Tree`. Each lease refers to the newest
- * version of its key, so that the key can expire without being looked up.
+ * takes constant time, as it does for a `Tree`. Each lease refers to the newest version
+ * of its key, its *item*, so that the key can expire without being looked up.
  */
 export class ImplicitLeases<Item extends Keyed> {
   count = 0;

@@ -6,7 +6,7 @@ import type { History } from "./history.ts";
 import type { Version } from "./version.ts";
 
 /** A pass through the tree costs as much as looking up one in so many of its keys. */
-const keysPerLookup = 64;
+const keysPerLookup = 16;
 /** Pruning that has begun waits for another backlog only if at most this share of the tree is stale. */
 const staleShareMax = 1 / 8;
 
@@ -64,7 +64,9 @@ export class StaleVersions implements StaleOutline {
     if (this.count <= staleShareMax * this.#keys.weight) this.backlogUntilMs ??= untilMs;
     this.count += versions.length;
     this.#few?.push(...versions);
-    if (keysPerLookup * (this.#few?.length ?? 0) > this.#keys.weight) this.#few = undefined;
+    // A pass also meets tombstones, of which there may be one for each change in the history.
+    const passLength = this.#keys.weight + this.#history.end - this.#history.start;
+    if (keysPerLookup * (this.#few?.length ?? 0) > passLength) this.#few = undefined;
   }
 
   /**
