@@ -30,7 +30,7 @@ test("each variable has the defaults that the code gives it", () => {
     CLUSTER_ID: [wordIn(start, "clusterId")],
     EXPECT: [numberIn(options, "expect"), numberIn(start, "expect")],
     MAY_FOUND: [wordIn(options, "mayFound")],
-    DATA_DIR: [wordIn("packages/app/src/environment.ts", '"DATA_DIR"')],
+    DATA_DIR: [wordIn("packages/node/src/disk/data-directory.ts", "defaultDataDir")],
     DATA_DIR_LASTS: [wordIn(options, "dataDirLasts")],
     ON_LOSS: [wordIn(options, "onLoss")],
     LOSS_WAIT_MS: [numberIn(options, "lossWaitMs")],

@@ -125,7 +125,7 @@ export const accessMutants: readonly Mutant[] = [
     "transaction-read",
     calls,
     "A transaction that only reads is answered to anybody.",
-    "await slicer.run(guardOperation(view, caller, operation, slicer));",
+    "await pace.runWithin(scope, guardOperation(view, caller, operation, pace));",
     ";",
   ),
   unchecked(
@@ -146,7 +146,7 @@ export const accessMutants: readonly Mutant[] = [
     "renewal",
     calls,
     "Anybody keeps the keys of others alive.",
-    'await this.#guardLease(await views.fresh(scope.left), "write", id);',
+    'await this.#guardLease(await views.fresh(scope.left), "write", id, scope);',
   ),
   unchecked(
     "lease-shown",
@@ -159,19 +159,19 @@ export const accessMutants: readonly Mutant[] = [
     "keys-of-a-lease",
     calls,
     "A lease reveals keys that the user may not read.",
-    'if (options.keys === true) await this.#guardLease(view, "read", id);',
+    'if (options.keys === true) await this.#guardLease(view, "read", id, scope);',
   ),
   unchecked(
     "no-leases-listed",
     calls,
     "Anybody learns that there are no leases.",
-    "this.#guardCaller(view);\n    const { isEnabled",
-    "const { isEnabled",
+    "this.#guardCaller(view);\n    return pace",
+    "return pace",
   ),
   unchecked(
     "leases-listed",
     calls,
     "A user lists the leases of others.",
-    'if (isEnabled) await this.#guardLease(view, "read", key);',
+    'if (caller !== undefined) yield* guardLease(view, caller, "read", key, pace);',
   ),
 ];
