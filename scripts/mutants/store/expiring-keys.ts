@@ -115,7 +115,7 @@ export const expiringKeyMutants: readonly Mutant[] = [
     id: "K50-own-key-dropped",
     ...dropping,
     ...simulated,
-    patches: [{ file: table, find: "onlyWindows && !isWindowAt(chunk, slot)", replace: "false" }],
+    patches: [{ file: table, find: "!onlyWindows || isWindowAt(chunk, slot)", replace: "true" }],
     why: "Any expiring key is dropped to make room for windows.",
   },
   {
