@@ -72,7 +72,7 @@ longTest("measures keys that expire together, although there is no Redis", async
   const { figures, missing } = report();
   expect(missing).toMatchObject([{ name: "Redis" }]);
   expect(figures).toMatchObject(
-    ["s", "ms", "ms"].map((unit) => ({ group: "expiry", unit, failedCount: 0 })),
+    ["s", "ms", "ms", "ms"].map((unit) => ({ group: "expiry", unit, failedCount: 0 })),
   );
 });
 
