@@ -254,7 +254,7 @@ export const transactionMutants: readonly Mutant[] = [
     rows: ["K6"],
     property: "CRASH",
     ...guarded,
-    patches: [{ file: state, find: "keys.delete(after.key);", replace: ";" }],
+    patches: [{ file: state, find: "keys.deleteAll([after]);", replace: ";" }],
     why: "Deleted keys take memory for good.",
   },
   {

@@ -76,7 +76,7 @@ export class StaleVersions implements StaleOutline {
   settle(version: Version): Version | undefined {
     this.#subtract(1);
     if (this.#isForgotten(version)) {
-      this.#keys.delete(version.key);
+      this.#keys.deleteAll([version]);
       return undefined;
     }
     const { after } = this.#history.expand(version.endPosition);

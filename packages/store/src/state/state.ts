@@ -200,7 +200,7 @@ export class State implements View {
     if (this.compactedRevision <= after.modRevision) this.compactedRevision = after.modRevision + 1;
     this.#countChange(change, -1);
     if (before !== undefined) this.#values.release(before);
-    if (after.version === 0 && keys.get(after.key) === after) keys.delete(after.key);
+    if (after.version === 0 && keys.get(after.key) === after) keys.deleteAll([after]);
     return after.version === 0 ? 3 : 0.5;
   }
 
