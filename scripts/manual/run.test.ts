@@ -30,6 +30,11 @@ test.each([
   ["ends before its last line", "process.exit(0);", /ended with 0 without/],
   ["warns", 'console.warn("quorate: trouble");', /warned:\nquorate: trouble/],
   [
+    "warns with a text that contains what it promises",
+    'console.log(1); // => 1\nconsole.warn("quorate: node 1 is in trouble");',
+    /warned:\nquorate: node 1/,
+  ],
+  [
     "fails when it is stopped",
     'setInterval(() => {}, 1000); process.on("SIGTERM", () => process.exit(3));',
     /ended with 3/,

@@ -12,8 +12,8 @@ const hangMs = 120_000;
 
 const lastLine = "(the program has reached its last line)";
 
-/** The one line that a correct first start prints on standard error. */
-const founding = /^quorate: this instance has founded the group \w+ with an empty store\. Its data/;
+/** The one line that a correct first start prints on standard error, or gives to `onError`. */
+const founding = /this instance has founded the group \w+ with an empty store\. Its data/;
 
 /**
  * Runs `block` of `page` in a process, waits for its promised output and its last line, and stops it. Rejects
@@ -67,7 +67,7 @@ async function stopCleanly(program: Subprocess, promised: readonly string[]): Pr
   const warnings = program.stderr
     .split("\n")
     .filter((line) => line !== "" && !founding.test(line))
-    .filter((line) => !promised.some((pattern) => new RegExp(pattern).test(line)));
+    .filter((line) => !promised.some((pattern) => new RegExp(`^${pattern}$`).test(line)));
   if (warnings.length > 0) throw new Error(`the program warned:\n${warnings.join("\n")}`);
 }
 
