@@ -12,13 +12,20 @@ function block(gate) {
   }
 }
 
+// These functions have names, because Bun prints an anonymous function in a stack trace differently once the
+// garbage collector has removed it.
+function throwOnPurpose() {
+  throw new Error("thrown on purpose");
+}
+
+function rejectOnPurpose() {
+  void Promise.reject(new Error("rejected on purpose"));
+}
+
 const ends = {
   exit: () => process.exit(7),
-  throw: () =>
-    setTimeout(() => {
-      throw new Error("thrown on purpose");
-    }),
-  reject: () => setTimeout(() => void Promise.reject(new Error("rejected on purpose"))),
+  throw: () => setTimeout(throwOnPurpose),
+  reject: () => setTimeout(rejectOnPurpose),
   signal: () => process.kill(process.pid, "SIGTERM"),
   close: (store) => store?.close(),
   // In Deno, neither errors that a listener handles nor an event that only looks like one may end the store.
