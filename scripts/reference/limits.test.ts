@@ -21,6 +21,7 @@ const unlisted: Readonly<Record<string, readonly string[]>> = {
     "sharedResultBytesMax",
     "groupTimeMsMax",
     "endedKeyCountMax",
+    "singleKeyCountMax",
   ],
   "client/src/api/limits.ts": ["keyBytesMax"],
   "runtime/src/sessions/limits.ts": [],

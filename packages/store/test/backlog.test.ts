@@ -29,9 +29,9 @@ class Twins {
   #index = 0;
   #ttlMs = 0;
 
-  constructor(historyCountMax: number) {
+  constructor(historyCountMax: number, historyBytesMax: number) {
     this.bulk.prunesAtOnce = false;
-    const limits = { countMax: historyCountMax, bytesMax: 1e9 };
+    const limits = { countMax: historyCountMax, bytesMax: historyBytesMax };
     this.#apply([{ kind: "upgrade", limits, format: 4 }]);
   }
 
@@ -83,8 +83,8 @@ function treeOf(machine: StoreMachine): string {
 }
 
 /** Twins with 4,000 keys that expire in another order than their own, between two that stay. */
-function filled(historyCountMax: number): Twins {
-  const twins = new Twins(historyCountMax);
+function filled(historyCountMax: number, historyBytesMax = 1e9): Twins {
+  const twins = new Twins(historyCountMax, historyBytesMax);
   twins.write(put("a"), put("z"));
   for (let first = 0; first < 4000; first += 200) {
     const keys = Array.from({ length: 200 }, (_, place) => `k${((first + place) * 2377) % 4000}`);
@@ -155,6 +155,34 @@ describe("deletes in bulk", () => {
     expect(staleCountMax).toBeGreaterThan(0);
     expect(treeOf(bulk)).toBe(treeOf(single));
   });
+
+  // A chunk has 256 leases, and each of these deletes takes 263 bytes or more of the history.
+  test.for([
+    [0, 1e9],
+    [255, 1e9],
+    [256, 1e9],
+    [257, 1e9],
+    [5000, 0],
+    [5000, 100_000],
+    [5000, 300_000],
+  ] as const)(
+    "of whole chunks are forgotten like single ones, within the limits %o",
+    ([countMax, bytesMax]) => {
+      const twins = filled(countMax, bytesMax);
+      const { bulk, single } = twins;
+      for (const count of [256, 512, 256, 1000, 24, 768, 256, 928]) {
+        twins.expire(count, false);
+        expect(summaryOf(bulk)).toEqual(summaryOf(single));
+        // This write turns the second delete of the fourth chunk into an ordinary change.
+        if (bulk.implicit.count === 4000 - 1024) twins.write(put(`k${(769 * 2377) % 4000}`));
+        // Pruning does that to every delete that the history still has.
+        if (count === 768) bulk.prune(Infinity);
+      }
+      expect(snapshotOf(viewOf(bulk))).toBe(snapshotOf(viewOf(single)));
+      bulk.prune(Infinity);
+      expect(treeOf(bulk)).toBe(treeOf(single));
+    },
+  );
 
   test("stay in the tree until the keys that were due at first are gone", () => {
     const twins = filled(0);
@@ -252,12 +280,12 @@ describe("a group with a backlog", () => {
     return deleted;
   }
 
-  async function withBacklog(): Promise<Members> {
+  async function withBacklog(expiringKeys = keys): Promise<Members> {
     const group = await Members.ready({ history: { countMax: 10_000, bytesMax: 2 ** 24 } });
     const { store } = group.leader;
     await group.done(store.write(expiring("first", 600_000)));
     await group.run(500);
-    await group.done(Promise.all(keys.map((key) => store.write(expiring(key, 5000)))));
+    await group.done(Promise.all(expiringKeys.map((key) => store.write(expiring(key, 5000)))));
     await group.run(100);
     return group;
   }
@@ -273,6 +301,38 @@ describe("a group with a backlog", () => {
     expect(
       group.all.map(({ store: { machine } }) => [machine.keyCount, machine.staleCount]),
     ).toEqual(group.all.map(() => [1, 0]));
+  });
+
+  test("ends more keys with each step, and leaves other calls 20 ms between two", async () => {
+    const group = await withBacklog(Array.from({ length: 14_000 }, (_, number) => `k${number}`));
+    const { machine } = group.leader.store;
+    const ended: number[] = [];
+    await group.until(() => machine.keyCount < 14_001);
+    for (let left = 14_001; ended.length < 4; left = machine.keyCount) {
+      await group.run(ended.length === 0 ? 10 : 20);
+      ended.push(left - machine.keyCount);
+    }
+    expect(ended).toEqual([1024, 1152, 1280, 1408]);
+  });
+
+  test("prunes slowly while it is idle, and faster while keys are written", async () => {
+    const group = await withBacklog(Array.from({ length: 14_000 }, (_, number) => `k${number}`));
+    const { store } = group.leader;
+    const prunedIn20Ms = async (writeCount: number): Promise<number> => {
+      const before = store.machine.staleCount;
+      const writes: Promise<unknown>[] = [];
+      for (let pause = 0; pause < 5; pause++) {
+        for (let count = 0; count < writeCount; count++) writes.push(store.write(put("a")));
+        await group.run(4);
+      }
+      const prunedCount = before - store.machine.staleCount;
+      await group.done(Promise.all(writes));
+      return prunedCount;
+    };
+    await group.until(() => store.machine.keyCount === 1);
+    const idleCount = await prunedIn20Ms(0);
+    expect(idleCount).toBeGreaterThan(0);
+    expect(await prunedIn20Ms(300)).toBeGreaterThan(2 * idleCount);
   });
 
   test("shows a watch from an earlier revision the deletes of keys that are still in the tree", async () => {

@@ -3,10 +3,10 @@ import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
 const calls = "packages/store/src/member/calls.ts";
+const chunk = "packages/store/src/state/lease-chunk.ts";
 const clock = "packages/store/src/leases/group-clock.ts";
 const expiry = "packages/store/src/leases/key-expiry.ts";
 const machine = "packages/store/src/machine/machine.ts";
-const table = "packages/store/src/state/implicit-leases.ts";
 const writes = "packages/store/src/member/writes.ts";
 
 const tested = { level: "unit", tests: ["packages/store/test/implicit-leases.test.ts"] } as const;
@@ -115,7 +115,7 @@ export const expiringKeyMutants: readonly Mutant[] = [
     id: "K50-own-key-dropped",
     ...dropping,
     ...simulated,
-    patches: [{ file: table, find: "!onlyWindows || isWindowAt(chunk, slot)", replace: "true" }],
+    patches: [{ file: chunk, find: "!onlyWindows || isWindowAt(chunk, slot)", replace: "true" }],
     why: "Any expiring key is dropped to make room for windows.",
   },
   {

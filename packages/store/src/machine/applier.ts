@@ -38,6 +38,7 @@ import {
   oldestRevisionOf,
 } from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
+import { endKeys } from "./ending.ts";
 import type { MachineObserver } from "./observer.ts";
 
 type TimeStep = Extract<Step, { kind: "clock" | "date" | "expire-keys" | "drop-windows" }>;
@@ -265,25 +266,8 @@ export class Applier {
       this.#observer.onDated?.(step.last);
       return;
     }
-    yield* this.#endKeys(step, index);
-  }
-
-  *#endKeys(step: Exclude<TimeStep, { kind: "clock" | "date" }>, index: LogIndex): Work {
-    const { state } = this;
-    const isDrop = step.kind === "drop-windows";
-    const versions = state.implicit.removeEnding(step.untilMs, step.countMax, isDrop);
-    if (isDrop) state.droppedCount += versions.length;
-    // A step that ends as many keys as it may is the sign of a backlog.
-    const isBulk = versions.length === step.countMax;
-    if (isBulk) state.expireInBulk(versions, index, isDrop ? -Infinity : step.untilMs);
-    for (const version of versions) {
-      if (!isBulk) state.expire(version, index);
-      const position = this.#committedEnd++;
-      const isWanted = this.#observer.isInterestedIn?.(version.key) !== false;
-      const effort = isWanted ? 1 + this.#observer.onChange(state.history.at(position)) : 0;
-      this.#observer.onRevision(++state.revision);
-      if (this.#slicer.spend(effort + (isBulk ? 0.25 : 2))) yield;
-    }
+    yield* endKeys(state, step, index, { slicer: this.#slicer, observer: this.#observer });
+    this.#committedEnd = state.history.end;
     while (!this.#commit()) yield;
   }
 

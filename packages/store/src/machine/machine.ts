@@ -115,6 +115,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return keyCountOf(this.#applier.state);
   }
 
+  /** The revision as it is now, which may be in the middle of an entry. @internal */
+  get revision(): Revision {
+    return this.#applier.state.revision;
+  }
+
   /** How many keys have expired and are still in the tree. @internal */
   get staleCount(): number {
     return this.#applier.state.stale.count;

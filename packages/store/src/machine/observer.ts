@@ -13,8 +13,13 @@ export interface MachineObserver {
    * spent, in the units of `TimeSlicer`.
    */
   onChange(change: Change): number;
-  /** If this returns false for a key that expires, the machine may leave out its `onChange`. @internal */
-  isInterestedIn?(key: ByteString): boolean;
+  /**
+   * If this returns false, the machine may leave out `onChange` for the keys from `first` to `last` that
+   * expire now.
+   *
+   * @internal
+   */
+  isInterestedIn?(first: ByteString, last: ByteString): boolean;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   onGranted(lease: Lease): void;

@@ -127,7 +127,7 @@ export class MemberContext {
     };
     return {
       onChange: (change) => watches.onChange(change),
-      isInterestedIn: (key) => watches.isWatched(key),
+      isInterestedIn: (first, last) => watches.isWatched(first, last),
       onRevision: (revision) => {
         if (this.#former === undefined) watches.onRevision(revision);
       },

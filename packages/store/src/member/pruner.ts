@@ -1,8 +1,11 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { StoreMachine } from "../machine/machine.ts";
 
-/** The effort of one piece of the work, and the pause after it, in milliseconds. */
-const pieceEffort = 1000;
+/** The effort of one piece of the work on an idle member, and on the busiest. */
+const pieceEffortMin = 250;
+const pieceEffortMax = 1000;
+/** The effort that each new revision adds to a piece, so that keys leave faster than new ones come. */
+const effortPerRevision = 2;
 const pauseMs = 4;
 
 /**
@@ -30,9 +33,11 @@ export class Pruner {
   }
 
   #plan(): void {
+    const { revision } = this.#machine;
     this.#timer = this.#clock.setTimer(pauseMs, () => {
       this.#timer = undefined;
-      if (this.#machine.prune(pieceEffort)) this.#plan();
+      const addedEffort = effortPerRevision * Math.max(0, this.#machine.revision - revision);
+      if (this.#machine.prune(Math.min(pieceEffortMin + addedEffort, pieceEffortMax))) this.#plan();
     });
     this.#timer.keepAlive?.(false);
   }

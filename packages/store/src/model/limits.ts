@@ -34,7 +34,9 @@ export const ttlMsMax = 9e12;
 export const groupTimeMsMax: number = Number.MAX_SAFE_INTEGER - ttlMsMax - 1;
 
 /** The most keys that one step ends or drops. */
-export const endedKeyCountMax = 1024;
+export const endedKeyCountMax = 8192;
+/** The most keys that the leader lets one step end or drop if members have to look at each of them. */
+export const singleKeyCountMax = 1024;
 
 /** How much history a group keeps for watches and older reads. The newest revision is always kept. */
 export interface HistoryLimits {

@@ -2,13 +2,35 @@ import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { endOfKeys } from "../model/keys.ts";
 import { firstNumberFrom, numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
-import type { Keyed } from "../tree/leaf.ts";
 import { Tree } from "../tree/tree.ts";
 import { AllLeases } from "./all-leases.ts";
-import { type ImplicitLease, ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
+import { ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
+import { Batch, type Counted } from "./key-totals.ts";
+import type { ImplicitLease } from "./lease-chunk.ts";
 import { type Lease, newLease } from "./view.ts";
 
 const allOf = (view: ImplicitLeaseView, first = 0): ImplicitLease[] => [...view.from(first)].flat();
+
+/** A version of `key`. Its hashes and its size depend on `serial`. */
+function itemOf(key: string, serial = key.length): Counted {
+  return { key, firstHash: serial, secondHash: -7 * serial, valueBytes: serial % 2000 };
+}
+
+/** A table of `count` leases, of which the one with each number ends at `endOf` that number. */
+function tableOf(count: number, endOf: (number: number) => number): ImplicitLeases<Counted> {
+  const table = new ImplicitLeases<Counted>();
+  for (let number = 1; number <= count; number++) {
+    table.attach(table.add(number, 5, false, endOf(number)), itemOf("k"));
+  }
+  return table;
+}
+
+function expectToAddUp({ items, totals, bounds }: Batch<Counted>): void {
+  const counted = new Batch();
+  for (const item of items) counted.add(item);
+  expect(totals).toEqual(counted.totals);
+  expect(items.filter(({ key }) => key < bounds.first || key > bounds.last)).toEqual([]);
+}
 
 test.for([1, 15, 16, 2 ** 28 - 1, 2 ** 28, 1_798_524_411_825_001, Number.MAX_SAFE_INTEGER])(
   "the id of the number %i has its digits, and leads back to it",
@@ -28,7 +50,7 @@ test("other ids have no number", () => {
 test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i", (seed) => {
   const random = new SeededRandom(seed);
   const below = (count: number): number => random.uint32() % count;
-  const table = new ImplicitLeases<Keyed>();
+  const table = new ImplicitLeases<Counted>();
   let list: ImplicitLease[] = [];
   const copies: [ImplicitLeaseView, ImplicitLease[]][] = [];
   for (let round = 0; round < 30; round++) {
@@ -39,7 +61,9 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
         below(2) > 0,
       ];
       const endsAt = below(3) > 0 ? 1 + below(1000) : Infinity;
-      table.attach(table.add(number, ttlMs, isWindow, endsAt), { key: `k${number}` });
+      const id = table.add(number, ttlMs, isWindow, endsAt);
+      if (below(2) > 0) table.attach(id, itemOf(`k${number}`, below(5000)));
+      table.attach(id, itemOf(`k${number}`, number));
       list.push({ number, key: `k${number}`, ttlMs, isWindow, endsAt });
     }
     copies.push([table.copy(), [...list]]);
@@ -47,10 +71,12 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
     list = list.filter(
       ({ number }) => below(100) >= share || table.remove(numberedLeaseId(number)),
     );
-    const [first, last, startMs] = [below(table.lastNumber), below(table.lastNumber), below(1000)];
-    table.date(first, last, startMs);
+    // If all leases are dated, whole chunks can end.
+    const [first, last] = [below(table.lastNumber), below(table.lastNumber)];
+    const [from, to, startMs] = round % 3 === 0 ? [0, Infinity, 0] : [first, last, below(1000)];
+    table.date(from, to, startMs);
     list = list.map((one) => {
-      const isMeant = one.endsAt === Infinity && first <= one.number && one.number <= last;
+      const isMeant = one.endsAt === Infinity && from <= one.number && one.number <= to;
       return isMeant ? { ...one, endsAt: startMs + one.ttlMs } : one;
     });
     copies.push([table.copy(), [...list]]);
@@ -58,9 +84,11 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
     const ending = list
       .filter(({ endsAt, isWindow }) => endsAt <= untilMs && (isWindow || !onlyWindows))
       .slice(0, countMax);
-    expect(table.removeEnding(untilMs, countMax, onlyWindows)).toEqual(
-      ending.map(({ key }) => ({ key })),
+    const batches = table.removeEnding(untilMs, countMax, onlyWindows);
+    expect(batches.flatMap(({ items }) => items)).toEqual(
+      ending.map(({ key, number }) => itemOf(key, number)),
     );
+    for (const batch of batches) expectToAddUp(batch);
     list = list.filter((one) => !ending.includes(one));
     const windows = list.filter(({ isWindow }) => isWindow);
     const ends = windows.map(({ endsAt }) => endsAt).filter(Number.isFinite);
@@ -88,7 +116,7 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
 });
 
 test("granted and implicit leases are walked in one order", () => {
-  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Keyed>()];
+  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Counted>()];
   const numbered = Array.from({ length: 700 }, (_, place) => numberedLeaseId(place + 1));
   const ids = ["0000000000000001", ...numbered, "ff00000000000000"];
   for (const id of ids) {
@@ -108,12 +136,21 @@ test("granted and implicit leases are walked in one order", () => {
 });
 
 test("leases that end together leave no chunk behind, and the one found last is gone too", () => {
-  const table = new ImplicitLeases<Keyed>();
-  for (let number = 1; number <= 1000; number++) {
-    table.attach(table.add(number, 5, false, 5), { key: "k" });
-  }
+  const table = tableOf(1000, () => 5);
   expect(table.has(numberedLeaseId(7))).toBe(true);
-  expect(table.removeEnding(5, 1000, false)).toHaveLength(1000);
+  expect(table.removeEnding(5, 1000, false).flatMap(({ items }) => items)).toHaveLength(1000);
   expect(table.has(numberedLeaseId(7))).toBe(false);
   expect([...table.from(0)]).toEqual([]);
+});
+
+test("a step can afford eight times as many leases if their chunks end as a whole", () => {
+  expect(tableOf(20_000, () => 5).affordableCount(5, 1024)).toBe(8192);
+  expect(tableOf(20_000, (number) => 5 + (number % 2)).affordableCount(5, 1024)).toBe(1024);
+  expect(tableOf(3000, () => 5).affordableCount(5, 1024)).toBe(3000);
+  expect(tableOf(3000, () => 5).affordableCount(4, 1024)).toBe(0);
+});
+
+test("leases that end in many chunks, a few in each, share their batches", () => {
+  const batches = tableOf(20_000, (number) => 5 + (number % 64)).removeEnding(5, 1000, false);
+  expect(batches.map(({ items }) => items.length)).toEqual([132, 132, 48]);
 });

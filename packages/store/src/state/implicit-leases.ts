@@ -1,68 +1,56 @@
 import { at } from "@quorate/core";
-import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
-import type { Keyed } from "../tree/leaf.ts";
-import { Hash, HashSum } from "./hash.ts";
-
-/**
- * The lease that a key gets from its time to live. It needs no grant, has only that key, and ends
- * as soon as the key is deleted or gets another lease.
- */
-export interface ImplicitLease {
-  /** The number that its id is made of. Later leases have greater numbers. */
-  readonly number: number;
-  readonly key: ByteString;
-  readonly ttlMs: number;
-  /** Whether the key is the window of a rate limit, which may be dropped before its time. */
-  readonly isWindow: boolean;
-  /** When it ends by the group's clock, or `Infinity` until the leader has dated it. */
-  readonly endsAt: number;
-}
+import { Batch, type Counted } from "./key-totals.ts";
+import {
+  type Chunk,
+  copyOf,
+  countSlot,
+  type Due,
+  dueCountOf,
+  earliestEndOf,
+  endAt,
+  fieldCount,
+  type ImplicitLease,
+  isAttached,
+  isDueAt,
+  isWindowAt,
+  joined,
+  keyAt,
+  leaseAt,
+  LeaseTotals,
+  numberAt,
+  setItem,
+  slotFor,
+  ttlAt,
+  unattached,
+  vacate,
+} from "./lease-chunk.ts";
 
 /** The part of `ImplicitLeases` that changes nothing. */
 export type ImplicitLeaseView = Pick<
-  ImplicitLeases<Keyed>,
+  ImplicitLeases<Counted>,
   "count" | "lastNumber" | "has" | "get" | "from"
 >;
 
-/** Consecutive leases, in slots. An object for each lease would take three times the memory. */
-interface Chunk<Item extends Keyed = Keyed> {
-  /** The only table that may change it in place. */
-  readonly owner: object;
-  /** For each slot: the number, twice the time to live plus 1 for a window, and the end. */
-  fields: number[];
-  /** The version of each slot's key, or undefined once its lease has ended. */
-  items: (Item | typeof unattached | undefined)[];
-  count: number;
-  /** The earliest end of its leases, or `NaN` if that has to be found again. */
-  endsAtMin: number;
-}
-
-/** Stands for the version of a lease's key between `add` and `attach`. */
-const unattached = { key: "" } as const;
-
-const fieldCount = 3;
 const slotCountMax = 256;
 /** A chunk is rebuilt when a smaller share of its slots is in use. */
 const usedShareMin = 2 / 3;
+/** So many leases of a chunk that ends as a whole cost as much as one lease that ends by itself. */
+const wholeChunkGain = 8;
 
 /**
  * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
  * id and to find those that are due, since each chunk knows its earliest end. Copying the table
  * takes constant time, as it does for a `Tree`. Each lease refers to the newest version
- * of its key, its *item*, so that the key can expire without being looked up.
+ * of its key, its *item*, so that the key can expire without being looked up. Each chunk also knows what
+ * its leases and their keys add up to, so that it can end as a whole without a look at any of them.
  */
-export class ImplicitLeases<Item extends Keyed> {
-  count = 0;
-  windowCount = 0;
-  /** The total length of the keys of all windows. */
-  windowKeyBytes = 0;
+export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
   /** The greatest number that a lease has ever had. */
   lastNumber = 0;
   /** No lease ends before this time. `hasEnding` can make the bound exact. */
   endsAtBound: number = Infinity;
-  readonly hashes: HashSum = new HashSum();
   #owner: object = {};
   #chunks: Chunk<Item>[] = [];
   #ownsChunks = true;
@@ -115,8 +103,7 @@ export class ImplicitLeases<Item extends Keyed> {
     const chunk = this.#own(this.#placeWithRoom());
     chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
     const slot = chunk.items.push(unattached) - 1;
-    chunk.count += 1;
-    this.#countSlot(chunk, slot, 1);
+    countSlot(chunk, slot, 1, this);
     this.#noteEnd(chunk, endsAt);
     this.lastNumber = number;
     const id = numberedLeaseId(number);
@@ -128,11 +115,9 @@ export class ImplicitLeases<Item extends Keyed> {
   attach(id: LeaseId, item: Item): boolean {
     if (!this.has(id)) return false;
     const shared = at(this.#chunks, this.#place);
-    const key = keyAt(shared, this.#slot);
     // Copies of the table show only the key, so they may share a newer version of it.
-    const chunk = key === item.key ? shared : this.#own(this.#place);
-    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += item.key.length - key.length;
-    chunk.items[this.#slot] = item;
+    const chunk = keyAt(shared, this.#slot) === item.key ? shared : this.#own(this.#place);
+    setItem(chunk, this.#slot, item, this);
     return true;
   }
 
@@ -142,7 +127,7 @@ export class ImplicitLeases<Item extends Keyed> {
     const chunk = this.#own(this.#place);
     const slot = this.#slot;
     this.#foundId = undefined;
-    this.#vacate(chunk, slot);
+    vacate(chunk, slot, this);
     // The number of a lease that a failed transaction has begun is used again.
     const isLast = slot === chunk.items.length - 1;
     if (isLast) [chunk.items.length, chunk.fields.length] = [slot, fieldCount * slot];
@@ -161,9 +146,9 @@ export class ImplicitLeases<Item extends Keyed> {
         if (numberAt(chunk, slot) > last) return lookedCount;
         if (chunk.items[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
-        this.#countSlot(chunk, slot, -1);
+        countSlot(chunk, slot, -1, this);
         chunk.fields[fieldCount * slot + 2] = endsAt;
-        this.#countSlot(chunk, slot, 1);
+        countSlot(chunk, slot, 1, this);
         this.#noteEnd(chunk, endsAt);
       }
     }
@@ -172,16 +157,22 @@ export class ImplicitLeases<Item extends Keyed> {
 
   /**
    * Removes the first `countMax` leases, by their numbers, that end no later than `untilMs`, and returns
-   * the versions of their keys. That is several times faster than finding and removing each.
+   * the versions of their keys in order, in batches of about a chunk.
    */
-  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Item[] {
-    const items: Item[] = [];
+  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Batch<Item>[] {
+    const batches: Batch<Item>[] = [];
     const sparse: number[] = [];
+    const due = { untilMs, onlyWindows };
+    const countMin = this.count - countMax;
     this.#foundId = undefined;
-    for (let place = 0; place < this.#chunks.length && items.length < countMax; place++) {
-      if (earliestEndOf(at(this.#chunks, place)) > untilMs) continue;
-      const slots = slotsEnding(at(this.#chunks, place), untilMs, onlyWindows);
-      this.#removeAll(place, slots.slice(0, countMax - items.length), items);
+    for (let place = 0; place < this.#chunks.length && this.count > countMin; place++) {
+      const chunk = at(this.#chunks, place);
+      const count = Math.min(dueCountOf(chunk, due), this.count - countMin);
+      if (count === 0) continue;
+      if ((batches.at(-1)?.items.length ?? Infinity) > slotCountMax / 2) batches.push(new Batch());
+      const batch = at(batches, batches.length - 1);
+      if (count === chunk.leases.count) this.#removeWhole(place, batch);
+      else this.#removeSome(place, due, count, batch);
       if (isSparse(at(this.#chunks, place))) sparse.push(place);
     }
     // A rebuild moves the later chunks, and takes the empty ones before it along.
@@ -189,7 +180,23 @@ export class ImplicitLeases<Item extends Keyed> {
       const chunk = this.#chunks[place];
       if (chunk !== undefined && isSparse(chunk)) this.#rebuild(place);
     }
-    return items;
+    return batches;
+  }
+
+  /**
+   * Returns how many of the leases that end by `untilMs` can be removed with the effort that `singleCount`
+   * of them would take one by one. The result may be less than that, since it counts only whole chunks.
+   */
+  affordableCount(untilMs: number, singleCount: number): number {
+    const due = { untilMs, onlyWindows: false };
+    let [sum, effort] = [0, 0];
+    for (const chunk of this.#chunks) {
+      const count = dueCountOf(chunk, due);
+      effort += count === chunk.leases.count ? count / wholeChunkGain : count;
+      if (effort > singleCount) break;
+      sum += count;
+    }
+    return sum;
   }
 
   /** Whether any lease ends no later than `untilMs`. If none does, `endsAtBound` is later afterwards. */
@@ -233,38 +240,26 @@ export class ImplicitLeases<Item extends Keyed> {
     if (endsAt < this.endsAtBound) this.endsAtBound = endsAt;
   }
 
-  /** Removes the leases in `slots` of the chunk at `place`, and adds their items to `removed`. */
-  #removeAll(place: number, slots: readonly number[], removed: Item[]): void {
-    const old = at(this.#chunks, place);
-    // A chunk that loses all its leases is not copied. The copies would soon fill the old generation.
-    const isAll = slots.length === old.count;
-    for (const slot of slots) {
-      const item = old.items[slot];
-      if (isAttached(item)) removed.push(item);
-      if (isAll) this.#countSlot(old, slot, -1);
-      else this.#vacate(this.#own(place), slot);
+  /** Removes the first `count` leases that are `due` in the chunk at `place`, and adds them to `batch`. */
+  #removeSome(place: number, due: Due, count: number, batch: Batch<Item>): void {
+    const chunk = this.#own(place);
+    const keptCount = chunk.leases.count - count;
+    for (let slot = 0; chunk.leases.count > keptCount; slot++) {
+      if (!isDueAt(chunk, slot, due)) continue;
+      const item = chunk.items[slot];
+      if (isAttached(item)) batch.add(item);
+      vacate(chunk, slot, this);
     }
-    if (isAll) this.#ownChunks()[place] = this.#newChunk([], []);
   }
 
-  #vacate(chunk: Chunk, slot: number): void {
-    this.#countSlot(chunk, slot, -1);
-    if (endAt(chunk, slot) === chunk.endsAtMin) chunk.endsAtMin = NaN;
-    chunk.items[slot] = undefined;
-    chunk.count -= 1;
-  }
-
-  #countSlot(chunk: Chunk, slot: number, sign: number): void {
-    const endsAt = endAt(chunk, slot);
-    const hash = new Hash().number(numberAt(chunk, slot)).number(ttlAt(chunk, slot));
-    if (endsAt !== Infinity) hash.number(endsAt);
-    this.count += sign;
-    if (isWindowAt(chunk, slot)) {
-      hash.word(1);
-      this.windowCount += sign;
-      this.windowKeyBytes += sign * keyAt(chunk, slot).length;
-    }
-    this.hashes.count(hash, sign);
+  /** Removes all leases of the chunk at `place`, and adds them to `batch`. */
+  #removeWhole(place: number, batch: Batch<Item>): void {
+    const { items, leases, keys, bounds } = at(this.#chunks, place);
+    batch.items = batch.items.concat(items.every(isAttached) ? items : items.filter(isAttached));
+    batch.totals.countAll(keys, 1);
+    batch.bounds.include(bounds.first, bounds.last);
+    this.countAll(leases, -1);
+    this.#ownChunks()[place] = joined(this.#owner, []);
   }
 
   /** The place of the last chunk that begins with `number` or a lesser one, or else 0. */
@@ -283,38 +278,29 @@ export class ImplicitLeases<Item extends Keyed> {
     const last = this.#chunks.at(-1);
     if (last !== undefined && last.items.length < slotCountMax) return this.#chunks.length - 1;
     const chunks = this.#ownChunks();
-    // Arrays that have grown have room to spare, which their copies lack.
-    if (last !== undefined) chunks[chunks.length - 1] = this.#copyOf(last);
-    return chunks.push(this.#newChunk([], [])) - 1;
+    // The copy of a full chunk takes less memory.
+    if (last !== undefined) chunks[chunks.length - 1] = copyOf(this.#owner, last);
+    return chunks.push(joined(this.#owner, [])) - 1;
   }
 
   /** Leaves the unused slots out of the chunk at `place`, and joins it to a neighbour if both are small. */
   #rebuild(place: number): void {
     const chunks = this.#ownChunks();
-    const { count } = at(chunks, place);
+    const { count } = at(chunks, place).leases;
     const fits = (other: Chunk | undefined): boolean =>
-      other !== undefined && count + other.count <= slotCountMax / 2;
+      other !== undefined && count + other.leases.count <= slotCountMax / 2;
     let first = place > 0 && fits(chunks[place - 1]) ? place - 1 : place;
     const end = first === place && fits(chunks[place + 1]) ? place + 2 : place + 1;
-    while (first > 0 && at(chunks, first - 1).count === 0) first -= 1;
-    const fields: number[] = [];
-    const items: Chunk<Item>["items"] = [];
-    for (const chunk of chunks.slice(first, end)) {
-      for (let slot = 0; slot < chunk.items.length; slot++) {
-        const item = chunk.items[slot];
-        if (item === undefined) continue;
-        items.push(item);
-        for (let field = 0; field < fieldCount; field++) fields.push(fieldAt(chunk, slot, field));
-      }
-    }
-    if (items.length === 0) chunks.splice(first, end - first);
-    else chunks.splice(first, end - first, this.#newChunk(fields.slice(), items.slice()));
+    while (first > 0 && at(chunks, first - 1).leases.count === 0) first -= 1;
+    const chunk = joined(this.#owner, chunks.slice(first, end));
+    if (chunk.items.length === 0) chunks.splice(first, end - first);
+    else chunks.splice(first, end - first, chunk);
   }
 
   #own(place: number): Chunk<Item> {
     const chunk = at(this.#chunks, place);
     if (chunk.owner === this.#owner) return chunk;
-    return (this.#ownChunks()[place] = this.#copyOf(chunk));
+    return (this.#ownChunks()[place] = copyOf(this.#owner, chunk));
   }
 
   #ownChunks(): Chunk<Item>[] {
@@ -322,89 +308,8 @@ export class ImplicitLeases<Item extends Keyed> {
     this.#ownsChunks = true;
     return this.#chunks;
   }
-
-  #copyOf({ fields, items, count, endsAtMin }: Chunk<Item>): Chunk<Item> {
-    return {
-      owner: this.#owner,
-      fields: fields.slice(),
-      items: items.slice(),
-      count,
-      endsAtMin,
-    };
-  }
-
-  #newChunk(fields: number[], items: Chunk<Item>["items"]): Chunk<Item> {
-    return { owner: this.#owner, fields, items, count: items.length, endsAtMin: NaN };
-  }
 }
 
-function isSparse({ count, items }: Chunk): boolean {
-  return count <= usedShareMin * items.length;
-}
-
-function earliestEndOf(chunk: Chunk): number {
-  if (!Number.isNaN(chunk.endsAtMin)) return chunk.endsAtMin;
-  let endsAt = Infinity;
-  for (let slot = 0; slot < chunk.items.length; slot++) {
-    if (chunk.items[slot] !== undefined) endsAt = Math.min(endsAt, endAt(chunk, slot));
-  }
-  return (chunk.endsAtMin = endsAt);
-}
-
-function slotsEnding(chunk: Chunk, untilMs: number, onlyWindows: boolean): number[] {
-  const slots: number[] = [];
-  for (let slot = 0; slot < chunk.items.length; slot++) {
-    if (chunk.items[slot] === undefined || endAt(chunk, slot) > untilMs) continue;
-    if (!onlyWindows || isWindowAt(chunk, slot)) slots.push(slot);
-  }
-  return slots;
-}
-
-/** The first slot whose number is not less than `number`. */
-function slotFor(chunk: Chunk, number: number): number {
-  let low = 0;
-  for (let high = chunk.items.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if (numberAt(chunk, middle) < number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-function leaseAt(chunk: Chunk, slot: number): ImplicitLease {
-  return {
-    number: numberAt(chunk, slot),
-    key: keyAt(chunk, slot),
-    ttlMs: ttlAt(chunk, slot),
-    isWindow: isWindowAt(chunk, slot),
-    endsAt: endAt(chunk, slot),
-  };
-}
-
-function isAttached<Item extends Keyed>(one: Chunk<Item>["items"][number]): one is Item {
-  return one !== undefined && one !== unattached;
-}
-
-function keyAt({ items }: Chunk, slot: number): ByteString {
-  return items[slot]?.key ?? "";
-}
-
-function fieldAt({ fields }: Chunk, slot: number, field: number): number {
-  return fields[fieldCount * slot + field] ?? 0;
-}
-
-function numberAt(chunk: Chunk, slot: number): number {
-  return fieldAt(chunk, slot, 0);
-}
-
-function ttlAt(chunk: Chunk, slot: number): number {
-  return Math.floor(fieldAt(chunk, slot, 1) / 2);
-}
-
-function isWindowAt(chunk: Chunk, slot: number): boolean {
-  return (fieldAt(chunk, slot, 1) & 1) === 1;
-}
-
-function endAt(chunk: Chunk, slot: number): number {
-  return fieldAt(chunk, slot, 2);
+function isSparse({ leases, items }: Chunk): boolean {
+  return leases.count <= usedShareMin * items.length;
 }

@@ -1,8 +1,9 @@
-import { assert } from "@quorate/core";
+import { assert, at } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import { endOf, endOfKeys, type KeyRange } from "../model/keys.ts";
 import type { Tree } from "../tree/tree.ts";
 import type { History } from "./history.ts";
+import { type Batch, GrowingBounds, type KeyBounds } from "./key-totals.ts";
 import type { Version } from "./version.ts";
 
 /** A pass through the tree costs as much as looking up one in so many of its keys. */
@@ -11,11 +12,8 @@ const keysPerLookup = 16;
 const staleShareMax = 1 / 8;
 
 /** How many stale versions a tree has, and where. Its summaries still count them. */
-export interface StaleOutline {
+export interface StaleOutline extends KeyBounds {
   readonly count: number;
-  /** No stale version has a key before `first` or after `last`. */
-  readonly first: ByteString;
-  readonly last: ByteString;
 }
 
 /** Whether `range` may have a stale version. */
@@ -30,10 +28,8 @@ export function mayHaveStale({ first, last }: StaleOutline, range: KeyRange): bo
  * Keys expire in the order of their leases, which has nothing to do with the order of the tree. Looking
  * up each key in a large tree would take ten times as long as one pass through the tree afterwards.
  */
-export class StaleVersions implements StaleOutline {
+export class StaleVersions extends GrowingBounds implements StaleOutline {
   count = 0;
-  first: ByteString = endOfKeys;
-  last: ByteString = "";
   /** Pruning waits until the leases that end by this time are gone. Undefined if it need not wait. */
   backlogUntilMs: number | undefined;
   readonly #keys: Tree<Version>;
@@ -44,6 +40,7 @@ export class StaleVersions implements StaleOutline {
   #passFrom: ByteString | undefined;
 
   constructor(keys: Tree<Version>, history: History) {
+    super();
     this.#keys = keys;
     this.#history = history;
   }
@@ -52,14 +49,13 @@ export class StaleVersions implements StaleOutline {
     return { count: this.count, first: this.first, last: this.last };
   }
 
-  /** Marks `versions`, whose deletes are about to be added to the history in this order. */
-  add(versions: readonly Version[], untilMs: number): void {
-    let position = this.#history.end;
-    for (const version of versions) {
-      version.endPosition = position++;
-      if (version.key < this.first) this.first = version.key;
-      if (version.key > this.last) this.last = version.key;
+  /** Marks the versions of `batch`, whose deletes are about to be added to the history in this order. */
+  add({ items: versions, bounds }: Batch<Version>, untilMs: number): void {
+    const { end } = this.#history;
+    for (let place = 0; place < versions.length; place++) {
+      at(versions, place).endPosition = end + place;
     }
+    this.include(bounds.first, bounds.last);
     // Even if the leader never catches up, a backlog ends, and the next one cannot stop the pruning.
     if (this.count <= staleShareMax * this.#keys.weight) this.backlogUntilMs ??= untilMs;
     this.count += versions.length;

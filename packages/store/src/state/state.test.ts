@@ -25,7 +25,8 @@ test("a key that expires leaves the same digest and sizes as one that is deleted
   deleted.implicit.remove(lease);
 
   const { state: expired } = withExpiringKey();
-  for (const version of expired.implicit.removeEnding(5, 1, false)) expired.expire(version, 2);
+  const versions = expired.implicit.removeEnding(5, 1, false).flatMap(({ items }) => items);
+  for (const version of versions) expired.expire(version, 2);
 
   expect(figuresOf(expired)).toEqual(figuresOf(deleted));
   expect(expired).toMatchObject({ heapBytes: 0, arrayBytes: 0 });

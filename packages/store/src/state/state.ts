@@ -5,7 +5,7 @@ import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
-import { isReservedKey, isReservedLease } from "../model/reserve.ts";
+import { isReservedLease } from "../model/reserve.ts";
 import type { Keyed } from "../tree/leaf.ts";
 import { type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
@@ -13,8 +13,9 @@ import { AllLeases } from "./all-leases.ts";
 import { Hash, HashSum } from "./hash.ts";
 import { type BulkDelete, History } from "./history.ts";
 import { ImplicitLeases } from "./implicit-leases.ts";
+import { type Batch, KeyTotals, overhead } from "./key-totals.ts";
 import { StaleVersions } from "./stale-versions.ts";
-import { arrayBytesOf, heapBytesOf, Values } from "./values.ts";
+import { heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
 import { type Checkpoint, keyCountOf, type Lease, pourCheckpoint, type View } from "./view.ts";
 
@@ -25,8 +26,6 @@ const measure: Measure<Version> = {
 
 /** What a change counts towards the limit of the history, besides its bytes. Part of the format. */
 const changeBytes = 256;
-/** The memory that things take besides their contents, in bytes: measured with V8, and rounded up. */
-const overhead = { key: 192, attachment: 96, lease: 256, implicitLease: 88 };
 /** What a window takes besides its key: it is an expiring key with a short value. */
 const windowOverhead = overhead.key + overhead.implicitLease + heapBytesOf(8);
 /** With what a member keeps to date it. */
@@ -48,25 +47,34 @@ export class State implements View {
   readonly attachments: Tree<Keyed> = new Tree();
   clock: Checkpoint | undefined;
   droppedCount = 0;
-  /** The memory of values that is outside the heap. */
-  arrayBytes = 0;
-  /** The memory of the keys and leases of locks, leaders and jobs. */
-  reservedBytes = 0;
   /** What the history counts towards its limit. */
   historyBytes = 0;
   readonly #values = new Values();
-  readonly #keySum = new HashSum();
+  readonly #keyTotals = new KeyTotals();
   /** Of the history without its tombstones, the leases and the administration. */
   readonly #otherSum = new HashSum();
   /** Of the tombstones in the history. From format 4 on, digests leave it out: bulk deletes make none. */
   readonly #tombstoneSum = new HashSum();
   #admin = blankAdmin;
-  /** The memory in the heap, without that of implicit leases. */
-  #objectBytes = 0;
+  /** The memory of granted leases and of their attachments. */
+  #leaseBytes = 0;
+  /** The memory of the leases of locks, leaders and jobs. */
+  #reservedLeaseBytes = 0;
 
   /** The memory of keys and leases that is in the heap. */
   get heapBytes(): number {
-    return this.#objectBytes + overhead.implicitLease * this.implicit.count;
+    const implicitBytes = overhead.implicitLease * this.implicit.count;
+    return this.#keyTotals.heapBytes + this.#leaseBytes + implicitBytes;
+  }
+
+  /** The memory of values that is outside the heap. */
+  get arrayBytes(): number {
+    return this.#keyTotals.arrayBytes;
+  }
+
+  /** The memory of the keys and leases of locks, leaders and jobs. */
+  get reservedBytes(): number {
+    return this.#keyTotals.reservedBytes + this.#reservedLeaseBytes;
   }
 
   /** The memory of the windows of rate limits. */
@@ -142,22 +150,20 @@ export class State implements View {
     const after = new Version(tombstone(before.key, this.revision + 1, index), this.history.end);
     const change = { before, after };
     this.keys.set(after);
-    this.#countKey(before, -1);
+    this.#keyTotals.count(before, -1);
     this.history.push(change);
     this.#countChange(change, 1);
   }
 
   /**
-   * Does what `expire` would do for each of `versions`, at the revisions from the next on, but leaves
+   * Does what `expire` would do for each key of `batch`, at the revisions from the next on, but leaves
    * them in the tree as stale versions. They stay there while leases remain that end by `untilMs`.
    */
-  expireInBulk(versions: readonly Version[], index: LogIndex, untilMs: number): void {
-    for (const version of versions) {
-      this.#countKey(version, -1);
-      this.#countPast(version.key, version, 1);
-    }
-    this.stale.add(versions, untilMs);
-    this.history.pushBulk(versions, this.revision + 1, index);
+  expireInBulk(batch: Batch<Version>, index: LogIndex, untilMs: number): void {
+    this.#keyTotals.countAll(batch.totals, -1);
+    this.#countBulk(batch.items.length, batch.totals, 1);
+    this.stale.add(batch, untilMs);
+    this.history.pushBulk(batch, this.revision + 1, index);
   }
 
   /** Takes back the newest change. */
@@ -193,7 +199,7 @@ export class State implements View {
   forgetOldest(): number {
     const { history, keys } = this;
     const bulk = history.bulkAt(history.start);
-    if (bulk !== undefined) return this.#forgetInBulk(bulk);
+    if (bulk !== undefined) return this.#forgetWhole(bulk) ?? this.#forgetInBulk(bulk);
     const change = history.at(history.start);
     const { before, after } = change;
     history.shift();
@@ -250,8 +256,8 @@ export class State implements View {
   digest(): Uint8Array {
     const bytes = new DataView(new ArrayBuffer(this.format === 1 ? 16 : 24));
     bytes.setBigUint64(0, BigInt(keyCountOf(this)));
-    bytes.setInt32(8, this.#keySum.firstHash);
-    bytes.setInt32(12, this.#keySum.secondHash);
+    bytes.setInt32(8, this.#keyTotals.hashes.firstHash);
+    bytes.setInt32(12, this.#keyTotals.hashes.secondHash);
     if (this.format > 1) {
       const sum = new HashSum();
       sum.count(this.#otherSum, 1);
@@ -279,6 +285,24 @@ export class State implements View {
   get #isOverLimits(): boolean {
     const { history, limits } = this;
     return history.end - history.start > limits.countMax || this.historyBytes > limits.bytesMax;
+  }
+
+  /** Forgets all of `bulk` and returns the effort, unless some of it has to stay or has already gone. */
+  #forgetWhole({ versions, totals, position, revision }: BulkDelete): number | undefined {
+    const { history, limits } = this;
+    const { length } = versions;
+    if (totals === undefined || position < history.start || revision + length > this.revision) {
+      return undefined;
+    }
+    const leftBytes = this.historyBytes - changeBytes * length - totals.contentBytes;
+    const leftCount = history.end - history.start - length;
+    if (leftBytes < limits.bytesMax && leftCount < limits.countMax) return undefined;
+    for (let count = length; count > 0; count--) history.shift();
+    this.#countBulk(length, totals, -1);
+    this.compactedRevision = Math.max(this.compactedRevision, revision + length);
+    if (totals.arrayBytes === 0) return 0.5 + length / 64;
+    for (const version of versions) this.#values.release(version);
+    return 0.5 + length / 4;
   }
 
   #forgetInBulk(bulk: BulkDelete): number {
@@ -312,8 +336,8 @@ export class State implements View {
   #replace(key: ByteString, from: Version | undefined, to: Version | undefined): void {
     if (to === undefined) this.keys.delete(key);
     else this.keys.set(to);
-    this.#countKey(live(from), -1);
-    this.#countKey(live(to), 1);
+    if (from !== undefined && from.version > 0) this.#keyTotals.count(from, -1);
+    if (to !== undefined && to.version > 0) this.#keyTotals.count(to, 1);
     const had = from?.lease ?? noLease;
     const has = to?.lease ?? noLease;
     if (had !== has && had !== noLease) this.#detach(had, key);
@@ -323,26 +347,14 @@ export class State implements View {
 
   #attach(id: LeaseId, key: ByteString): void {
     this.attachments.set({ key: id + key });
-    this.#objectBytes += overhead.attachment + key.length;
+    this.#leaseBytes += overhead.attachment + key.length;
   }
 
   /** An implicit lease stays until the change can no longer be undone. */
   #detach(id: LeaseId, key: ByteString): void {
     if (this.implicit.has(id)) return;
     this.attachments.delete(id + key);
-    this.#objectBytes -= overhead.attachment + key.length;
-  }
-
-  #countKey(version: Version | undefined, sign: number): void {
-    if (version === undefined) return;
-    const { key, valueBytes } = version;
-    const objectBytes = overhead.key + key.length + heapBytesOf(valueBytes);
-    const arrayBytes = arrayBytesOf(valueBytes);
-    this.#keySum.count(version, sign);
-    this.#objectBytes += sign * objectBytes;
-    this.arrayBytes += sign * arrayBytes;
-    if (!isReservedKey(key)) return;
-    this.reservedBytes += sign * (objectBytes + arrayBytes + overhead.attachment + key.length);
+    this.#leaseBytes -= overhead.attachment + key.length;
   }
 
   #countChange({ before, after }: Change, sign: number): void {
@@ -355,6 +367,12 @@ export class State implements View {
   #countPast(key: ByteString, previous: Version | undefined, sign: number): void {
     this.historyBytes += sign * (changeBytes + key.length + (previous?.valueBytes ?? 0));
     if (previous !== undefined) this.#otherSum.count(previous, sign);
+  }
+
+  /** Does what `#countPast` would do for the deletes of `count` versions with these `totals`. */
+  #countBulk(count: number, totals: KeyTotals, sign: number): void {
+    this.historyBytes += sign * (changeBytes * count + totals.contentBytes);
+    this.#otherSum.count(totals.hashes, sign);
   }
 
   #countAdmin(sign: number): void {
@@ -372,8 +390,8 @@ export class State implements View {
     if (isUnheld === true) hash.word(1);
     if (checkpoint !== undefined) pourCheckpoint(checkpoint, hash);
     const bytes = overhead.lease + (checkpoint === undefined ? 0 : checkpointBytes);
-    this.#objectBytes += sign * bytes;
-    if (isReservedLease(key)) this.reservedBytes += sign * bytes;
+    this.#leaseBytes += sign * bytes;
+    if (isReservedLease(key)) this.#reservedLeaseBytes += sign * bytes;
     this.#otherSum.count(hash, sign);
   }
 }

@@ -27,7 +27,7 @@ export class Version implements KeyValue, Holder, Hashed, Change {
    *
    * @internal
    */
-  endPosition = -1;
+  endPosition: number;
   readonly firstHash: number;
   readonly secondHash: number;
   home: Bytes | Page;
@@ -47,6 +47,8 @@ export class Version implements KeyValue, Holder, Hashed, Change {
     this.lease = lease;
     this.index = small(index);
     this.position = position;
+    // V8 takes a field with an initializer for a constant, and discards compiled code when it first changes.
+    this.endPosition = -1;
     const hash = new Hash().bytes(key).bytes(value);
     hash.word(key.length).word(value.length).number(index);
     // A key of format 1 keeps its hash, so that the upgrade need not visit it.

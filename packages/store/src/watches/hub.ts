@@ -100,9 +100,9 @@ export class WatchHub implements WatcherDeps {
     return watchers.length;
   }
 
-  /** Whether a change of `key` would concern a watcher. */
-  isWatched(key: ByteString): boolean {
-    return this.count > 0 && this.#listening.find(key).length > 0;
+  /** Whether the change of any key from `first` to `last` would concern a watcher. */
+  isWatched(first: ByteString, last: ByteString): boolean {
+    return this.#listening.hasAny(first, last);
   }
 
   onRevision(revision: Revision): void {

@@ -40,3 +40,19 @@ test("a RangeIndex does not overflow the stack when all watch the same key", () 
   for (let serial = 0; serial < 30_000; serial++) index.add({ from: "a", to: "b", serial });
   expect(index.find("a")).toHaveLength(30_000);
 });
+
+test("a RangeIndex knows whether any of its ranges has a key between two", () => {
+  const span = fc.tuple(fc.nat(60), fc.nat(4));
+  const holds = fc.property(fc.array(span, { maxLength: 12 }), span, (spans, [start, width]) => {
+    const index = new RangeIndex<Ranged>();
+    const items = spans.map(([from, length], serial) => {
+      return { from: keyOf(from), to: keyOf(from + 1 + length ** 2), serial };
+    });
+    for (const item of items) index.add(item);
+    const [first, last] = [keyOf(start), keyOf(start + width)];
+    expect(index.hasAny(first, last)).toBe(
+      items.some(({ from, to }) => from <= last && first < to),
+    );
+  });
+  fc.assert(holds, { numRuns: 2000, plugins: [fc.unbiased()] });
+});

@@ -40,6 +40,19 @@ export class RangeIndex<Item extends Ranged> {
     collect(this.#root, key, found);
     return found;
   }
+
+  /** Whether the range of any item begins no later than `last`, and ends after `first`. */
+  hasAny(first: string, last: string): boolean {
+    let node = this.#root;
+    while (node !== undefined && first < node.reach) {
+      const { item, left, right } = node;
+      if (last < item.from) node = left;
+      // All items on the left begin no later than this one.
+      else if (first < item.to || (left !== undefined && first < left.reach)) return true;
+      else node = right;
+    }
+    return false;
+  }
 }
 
 function collect<Item extends Ranged>(top: Part<Item>, key: string, found: Item[]): void {
