@@ -7,6 +7,7 @@ import { sized } from "../../../scripts/suite/effort.ts";
 import { encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
+import { nobody } from "../src/machine/observer.ts";
 import { endOfKeys } from "../src/model/keys.ts";
 import { endedKeyCountMax } from "../src/model/limits.ts";
 import type { Operation, RangeRequest } from "../src/model/operations.ts";
@@ -156,7 +157,7 @@ describe("deletes in bulk", () => {
     expect(treeOf(bulk)).toBe(treeOf(single));
   });
 
-  // A chunk has 256 leases, and each of these deletes takes 263 bytes or more of the history.
+  // A chunk has 256 leases.
   test.for([
     [0, 1e9],
     [255, 1e9],
@@ -183,6 +184,44 @@ describe("deletes in bulk", () => {
       expect(treeOf(bulk)).toBe(treeOf(single));
     },
   );
+
+  // Each of these deletes counts as 262 bytes.
+  test.for([-1, 0, 1, 261, 262])(
+    "are forgotten exactly, with room for a chunk and %i bytes",
+    (more) => {
+      const twins = new Twins(5000, 256 * 262 + more);
+      const keys = Array.from({ length: 768 }, (_, number) => `k${1000 + number}`);
+      twins.write(
+        ...keys.map((key): Operation => ({
+          kind: "put",
+          key,
+          value: "v",
+          ttlMs: twins.nextTtlMs(),
+        })),
+      );
+      twins.expire(768, true);
+      expect(summaryOf(twins.bulk)).toEqual(summaryOf(twins.single));
+    },
+  );
+
+  test("of whole chunks that nobody watches take little effort, even if the step may end more", async () => {
+    const revisions: number[] = [];
+    const observer = { ...nobody, onRevision: (revision: number) => revisions.push(revision) };
+    const slicer = new TimeSlicer(1000, { defer: queueMicrotask });
+    const machine = new StoreMachine(slicer, observer);
+    machine.prunesAtOnce = false;
+    const twins = new Twins(0, 0);
+    for (let first = 0; first < 4096; first += 256) {
+      const keys = Array.from({ length: 256 }, (_, place) => `k${first + place}0`);
+      twins.write(...keys.map((key) => expiring(key, 5)));
+    }
+    await machine.snapshots.restore(Readable.from(twins.bulk.snapshots.save()));
+    await slicer.rest();
+    const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: endedKeyCountMax };
+    const results = machine.apply([entryOf(100, encodeStoreCommand([clock, expire]))]);
+    expect(results).not.toBeInstanceOf(Promise);
+    expect([machine.staleCount, revisions.at(-1)]).toEqual([4096, machine.revision]);
+  });
 
   test("stay in the tree until the keys that were due at first are gone", () => {
     const twins = filled(0);
@@ -313,6 +352,19 @@ describe("a group with a backlog", () => {
       ended.push(left - machine.keyCount);
     }
     expect(ended).toEqual([1024, 1152, 1280, 1408]);
+  });
+
+  test("takes small steps in quick succession if the keys that are due lie among others", async () => {
+    const group = await withBacklog([]);
+    const { store } = group.leader;
+    const writes = Array.from({ length: 12_000 }, (_, number) => {
+      return store.write(expiring(`k${number}`, number % 2 === 0 ? 5000 : 600_000));
+    });
+    await group.done(Promise.all(writes));
+    await group.until(() => store.machine.keyCount < 12_001);
+    expect(store.machine.keyCount).toBe(12_001 - 1024);
+    await group.run(60);
+    expect(store.machine.keyCount).toBe(6001);
   });
 
   test("prunes slowly while it is idle, and faster while keys are written", async () => {

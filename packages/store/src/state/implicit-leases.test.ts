@@ -11,6 +11,8 @@ import { type Lease, newLease } from "./view.ts";
 
 const allOf = (view: ImplicitLeaseView, first = 0): ImplicitLease[] => [...view.from(first)].flat();
 
+const keyOf = (number: number): string => `${number % 7 === 0 ? "_quorate/" : "k"}${number}`;
+
 /** A version of `key`. Its hashes and its size depend on `serial`. */
 function itemOf(key: string, serial = key.length): Counted {
   return { key, firstHash: serial, secondHash: -7 * serial, valueBytes: serial % 2000 };
@@ -62,9 +64,9 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
       ];
       const endsAt = below(3) > 0 ? 1 + below(1000) : Infinity;
       const id = table.add(number, ttlMs, isWindow, endsAt);
-      if (below(2) > 0) table.attach(id, itemOf(`k${number}`, below(5000)));
-      table.attach(id, itemOf(`k${number}`, number));
-      list.push({ number, key: `k${number}`, ttlMs, isWindow, endsAt });
+      if (below(2) > 0) table.attach(id, itemOf(keyOf(number), below(5000)));
+      table.attach(id, itemOf(keyOf(number), number));
+      list.push({ number, key: keyOf(number), ttlMs, isWindow, endsAt });
     }
     copies.push([table.copy(), [...list]]);
     const share = below(100);
