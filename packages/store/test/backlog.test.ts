@@ -1,13 +1,14 @@
 // More keys are due than one step may end. They are deleted in bulk, and leave the tree of keys later.
 import { Readable } from "node:stream";
 import { at } from "@quorate/core";
-import { SeededRandom } from "@quorate/runtime/testing";
+import { ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
 import { nobody } from "../src/machine/observer.ts";
+import { Pruner } from "../src/member/pruner.ts";
 import { endOfKeys } from "../src/model/keys.ts";
 import { endedKeyCountMax } from "../src/model/limits.ts";
 import type { Operation, RangeRequest } from "../src/model/operations.ts";
@@ -305,6 +306,34 @@ describe("deletes in bulk", () => {
       expect([twins.bulk.staleCount, slicer.spend(0)]).toEqual([1, false]);
     },
   );
+});
+
+test.for([
+  ["at once", Infinity],
+  ["in slices", 2000],
+] as const)("pruning keeps up with bursts of keys that are applied %s", async ([, sliceEffort]) => {
+  const time = new ManualClock();
+  const slicer = new TimeSlicer(sliceEffort, { defer: (work) => void time.setTimer(2, work) });
+  const machine = new StoreMachine(slicer);
+  const pruner = new Pruner(machine, time);
+  let index = 0;
+  const apply = async (steps: Step[]): Promise<void> => {
+    void machine.apply([entryOf(++index, encodeStoreCommand(steps))]);
+    while (machine.appliedIndex < index) {
+      time.advance(1);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    pruner.onApplied();
+  };
+  await apply([{ kind: "upgrade", limits: { countMax: 0, bytesMax: 0 }, format: 4 }]);
+  for (let burst = 0; burst < 20; burst++) {
+    const writes = Array.from({ length: 3000 }, (_, place): Step => {
+      return { kind: "write", operation: expiring(`k${place}/${burst}`, 1) };
+    });
+    await apply([clock, ...writes, { kind: "expire-keys", untilMs: 1, countMax: 3000 }]);
+    time.advance(24);
+  }
+  expect(machine.staleCount).toBeLessThan(6000);
 });
 
 describe("a group with a backlog", () => {

@@ -115,6 +115,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return keyCountOf(this.#applier.state);
   }
 
+  /** Whether an apply or a restore is in progress. @internal */
+  get isChanging(): boolean {
+    return this.#isChanging;
+  }
+
   /** The revision as it is now, which may be in the middle of an entry. @internal */
   get revision(): Revision {
     return this.#applier.state.revision;

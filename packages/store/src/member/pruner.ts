@@ -1,11 +1,14 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { StoreMachine } from "../machine/machine.ts";
+import type { Revision } from "../model/keys.ts";
 
 /** The effort of one piece of the work on an idle member, and on the busiest. */
 const pieceEffortMin = 250;
 const pieceEffortMax = 1000;
 /** The effort that each new revision adds to a piece, so that keys leave faster than new ones come. */
 const effortPerRevision = 2;
+/** The most revisions that add to one piece. The others add to the following pieces. */
+const revisionCountMax = (pieceEffortMax - pieceEffortMin) / effortPerRevision;
 const pauseMs = 4;
 
 /**
@@ -16,6 +19,8 @@ export class Pruner {
   readonly #machine: StoreMachine;
   readonly #clock: Clock;
   #timer: Timer | undefined;
+  /** The revisions up to this one have added their effort. Undefined while no pruning is due. */
+  #countedRevision: Revision | undefined;
 
   constructor(machine: StoreMachine, clock: Clock) {
     this.#machine = machine;
@@ -25,7 +30,8 @@ export class Pruner {
 
   /** Call this when entries were applied. */
   onApplied(): void {
-    if (this.#timer === undefined && this.#machine.staleCount > 0) this.#plan();
+    if (this.#machine.staleCount === 0) this.#countedRevision = undefined;
+    else if (this.#timer === undefined) this.#plan();
   }
 
   stop(): void {
@@ -33,12 +39,20 @@ export class Pruner {
   }
 
   #plan(): void {
-    const { revision } = this.#machine;
-    this.#timer = this.#clock.setTimer(pauseMs, () => {
-      this.#timer = undefined;
-      const addedEffort = effortPerRevision * Math.max(0, this.#machine.revision - revision);
-      if (this.#machine.prune(Math.min(pieceEffortMin + addedEffort, pieceEffortMax))) this.#plan();
-    });
+    this.#countedRevision ??= this.#machine.revision;
+    this.#timer = this.#clock.setTimer(pauseMs, () => this.#onTimer());
     this.#timer.keepAlive?.(false);
+  }
+
+  #onTimer(): void {
+    const machine = this.#machine;
+    this.#timer = undefined;
+    // `onApplied` sets the next timer, and the revisions of these entries still count then.
+    if (machine.isChanging) return;
+    const counted = Math.min(this.#countedRevision ?? Infinity, machine.revision);
+    const count = Math.min(machine.revision - counted, revisionCountMax);
+    const hasMore = machine.prune(pieceEffortMin + effortPerRevision * count);
+    this.#countedRevision = hasMore ? counted + count : undefined;
+    if (hasMore) this.#plan();
   }
 }
