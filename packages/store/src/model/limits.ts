@@ -35,7 +35,10 @@ export const groupTimeMsMax: number = Number.MAX_SAFE_INTEGER - ttlMsMax - 1;
 
 /** The most keys that one step ends or drops. */
 export const endedKeyCountMax = 8192;
-/** The most keys that the leader lets one step end or drop if members have to look at each of them. */
+/**
+ * The most keys that the leader lets one step end or drop if members have to read each of them. A step that
+ * ends this many deletes them in bulk.
+ */
 export const singleKeyCountMax = 1024;
 
 /** How much history a group keeps for watches and older reads. The newest revision is always kept. */

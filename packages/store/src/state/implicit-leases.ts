@@ -185,7 +185,7 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
 
   /**
    * Returns how many of the leases that end by `untilMs` can be removed with the effort that `singleCount`
-   * of them would take one by one. The result may be less than that, since it counts only whole chunks.
+   * of them would take one by one. It never stops within a chunk, so the result may be less than that.
    */
   affordableCount(untilMs: number, singleCount: number): number {
     const due = { untilMs, onlyWindows: false };
