@@ -1,5 +1,5 @@
 // Real processes with QUORATE_DISCOVER=local, and what developers and process managers do to them.
-import { readdir, readFile, utimes } from "node:fs/promises";
+import { readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { at } from "@quorate/core";
 import { freePorts } from "@quorate/node";
@@ -9,15 +9,21 @@ import { allReady, type App, newMachine } from "./instances.ts";
 
 const local = { QUORATE_DISCOVER: "local" };
 
+/** Finds the folder that `app` has held last, in a group of three. */
+async function folderOf(app: App, root: string): Promise<string> {
+  for (const folder of ["1", "2", "3"].map((name) => join(root, name))) {
+    const address = await readFile(join(folder, "address"), "utf8");
+    if (address.startsWith(`${app.process.pid} `)) return folder;
+  }
+  throw new Error(`process ${app.process.pid} has no folder in ${root}`);
+}
+
 /** Makes the folder of `app` the first choice of the next process. */
 async function touchLogOf(app: App, root: string): Promise<void> {
   const later = new Date(Date.now() + 3_600_000);
-  for (const folder of ["1", "2", "3"].map((name) => join(root, name))) {
-    const address = await readFile(join(folder, "address"), "utf8");
-    if (!address.startsWith(`${app.process.pid} `)) continue;
-    const logs = (await readdir(folder)).filter((name) => name.endsWith(".wal"));
-    for (const name of logs) await utimes(join(folder, name), later, later);
-  }
+  const folder = await folderOf(app, root);
+  const logs = (await readdir(folder)).filter((name) => name.endsWith(".wal"));
+  for (const name of logs) await utimes(join(folder, name), later, later);
 }
 
 describe.concurrent("local processes", { timeout: 360_000 }, () => {
@@ -54,6 +60,41 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     for (const app of two) expect(await app.ask("keys")).toBe("a,b");
   });
 
+  test("one warns if it goes on from an old folder, since the others are gone", async (context) => {
+    const { start, directory } = await newMachine(context);
+    const three = await allReady([start(local), start(local), start(local)]);
+    for (const app of three) await app.seesVoters(3);
+    await at(three, 0).ask("put a");
+    await at(three, 2).answers("keys", "a");
+    await at(three, 2).process.kill();
+    await at(three, 0).ask("put b");
+    const newest = three.slice(0, 2);
+    await Promise.all(newest.map((app) => app.process.kill()));
+    const root = join(directory, "quorate-data");
+    const folders = await Promise.all(newest.map((app) => folderOf(app, root)));
+    for (const folder of folders) await rm(folder, { recursive: true });
+
+    const one = await start(local, "warnings").ready();
+    context.expect(await one.ask("keys")).toBe("a");
+    context
+      .expect(one.process.stdout)
+      .toMatch(/^warned log_lost .* writes may be lost, because .* only 1 of the 3 voters/m);
+  });
+
+  test("one warns if it completes a continuation that another has begun", async (context) => {
+    const { start, directory } = await newMachine(context);
+    const first = await start(local).ready();
+    await first.ask("put a");
+    await first.process.kill();
+    // This is what a process leaves if it ends just after it has chosen the log.
+    const state = JSON.stringify({ kind: "retiring", reason: "continued" });
+    await writeFile(join(directory, "quorate-data", "1", "instance.state"), state);
+
+    const second = await start(local, "warnings").ready();
+    context.expect(await second.ask("keys")).toBe("a");
+    context.expect(second.process.stdout).toMatch(/^warned log_lost .* has not compared its log/m);
+  });
+
   test("one of two goes on if the other is killed, but not while it is suspended", async (context) => {
     const { expect } = context;
     const { start } = await newMachine(context);
@@ -67,6 +108,7 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     await other.process.kill();
     await survivor.says(/^continued/m);
     expect(await survivor.ask("keys")).toBe("a");
+    expect(survivor.process.output).not.toContain("may be lost");
   });
 
   test("a reload replaces one process by another", async (context) => {

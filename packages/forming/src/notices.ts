@@ -24,6 +24,8 @@ interface Circumstances {
   /** Whether the event needs no warning. */
   readonly isHarmless?: boolean;
   readonly past?: Past;
+  /** Why a log that was continued from a pool may lack acknowledged writes. */
+  readonly doubt?: string | undefined;
 }
 
 /** Warns the user when an instance waits for too long, and emits and counts the events of the instance. */
@@ -70,7 +72,7 @@ export class Notices {
    * Emits `event`, with its warning if it has one. The meeting of two groups is emitted only once,
    * whichever of them the instance belongs to by then.
    */
-  emit(event: FormingEvent, { isHarmless = false, past }: Circumstances = {}): void {
+  emit(event: FormingEvent, { isHarmless = false, past, doubt }: Circumstances = {}): void {
     if ("other" in event) {
       const pair = [event.origin, event.other].toSorted().join();
       if (event.kind === "met" && this.#pairs.includes(pair)) return;
@@ -81,7 +83,7 @@ export class Notices {
       this.#alerts.clearPending();
     }
     this.eventCounts = { ...this.eventCounts, [event.kind]: this.eventCounts[event.kind] + 1 };
-    const warning = warningOf(event, past);
+    const warning = warningOf(event, past, doubt);
     if (warning !== undefined && !isHarmless) {
       const error = new RaftError(warning.code, warning.reason, { cause: event });
       this.#warn(presented(error, presentationOf(warning)));
@@ -110,7 +112,11 @@ function sectionOfWait({ cause, code }: Wait): Section {
 }
 
 /** Returns the warning that goes with `event`, if there is one. */
-export function warningOf(event: FormingEvent, past: Past = "unknown"): RaftError | undefined {
+export function warningOf(
+  event: FormingEvent,
+  past: Past = "unknown",
+  doubt?: string,
+): RaftError | undefined {
   const own = shortOrigin(event.origin);
   const other = "other" in event ? shortOrigin(event.other) : "";
   switch (event.kind) {
@@ -147,16 +153,23 @@ export function warningOf(event: FormingEvent, past: Past = "unknown"): RaftErro
       return new RaftError(
         "log_lost",
         `the group ${other} has lost its majority, and this instance continues it as ${own}: ` +
-          `${doubtedWrites(event.outOfTouchMs)} may be lost` +
-          (event.isProven === true
-            ? ""
-            : ", and if the majority still runs elsewhere, there are two groups now"),
+          (doubt === undefined
+            ? risksOf(event)
+            : `acknowledged writes may be lost, because ${doubt}`),
       );
     case "joined":
     case "removed":
     case "left":
       return undefined;
   }
+}
+
+function risksOf({
+  outOfTouchMs,
+  isProven,
+}: FormingEvent & { readonly kind: "continued" }): string {
+  const split = ", and if the majority still runs elsewhere, there are two groups now";
+  return `${doubtedWrites(outOfTouchMs)} may be lost${isProven === true ? "" : split}`;
 }
 
 function doubtedWrites(outOfTouchMs: number | undefined): string {

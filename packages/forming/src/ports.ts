@@ -56,6 +56,9 @@ export interface FolderPool {
    * Gives back the instance's folder and takes one again, to which the instance's disk leads afterwards. If
    * no log is in use at that moment, the new folder has the best log, ready to be continued, and all other
    * logs are set aside. Once `isWanted` returns false, the call may resolve without a folder.
+   *
+   * Resolves with a result only if this call has chosen the best log. Its `doubt` says why that log may lack
+   * acknowledged writes, and is undefined if the logs prove that it lacks none.
    */
-  exchange(isWanted: () => boolean): Promise<void>;
+  exchange(isWanted: () => boolean): Promise<{ readonly doubt: string | undefined } | undefined>;
 }

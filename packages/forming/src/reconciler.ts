@@ -26,6 +26,8 @@ const longWaitMs = 30_000;
 const unlistedMs = 10_000;
 /** How long a leader may take to admit an instance at the first attempt, in milliseconds. */
 const joinMs = 5000;
+/** What is known of a log from a pool unless this instance has just chosen it, as after a crash. */
+const uncompared = { doubt: "it has not compared its log with those in the other folders" };
 
 /**
  * Carries out the steps that the rules decide for one instance, and answers the questions of the others.
@@ -195,12 +197,12 @@ export class Reconciler<Query, Reply> {
     const { options, folder, replicas, prober, own, isRunning } = this.#parts;
     return this.#exclusively(async () => {
       if (replicas.member !== undefined) await replicas.replace();
-      await options.pool?.exchange(isRunning);
+      const choice = await options.pool?.exchange(isRunning);
       if (!isRunning()) return undefined;
       await folder.reload();
       prober.clear();
       own.renew();
-      await (folder.hasLog ? this.#resume() : folder.set({ kind: "empty" }));
+      await (folder.hasLog ? this.#resume({}, choice) : folder.set({ kind: "empty" }));
       return undefined;
     });
   }
@@ -223,9 +225,11 @@ export class Reconciler<Query, Reply> {
   /**
    * Starts a replica from the log in the folder, or from a continuation of the log that was set aside. A
    * continuation that a crash has interrupted has lost its `proof`, since another survivor may have made one.
+   * `choice` is what the pool has said of the log, if there is a pool.
    */
   async #resume(
     proof: { isProven?: boolean; outOfTouchMs?: number | undefined } = {},
+    choice: { readonly doubt: string | undefined } = uncompared,
   ): Promise<void> {
     const { options, folder, replicas, notices } = this.#parts;
     if (folder.state.kind === "member") {
@@ -239,10 +243,10 @@ export class Reconciler<Query, Reply> {
       parent: other,
     } = await folder.becomeMember(() => writeContinuedLog(options, folder.abandoned, next));
     await replicas.open(id);
-    // A pool continues from the best of all logs, so nothing is lost.
+    const { doubt } = choice;
     notices.emit(
       { kind: "continued", origin, id, other, ...proof },
-      { isHarmless: options.pool !== undefined },
+      options.pool && { isHarmless: doubt === undefined, doubt },
     );
   }
 

@@ -158,7 +158,7 @@ test("one that was free to go with its vote hands that to a newcomer before it c
 
 test("a local leaver that reaches no majority holds up its process for less than a second", async () => {
   const world = new World();
-  const pool = { hasFreeLog: async () => false, exchange: async () => {} };
+  const pool = { hasFreeLog: async () => false, exchange: async () => undefined };
   const two = await world.joined(2, { expect: 2, pool });
   world.kill(at(two, 1).pid);
   const beganAt = world.clock.now();

@@ -1,8 +1,18 @@
 // These functions inspect and prepare the numbered folders in the data directory of a local group.
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf, RaftError } from "@quorate/core";
-import { InstanceFolder } from "@quorate/forming";
+import {
+  type ConfState,
+  emptyConfState,
+  type EntryId,
+  isUpToDate,
+  messageOf,
+  type NodeId,
+  RaftError,
+  voteResult,
+  votersOf,
+} from "@quorate/core";
+import { type FolderPool, InstanceFolder } from "@quorate/forming";
 import { parseFileName } from "@quorate/wal";
 import { numberedFoldersIn } from "../disk/data-directory.ts";
 import { type DirectoryHolder, findHolder, lockDirectory } from "../disk/directory-lock.ts";
@@ -56,12 +66,11 @@ export async function addressOf(
 }
 
 /**
- * Prepares the best of the logs in `paths` to be continued, and sets the others aside. If these are all the
- * logs of a group, the best has every committed entry, and the old group can never elect a leader again.
- * The first log with entries decides which group is kept. Rejects if a log is damaged, or with `locked` if
- * one is in use.
+ * Prepares the best of the logs in `paths` to be continued, and sets the others aside, so that they can
+ * never elect a leader again. The first log with entries decides which group is kept. Resolves as
+ * `FolderPool.exchange` does. Rejects if a log is damaged, or with `locked` if one is in use.
  */
-export async function keepBestLog(paths: readonly string[]): Promise<void> {
+export async function keepBestLog(paths: readonly string[]): ReturnType<FolderPool["exchange"]> {
   const locks = [];
   try {
     for (const path of paths) locks.push(await lockDirectory(path));
@@ -77,31 +86,63 @@ export async function keepBestLog(paths: readonly string[]): Promise<void> {
       if (log.folder.state.kind === "continuing") await log.folder.set({ kind: "empty" });
       else await log.folder.retire(isOurs(log) ? "removed" : "yielded");
     }
-    if (best?.folder.state.kind !== "member") return;
+    if (best?.folder.state.kind !== "member") return undefined;
     await (best.last.index > 0
       ? best.folder.retire("continued")
       : best.folder.set({ kind: "empty" }));
+    const hasStranger = logs.some((log) => !isOurs(log) && log.last.index > 0);
+    const stranger = "the data directory also had the log of another group, which was set aside";
+    return { doubt: hasStranger ? stranger : doubtOf(best, logs.filter(isOurs)) };
   } finally {
     await Promise.all(locks.map((lock) => lock.release()));
   }
 }
 
+/**
+ * Says why `best` may lack committed entries. It lacks none if the `logs` of its group would elect it
+ * (§5.4.1), by the configuration that it knows to be committed. A log that may have lost entries counts as
+ * in an election: if `best` reaches as far as it may have, or if the logs of all voters are there.
+ */
+function doubtOf(best: Log, logs: readonly Log[]): string | undefined {
+  const voters = votersOf(best.confState);
+  const ids = [...new Set([...voters.incoming, ...voters.outgoing])];
+  if (ids.length === 0) {
+    return "the best log in the data directory does not say who the voters were";
+  }
+  const found = ids.filter((id) => logs.some((log) => log.id === id));
+  if (found.length === ids.length) return undefined;
+  const whole = found.filter((id) =>
+    logs.every((log) => log.id !== id || isUpToDate(best.last, log.doubted ?? log.last)),
+  );
+  if (voteResult(voters, (id) => whole.includes(id)) === "won") return undefined;
+  return (
+    `the data directory has an intact log of only ${whole.length} of the ${ids.length} voters, and the ` +
+    "others may have stored later writes. Their folders were deleted, moved or damaged"
+  );
+}
+
 interface Log {
   readonly folder: InstanceFolder;
   readonly origin: string | undefined;
-  readonly last: { readonly term: number; readonly index: number };
+  readonly last: EntryId;
+  readonly confState: ConfState;
+  readonly id?: NodeId | undefined;
+  /** How far the log may once have reached, if it may have lost entries. */
+  readonly doubted?: EntryId | undefined;
 }
 
 async function logAt(path: string): Promise<Log> {
   const folder = await InstanceFolder.open(new NodeDisk(path));
   // An earlier call has already chosen this log as the best.
   if (folder.state.kind === "continuing") {
-    return { folder, origin: undefined, last: { term: Number.MAX_SAFE_INTEGER, index: 1 } };
+    const last = { term: Number.MAX_SAFE_INTEGER, index: 1 };
+    return { folder, origin: undefined, last, confState: emptyConfState };
   }
-  const { log, origin } = await inspectDataDir(path);
+  const { log, origin, confState } = await inspectDataDir(path);
   const [damage] = log.damages;
   if (damage !== undefined) throw unusable(path, damage);
-  return { folder, origin: origin?.id, last: log.last };
+  const { last, identity, doubted } = log;
+  return { folder, origin: origin?.id, last, confState, id: identity?.nodeId, doubted };
 }
 
 async function folderAt(path: string): Promise<FoundFolder> {

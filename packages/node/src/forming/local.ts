@@ -2,7 +2,7 @@
 // folder in it, and writes its address there. Any process that may read the directory knows the secret.
 //
 // A folder is taken only under the lock of the directory itself. So a process that holds this lock, and
-// finds no log in use, has all logs of the group to itself.
+// finds no log in use, has all logs that are left of the group to itself.
 import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
@@ -106,19 +106,22 @@ export class LocalPool implements FolderPool {
     return (await foldersIn(this.#root)).some(({ hasLog, holder }) => hasLog && !holder);
   }
 
-  async exchange(isWanted: () => boolean): Promise<void> {
+  async exchange(isWanted: () => boolean): ReturnType<FolderPool["exchange"]> {
     await this.release();
+    let choice: Awaited<ReturnType<FolderPool["exchange"]>>;
     for (let count = 1; isWanted(); count++) {
       await this.#locked(undefined, async () => {
         const logs = (await foldersIn(this.#root)).filter(({ hasLog }) => hasLog);
         const isWaiting = logs.some(({ path, holder }) => path === this.#path && !holder);
-        if (logs.every(({ holder }) => !holder)) await keepBestLog(logs.map(({ path }) => path));
-        else if (isWaiting && count < exchangeTryCount) return;
+        if (logs.every(({ holder }) => !holder)) {
+          choice = await keepBestLog(logs.map(({ path }) => path));
+        } else if (isWaiting && count < exchangeTryCount) return;
         await this.#take(await foldersIn(this.#root));
       });
-      if (this.#lock !== undefined) return;
+      if (this.#lock !== undefined) break;
       await this.#scope.sleep(pauseMs);
     }
+    return choice;
   }
 
   /** Unlocks the folder that this process holds. It is safe to call again. */

@@ -85,6 +85,8 @@ export interface InspectedLog {
    * they hold.
    */
   readonly torn: readonly TornPlace[];
+  /** How far the log may once have reached, if it may have lost entries. See `Storage.doubted`. @internal */
+  readonly doubted?: EntryId;
   /**
    * Whether the log lacks the entry of the newest snapshot, because a crash interrupted an install
    * or the log is damaged. In the first case, a start resets the log. In both, `base`, `last`,
@@ -129,6 +131,7 @@ export async function inspectLog(
     temporaries: found.temporaries,
     ...checked,
     torn: log.torn,
+    ...(log.doubted && { doubted: log.doubted }),
     damages: [...damages.map((error) => remedied(error, logRemedy)), ...problems.values()],
   };
 }
