@@ -8,7 +8,6 @@ export {
 export { type BackupTarget, isBackupTarget } from "./backup/target.ts";
 export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
 export { Instance } from "./instance.ts";
-export { warningOf as formingWarningOf } from "./notices.ts";
 export {
   decodeAnswer,
   decodeFolderState,

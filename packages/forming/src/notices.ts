@@ -112,7 +112,7 @@ function sectionOfWait({ cause, code }: Wait): Section {
 }
 
 /** Returns the warning that goes with `event`, if there is one. */
-export function warningOf(
+function warningOf(
   event: FormingEvent,
   past: Past = "unknown",
   doubt?: string,

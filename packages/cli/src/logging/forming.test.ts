@@ -20,3 +20,13 @@ test.for([
     expect(lines).toEqual([[level, { event: "founded", node: 1, origin: "abc" }, "founded"]]);
   },
 );
+
+test("a group that continues without a warning is not said to have lost writes", () => {
+  const lines: unknown[] = [];
+  const log = {
+    info: (_: object, text: string) => lines.push(["info", text]),
+    warn: (_: object, text: string) => lines.push(["warn", text]),
+  };
+  formingLogger(log as never).onForming({ kind: "continued", origin: "abc", id: 1, other: "def" });
+  expect(lines).toEqual([["info", expect.stringContaining("no write is lost")]]);
+});

@@ -1,10 +1,11 @@
 import { presentationOf, RaftError } from "@quorate/core";
-import { formingWarningOf } from "@quorate/forming";
 import type { FormingEvent } from "@quorate/runtime";
 import type { Logger } from "pino";
 
 /** What to say of the events that are no cause for concern. */
 const usual: Partial<Record<FormingEvent["kind"], string>> = {
+  continued:
+    "this instance continues its group from the logs on this machine, and no write is lost",
   joined: "this instance has joined its group, and caught up",
   removed: "the group had removed this instance: it joins again, under another id",
   left: "this instance has left: the group no longer counts on it",
@@ -21,7 +22,7 @@ export function formingLogger(log: Logger): {
     onForming: (event) => {
       const { kind, id, ...origins } = event;
       const fields = { event: kind, node: id, ...origins };
-      const warning = warnings.get(event) ?? formingWarningOf(event);
+      const warning = warnings.get(event);
       if (warning === undefined) log.info(fields, usual[kind] ?? kind);
       else if (presentationOf(warning)?.isNews === true) log.info(fields, warning.reason);
       else log.warn(fields, warning.reason);
