@@ -336,8 +336,10 @@ export class State implements View {
   #replace(key: ByteString, from: Version | undefined, to: Version | undefined): void {
     if (to === undefined) this.keys.delete(key);
     else this.keys.set(to);
-    if (from !== undefined && from.version > 0) this.#keyTotals.count(from, -1);
-    if (to !== undefined && to.version > 0) this.#keyTotals.count(to, 1);
+    const removed = live(from);
+    const added = live(to);
+    if (removed !== undefined) this.#keyTotals.count(removed, -1);
+    if (added !== undefined) this.#keyTotals.count(added, 1);
     const had = from?.lease ?? noLease;
     const has = to?.lease ?? noLease;
     if (had !== has && had !== noLease) this.#detach(had, key);
