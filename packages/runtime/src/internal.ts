@@ -105,3 +105,4 @@ export {
   withRegistry,
 } from "./versions/registry.ts";
 export { voterRefusal } from "./versions/words.ts";
+export type { ContinuationPlan } from "./api/forming.ts";

@@ -50,15 +50,15 @@ export interface FormingOptions {
    * `lossWaitMs` as a new group, from the best log that is left. Continuing can lose acknowledged
    * writes.
    *
-   * @default the group continues only if discovery shows that the majority is gone, and no directory
-   * is said to last, so that two groups never both acknowledge
+   * @default the group continues only if its `backup` target shows that the majority has stopped, and no
+   * directory is said to last. Without a target, it waits for the majority or for `quorate continue`
    */
   readonly onLoss?: "stop" | "continue" | undefined;
 
   /**
    * How long an instance must be without a leader before it continues as a new group, in
-   * milliseconds. The minimum is 5000, and the time must be longer than any lease. Without `onLoss`, the
-   * instance waits for at least 20 s, and answers of discovery may be stale for half of the time.
+   * milliseconds. New instances wait as long before they restore the backup of a group that was killed.
+   * The minimum is 5000, and the time must be longer than any lease.
    *
    * @default 60000
    */
@@ -109,7 +109,7 @@ export type FormingEvent = { readonly origin: string; readonly id: NodeId } & (
   | {
       readonly kind: "continued";
       readonly other: string;
-      /** Whether discovery has shown that the majority is gone, so that no second group can be running. */
+      /** Whether the backup target has shown that the former group can acknowledge nothing any more. */
       readonly isProven?: boolean;
       /**
        * How long ago the instance last heard from a leader, in milliseconds. The writes of about that time
@@ -138,13 +138,25 @@ export interface FormingStatus {
    */
   readonly waitsFor: string | undefined;
   readonly isLeaving: boolean;
-  /** What happens if a majority is lost and discovery does not show that it is gone. */
+  /**
+   * What would happen if a majority were lost now: the group would `continue` by itself, because of its
+   * `arbiter` or of the option `onLoss`, or it would `stop` until the majority is back or a person acts.
+   */
   readonly onLoss: "stop" | "continue";
   /**
-   * For how many milliseconds discovery must show that a majority is gone before the group continues by
-   * itself. Undefined if it never does.
+   * For how many milliseconds the backup target must show that a majority is gone before the group continues
+   * by itself. Undefined unless the `arbiter` is the target.
    */
   readonly continuesAfterMs?: number | undefined;
+  /** What decides who may carry on if a majority is lost. Older versions do not report this. */
+  readonly arbiter?:
+    /** The backup target decides. Any one of these `voters` is enough for the group to continue. */
+    | { readonly kind: "target"; readonly voters: readonly NodeId[] }
+    /** The locks of the folders decide, in a group of `discover: "local"`. */
+    | { readonly kind: "folders" }
+    /** Nothing decides. `reason` completes the sentence "the group has no arbiter, because …". */
+    | { readonly kind: "none"; readonly reason: string }
+    | undefined;
   /**
    * The other settings of this instance that decide what a loss costs. Older versions do not report them.
    *
@@ -159,6 +171,8 @@ export interface FormingStatus {
         /** Whether the instance may found a group without asking a function of the user's. */
         readonly mayFound: boolean;
         readonly hasBackupTarget: boolean;
+        /** The option `onLoss`. Version 0.4.0 does not report it here. */
+        readonly onLoss?: "auto" | "stop" | "continue" | undefined;
       }
     | undefined;
   /** The members, ordered by id, as the leader saw them a moment ago. */
@@ -201,4 +215,21 @@ export interface InstanceView {
    */
   readonly health: "healthy" | "behind" | "silent";
   readonly isLeaving: boolean;
+}
+
+/** What an order to continue a waiting group would do, as one instance sees it. */
+export interface ContinuationPlan {
+  /**
+   * - `none`: there is nothing to order, since the group serves or is about to.
+   * - `impossible`: an order would not help.
+   * - `resume`: the group has its majority, and would serve again without its backup target.
+   * - `continue`: a new group would begin from the newest log or backup.
+   */
+  readonly action: "none" | "impossible" | "resume" | "continue";
+  /** Whole sentences that say what would happen, or why nothing would. */
+  readonly summary: string;
+  /** The voters that do not answer. An address is empty if it is not known. */
+  readonly missing: readonly { readonly id: NodeId; readonly address: string }[];
+  /** What may be lost or go wrong, in a whole sentence each. */
+  readonly risks: readonly string[];
 }

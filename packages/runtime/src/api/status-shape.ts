@@ -12,6 +12,7 @@ import {
   whole,
   word,
 } from "@quorate/wire";
+import type { FormingStatus } from "./forming.ts";
 import type { MemberChangeWait, PeerContact } from "./observations.ts";
 import type { ReplicaStatus } from "./status.ts";
 
@@ -158,6 +159,13 @@ const forming: Field<"forming"> = objectOf({
   isLeaving: flag,
   onLoss: oneOf("stop", "continue"),
   continuesAfterMs: optional(whole),
+  arbiter: optional(
+    kindOf<NonNullable<FormingStatus["arbiter"]>>({
+      target: objectOf({ kind: oneOf("target"), voters: ids }),
+      folders: objectOf({ kind: oneOf("folders") }),
+      none: objectOf({ kind: oneOf("none"), reason: text }),
+    }),
+  ),
   recovery: optional(
     objectOf({
       isLocal: flag,
@@ -165,6 +173,7 @@ const forming: Field<"forming"> = objectOf({
       lossWaitMs: whole,
       mayFound: flag,
       hasBackupTarget: flag,
+      onLoss: optional(oneOf("auto", "stop", "continue")),
     }),
   ),
   instances: shortListOf(

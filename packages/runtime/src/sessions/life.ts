@@ -12,10 +12,24 @@ export class InstanceLife {
   originCount = 1;
   /** Whether the replica is being replaced. The state then goes back to its beginning, and calls wait. */
   isRejoining = false;
+  /**
+   * Whether the instance may acknowledge nothing, since another group may take the place of its own. It must
+   * then give up its locks and leads, and start no job. An election alone does not cause this.
+   */
+  isHeldBack = false;
+  /** The functions that are called after `isHeldBack` has changed. They must not throw. */
+  readonly heldBackListeners: Set<() => void> = new Set();
   /** The sessions to close when the instance ends. */
   readonly sessions: Set<{ close(options: { timeoutMs: number }): Promise<void> }> = new Set();
   readonly #stops = new Set<() => Promise<void>>();
   #isEnding = false;
+
+  /** Sets `isHeldBack`, and tells the listeners if that is a change. */
+  setHeldBack(isHeldBack: boolean): void {
+    if (isHeldBack === this.isHeldBack) return;
+    this.isHeldBack = isHeldBack;
+    for (const listener of this.heldBackListeners) listener();
+  }
 
   /** Calls `stop` once the process is about to end, unless the returned function is called before. */
   onEnding(stop: () => Promise<void>): () => void {
