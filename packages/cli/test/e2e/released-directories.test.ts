@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { freePorts, newSecret } from "@quorate/node";
 import { type MemberStore, openStore, replicated, startHost } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 
@@ -89,6 +90,65 @@ test.for(releasesWith("local"))("one process resumes the local group of %s", asy
   onTestFinished(() => store.close());
   expect(await valuesOf(store)).toEqual(numbered(20, String));
 });
+
+/** Starts three instances with the copy of a target, and with the directories below `folder`. */
+async function startWithTarget(
+  release: string,
+  target: string,
+  folder: string,
+): Promise<MemberStore[]> {
+  const directory = await copyOfReleased(release, "backups");
+  const [discover, secret] = [await freeAddresses(3), newSecret()];
+  const group = {
+    discover,
+    secret,
+    backup: join(directory, target),
+    lossWaitMs: 5000,
+    backupIntervalMs: 1000,
+  };
+  return Promise.all(
+    discover.map(async (listen, at) => {
+      const own = { listen, dataDir: join(directory, folder, String(at + 1)) };
+      const store = await openStore({ ...quiet, ...group, ...own, leavesAtSignal: false });
+      onTestFinished(() => store.replica.close());
+      return store;
+    }),
+  );
+}
+
+/** Expects `count` keys in each of `stores`, and that their group saves a backup of its own. */
+async function expectSaving(stores: readonly MemberStore[], count: number): Promise<void> {
+  for (const store of stores) expect(await valuesOf(store)).toEqual(numbered(count, String));
+  await stores[0]?.put("new", 1);
+  const index = Math.max(...stores.map(({ replica }) => replica.status().appliedIndex));
+  await until("the group has saved a backup", () =>
+    stores.some(({ replica }) => (replica.status().forming?.backup?.index ?? 0) >= index),
+  );
+}
+
+for (const release of releasesWith("backups")) {
+  test(`new instances begin from a target that ${release} has released`, async () => {
+    await expectSaving(await startWithTarget(release, "released", "new"), 30);
+  });
+
+  longTest(`new instances begin from the target of a killed group of ${release}`, async () => {
+    await expectSaving(await startWithTarget(release, "held", "new"), 20);
+  });
+
+  longTest(`killed instances of ${release} resume their group and their target`, async () => {
+    const stores = await startWithTarget(release, "held", "instances");
+    await expectSaving(stores, 20);
+    for (const store of stores) {
+      expect(store.replica.status().forming?.eventCounts).toMatchObject({
+        founded: 0,
+        continued: 0,
+      });
+      expect(store.status().restoredRevision ?? 0).toBeLessThanOrEqual(
+        (await store.get("key-0"))?.revision ?? -1,
+      );
+    }
+  });
+}
 
 const tally = replicated({
   initial: () => ({ times: new Map<string, number>() }),
