@@ -85,6 +85,11 @@ export class Group {
     return !(confState.learners.includes(own) && confState.learners.includes(id));
   }
 
+  /** Whether this member may acknowledge nothing, since its group may be replaced. @internal */
+  get isHeldBack(): boolean {
+    return this.life?.isHeldBack === true;
+  }
+
   /** Whether this member is a majority by itself. */
   get isSoleVoter(): boolean {
     const { voters, votersOutgoing } = this.node.confState;

@@ -129,6 +129,7 @@ export class Renewals {
     this.#asked.add(resolve);
     const answer = leader === none ? [] : await this.#group.ask(leader, question).catch(expected);
     this.#asked.delete(resolve);
-    resolve(answer instanceof RaftError ? [] : answer);
+    // The leader has checked only its own right to acknowledge.
+    resolve(answer instanceof RaftError || this.#group.isHeldBack ? [] : answer);
   }
 }

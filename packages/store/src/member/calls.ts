@@ -259,8 +259,9 @@ export class StoreCalls implements GuardedStore {
       if ((view.granted.get(id)?.serial ?? Infinity) <= restore.grantCount) return 0;
     }
     const leftMs = (await renewals.ask("renew", id, scope)) ?? 0;
-    if (originCount === views.originCount) return leftMs;
-    // This member has changed groups, so the answer may be about another lease with the same id.
+    const isRestored = !views.isOpen || views.restoredRevision !== restore?.revision;
+    if (originCount === views.originCount && !isRestored) return leftMs;
+    // The answer may be about a lease from before a restore, or one of another group with the same id.
     return this.renew(id, { ...options, ...scope.left });
   }
 

@@ -1,4 +1,4 @@
-import { expected, RaftError } from "@quorate/core";
+import { expected, isTransient, RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   Attempts,
@@ -138,13 +138,33 @@ export class OnceProposer {
 function guarded(group: Group, views: Views): Proposer {
   const { replica, life } = group;
   if (life === undefined) return replica;
+  const propose: Proposer["propose"] = (command, options) => {
+    const refusal = group.end === undefined ? refusalOf(command, views) : undefined;
+    return refusal === undefined ? replica.propose(command, options) : Promise.reject(refusal);
+  };
+  // While an instance is held back, its log may be marked as restored. A write that only waited for the
+  // end of the pause would then precede the bump, so it first reads what the group has committed.
+  let mayBeRestored = group.isHeldBack;
+  life.heldBackListeners?.add(() => void (mayBeRestored = true));
+  const proposeAfterRead: Proposer["propose"] = async (command, options = {}) => {
+    const scope = views.deadlineOf(options);
+    await group.catchUp(scope.left).catch(unsent);
+    mayBeRestored = group.isHeldBack;
+    return propose(command, scope.leftToWrite());
+  };
   return {
-    propose(command, options) {
-      const refusal = group.end === undefined ? refusalOf(command, views) : undefined;
-      return refusal === undefined ? replica.propose(command, options) : Promise.reject(refusal);
-    },
+    propose: (command, options) => (mayBeRestored ? proposeAfterRead : propose)(command, options),
     status: () => replica.status(),
   };
+}
+
+/** Throws the error for a write that was never proposed, because the read before it has failed. */
+function unsent(cause: unknown): never {
+  const { code, reason } = expected(cause);
+  throw new RaftError(isTransient(cause) ? "unavailable" : code, reason, {
+    outcome: "not-applied",
+    cause,
+  });
 }
 
 /**
