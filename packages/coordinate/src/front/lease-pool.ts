@@ -1,5 +1,6 @@
 import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
 import { Connection } from "./connection.ts";
+import { HeldBackError } from "./held-back.ts";
 import { holdLease, type Lease, relinquish } from "./lease.ts";
 import { Roster } from "./roster.ts";
 
@@ -74,6 +75,9 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
    * share that request as well, so they should pass the same `signal`. Rejects as a write does.
    */
   get(ttlMs: number, signal: AbortSignalLike, key: unknown = ttlMs): Promise<Shared> {
+    if (this.#connection.platform.instance?.isHeldBack === true) {
+      return Promise.reject(new HeldBackError());
+    }
     const known = this.#byKey.get(key);
     if (known !== undefined) return known;
     const forget = (): void => void this.#byKey.delete(key);

@@ -18,6 +18,7 @@ import {
 } from "@quorate/store";
 import { callFields, checkFields, invalid } from "./checks.ts";
 import { CallScope, type Connection } from "./connection.ts";
+import { HeldBackError, whenHeldBack } from "./held-back.ts";
 import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
 
 /** Options of `lease`. The signal and the timeout apply until the lease is granted. */
@@ -34,9 +35,9 @@ export interface Lease extends Disposes {
   readonly id: LeaseId;
   readonly ttlMs: number;
   /**
-   * Aborts before the lease can have expired, and also when the lease is revoked or the store is
-   * closed. It stays aborted, and its reason is a `RaftError`. If somebody else revokes the lease,
-   * this process notices only at the next renewal.
+   * Aborts before the lease can have expired, and also when the lease is revoked, the store is
+   * closed, or another group may take the place of this instance's. It stays aborted, and its reason is a
+   * `RaftError`. If somebody else revokes the lease, this process notices only at the next renewal.
    */
   readonly signal: PlatformSignal;
   /**
@@ -148,7 +149,9 @@ class HeldLease {
     });
     const { stopped } = connection.platform;
     const unlisten = stopped === undefined ? undefined : whenAborted(stopped, close);
+    const unwatch = whenHeldBack(connection.platform, () => void this.#isHeld());
     this.#leave = () => {
+      unwatch();
       leave();
       unlisten?.();
     };
@@ -172,8 +175,14 @@ class HeldLease {
     this.#isRevoked = true;
   }
 
-  /** Ends the lease if its time is over. It is not revoked then: what is left of it lets the holder stop. */
+  /**
+   * Ends the lease if its time is over, or its instance is held back. It is not revoked then: what is left
+   * of it lets the holder stop.
+   */
   #isHeld(): boolean {
+    if (!this.#isOver && this.#connection.platform.instance?.isHeldBack === true) {
+      this.#end(new HeldBackError());
+    }
     if (!this.#isOver && this.#age() >= this.ttlMs * certainShare) {
       const message =
         `lease ${this.id} was not renewed in time, so whatever it held may pass to another ` +

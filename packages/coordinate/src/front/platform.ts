@@ -63,6 +63,10 @@ export type ExitStage = "work" | "leases";
 interface PlatformInstance {
   /** Calls `stop` when the process is about to end, and gives it a moment. The result undoes that. */
   onEnding(stop: () => Promise<void>): () => void;
+  /** Whether the instance may acknowledge nothing. An instance of 0.4.0 does not say. @internal */
+  readonly isHeldBack?: boolean;
+  /** The functions that are called after `isHeldBack` has changed. @internal */
+  readonly heldBackListeners?: Set<() => void>;
 }
 
 /** What this process can know about the life of others. */

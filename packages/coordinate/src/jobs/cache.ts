@@ -1,6 +1,7 @@
 import { backoffMs, retrying } from "@quorate/runtime";
 import { type ByteString, prefixRange, type Revision, type WatchBatch } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
+import { whenHeldBack } from "../front/held-back.ts";
 import type { Aborter, PlatformSignal } from "../front/platform.ts";
 import { RangeFollower, type RangeLoader } from "../front/range-follower.ts";
 import { jobKeyOf, type JobRecords, recordsIn } from "./records.ts";
@@ -40,6 +41,7 @@ export class JobCache {
   /** The records by the key of their job. They are defined only while the cache is following. */
   #records: Map<ByteString, JobRecords> | undefined;
   #following: Aborter | undefined;
+  #unwatch: (() => void) | undefined;
 
   constructor(connection: Connection, listener: CacheListener) {
     this.#connection = connection;
@@ -57,6 +59,8 @@ export class JobCache {
     let prefix = this.#prefix ?? job;
     while (!job.startsWith(prefix)) prefix = prefix.slice(0, -1);
     if (prefix === this.#prefix) return;
+    // The store may be restored during the pause. A load succeeds only after that.
+    this.#unwatch ??= whenHeldBack(this.#connection.platform, () => this.reload());
     this.#prefix = prefix;
     this.reload();
   }
@@ -64,9 +68,8 @@ export class JobCache {
   /** Reads all keys anew. */
   reload(): void {
     const prefix = this.#prefix;
-    this.stop();
+    this.#unload();
     if (prefix === undefined) return;
-    this.#prefix = prefix;
     const { platform } = this.#connection;
     const { signal } = (this.#following = platform.newAbortController());
     // The load is deferred, so that jobs which are scheduled in the same turn share it.
@@ -75,9 +78,15 @@ export class JobCache {
 
   /** Forgets everything, until the next `cover`. */
   stop(): void {
+    this.#unload();
+    this.#prefix = undefined;
+    this.#unwatch?.();
+    this.#unwatch = undefined;
+  }
+
+  #unload(): void {
     this.#following?.abort(undefined);
     this.#follower.stop();
-    this.#prefix = undefined;
     this.#records = undefined;
   }
 

@@ -1,4 +1,5 @@
 import { Scope } from "@quorate/runtime";
+import { HeldBackError, whenHeldBack } from "../front/held-back.ts";
 import type { LeasePool, SharedLease } from "../front/lease-pool.ts";
 import { relinquish } from "../front/lease.ts";
 import type { Aborter, PlatformSignal, StorePlatform } from "../front/platform.ts";
@@ -23,16 +24,26 @@ export interface JobLeaseDeps {
  */
 export class JobLease {
   readonly #ending: Aborter;
+  readonly #unwatch: () => void;
+  #writing: Aborter;
   #latest: SharedLease | undefined;
 
   constructor(deps: JobLeaseDeps, ttlMs: number) {
     this.#ending = deps.platform.newAbortController();
+    this.#writing = deps.platform.newAbortController();
+    this.#unwatch = whenHeldBack(deps.platform, () => {
+      this.#writing.abort(new HeldBackError());
+      this.#writing = deps.platform.newAbortController();
+    });
     void this.#keep(deps, ttlMs);
   }
 
-  /** Aborts when `end` is called. */
+  /**
+   * The signal for a write that is planned now. It aborts when `end` is called, or the instance is held back.
+   * A write that outlasted the pause could follow a restore, and hide that from `skipToGroupStart`.
+   */
   get signal(): PlatformSignal {
-    return this.#ending.signal;
+    return this.#writing.signal;
   }
 
   /** The lease that is valid now, if there is one. */
@@ -42,13 +53,15 @@ export class JobLease {
 
   /** Revokes the latest lease, even if runs still use it. Never rejects. */
   async end(): Promise<void> {
+    this.#unwatch();
     this.#ending.abort(undefined);
+    this.#writing.abort(undefined);
     await relinquish(this.#latest?.lease);
   }
 
   async #keep(deps: JobLeaseDeps, ttlMs: number): Promise<void> {
     const { clock } = deps.platform;
-    const { signal } = this;
+    const { signal } = this.#ending;
     const acquire = (): Promise<SharedLease> => deps.pool.get(ttlMs, signal, this);
     const scope = new Scope(clock, signal);
     const policy = retryAll((error) => deps.onFailure(error));

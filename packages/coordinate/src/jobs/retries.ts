@@ -1,5 +1,6 @@
-import { transienceOf } from "@quorate/core";
+import { RaftError, transienceOf } from "@quorate/core";
 import type { Backoff, RetryPolicy } from "@quorate/runtime";
+import { HeldBackError } from "../front/held-back.ts";
 
 /** The pauses between the attempts at a call that jobs make. */
 export const backoff: Backoff = { firstMs: 20, longestMs: 1000 };
@@ -9,7 +10,10 @@ const briefCountMax = 8;
 
 /** Whether `error`, the last of `failureCount` failures in a row, is worth reporting. */
 export function isLasting(error: unknown, failureCount: number): boolean {
-  return failureCount > briefCountMax || transienceOf(error) !== "brief";
+  if (failureCount > briefCountMax) return true;
+  // A pause of the instance fails calls at once, however short it is.
+  const reason = error instanceof RaftError && error.code === "aborted" ? error.cause : error;
+  return !(reason instanceof HeldBackError) && transienceOf(error) !== "brief";
 }
 
 /**

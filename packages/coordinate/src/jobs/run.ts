@@ -1,5 +1,6 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
+import { HeldBackError } from "../front/held-back.ts";
 import { jsonLossIn } from "../front/json-loss.ts";
 import type { Lease } from "../front/lease.ts";
 import type { Aborter, StorePlatform } from "../front/platform.ts";
@@ -80,10 +81,14 @@ export class LocalRun {
 }
 
 function leaseLost({ ttlMs }: Lease, cause: unknown): RaftError {
+  const remedy =
+    cause instanceof HeldBackError
+      ? "Its group has paused: run quorate status to see why"
+      : "If the event loop was blocked, raise ttlMs. Otherwise check that a majority of the " +
+        "group can be reached";
   const message =
     `the run lost its lease of ${ttlMs} ms, so other processes may treat it as crashed while it ` +
-    "still runs. If the event loop was blocked, raise ttlMs. Otherwise check that a majority of the " +
-    "group can be reached";
+    `still runs. ${remedy}`;
   return new RaftError("lease_not_found", message, { cause });
 }
 

@@ -7,6 +7,7 @@ import {
   type Timer,
 } from "@quorate/runtime";
 import type { ByteString, Revision } from "@quorate/store";
+import { HeldBackError } from "../front/held-back.ts";
 import { SharedLease } from "../front/lease-pool.ts";
 import type { Lease } from "../front/lease.ts";
 import { onAbort } from "./waits.ts";
@@ -51,7 +52,8 @@ export class ClaimLease {
       const blockedMs = this.#stalls.stop();
       const users = this.#shared.users.all();
       abortAll(reason);
-      if (users.length === 0 || !hasCode(reason, "unavailable")) return;
+      if (users.length === 0 || reason instanceof HeldBackError || !hasCode(reason, "unavailable"))
+        return;
       const subjects = [...new Set(users.map(({ subject }) => subject()))];
       warnings.onLost({ ttlMs, subjects, blockedMs });
     });

@@ -1,4 +1,4 @@
-import { assert, at, hasCode, RaftError } from "@quorate/core";
+import { assert, at, hasCode, isTransient, RaftError } from "@quorate/core";
 import type { AbortSignalLike, Scope } from "@quorate/runtime";
 import {
   type Activity,
@@ -11,6 +11,7 @@ import {
   type Revision,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
+import { HeldBackError } from "../front/held-back.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
 import { LazySignal } from "../front/lazy-signal.ts";
 import type { ClaimLease } from "./claim-lease.ts";
@@ -222,20 +223,50 @@ export class Claim {
     try {
       await this.#putting?.catch(() => {});
       if (this.#state === "absent") return;
-      await this.#connection.scope(this.#shared.lease.signal).retry(() => this.#delete(), backoff);
+      const lost = this.#shared.lease.signal;
+      try {
+        if (lost.reason instanceof HeldBackError) throw lost.reason;
+        await this.#connection.scope(lost).retry(() => this.#delete(), backoff);
+      } catch (error) {
+        if (error instanceof HeldBackError) await this.#deleteAbandoned();
+      }
     } finally {
       this.#unuse();
       this.onGone?.();
     }
   }
 
+  /**
+   * Deletes the keys of a lease that was given up early, as soon as the instance serves again. Waiters, and
+   * this process among them, would otherwise wait for the rest of its time to live.
+   */
+  async #deleteAbandoned(): Promise<void> {
+    const operand = this.#shared.lease.id;
+    // By then, a presence may have put the same key under another lease.
+    const deletes = this.#keys.map((key) =>
+      transaction([{ key, target: "lease", is: "=", operand }], [{ kind: "delete", key }]),
+    );
+    const operation = this.#withGate(transaction([], deletes));
+    await this.#connection
+      .scope(this.#connection.platform.stopped)
+      .retry(() => this.#connection.write(operation, {}), {
+        shouldRetry: (error) => isTransient(error) && !hasCode(error, "lease_not_found"),
+        ...backoff,
+      });
+  }
+
+  /** Returns `remove`, together with a write of the gate if it may overtake a put. */
+  #withGate(remove: Operation): Operation {
+    if (this.#state === "present") return remove;
+    const { lease, gate } = this.#shared;
+    return transaction([], [{ kind: "put", key: gate, value: "null", lease: lease.id }, remove]);
+  }
+
   async #delete(): Promise<void> {
     const connection = this.#connection;
-    const { lease, gate } = this.#shared;
     const deletes = this.#keys.map((key): Operation => ({ kind: "delete", key }));
     const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
-    const shut: Operation = { kind: "put", key: gate, value: "null", lease: lease.id };
-    const operation = this.#state === "present" ? remove : transaction([], [shut, remove]);
+    const operation = this.#withGate(remove);
     try {
       await connection.write(operation, {});
     } catch (cause) {

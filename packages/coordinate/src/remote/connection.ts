@@ -37,7 +37,7 @@ export class MemberConnection<Request> {
   readonly #events: Events;
   readonly #life = new InstanceLife();
   readonly #exitCalls: Record<ExitStage, Set<() => void>> = { work: new Set(), leases: new Set() };
-  #outline: Outline = { id: none, memberCount: 0, life: undefined };
+  #outline: Outline = { id: none, memberCount: 0, life: undefined, isHeldBack: false };
   #admin = blankAdmin;
   /** Undefined while the connection is opening. */
   #open: { readonly facts: RemoteFacts; readonly member: RemoteMember } | undefined;
@@ -211,6 +211,7 @@ export class MemberConnection<Request> {
   #onOutline(outline: Outline): void {
     this.#outline = outline;
     Object.assign(this.#life, outline.life);
+    this.#life.setHeldBack(outline.isHeldBack);
     const letProcessEnd = this.#letProcessEnd;
     const mayEnd = this.#ports.mayEnd && outline.memberCount <= 1;
     this.#letProcessEnd = mayEnd ? undefined : this.#activities.hold("waiting");

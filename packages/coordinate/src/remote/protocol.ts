@@ -192,6 +192,8 @@ export interface Outline {
   readonly memberCount: number;
   /** The fields of the `InstanceLife`. Undefined for a fixed member. */
   readonly life: { readonly originCount: number; readonly isRejoining: boolean } | undefined;
+  /** Every change of this is sent, even one that is undone at once. */
+  readonly isHeldBack: boolean;
 }
 
 /** How an application starts and ends its member. `Request` says what member it is to be. */

@@ -115,6 +115,7 @@ export class MemberServer<Request> {
     this.#memberCount = replica.members.list().members.length;
     member.onAdmin(() => this.#tellChanges());
     replica.subscribe((event) => this.#onEvent(event));
+    life?.heldBackListeners?.add(() => this.#tellChanges());
     life?.onEnding(() =>
       this.#exit === undefined ? this.#remote.call("stopWork", []) : this.#untilIdle(),
     );
@@ -163,14 +164,16 @@ export class MemberServer<Request> {
     if (this.#running === undefined) return;
     const { member, replica, life } = this.#running;
     const told = this.#outline;
+    const isHeldBack = life?.isHeldBack === true;
     const isSame =
       told?.id === replica.id &&
+      told.isHeldBack === isHeldBack &&
       told.memberCount === this.#memberCount &&
       told.life?.originCount === life?.originCount &&
       told.life?.isRejoining === life?.isRejoining;
     if (!isSame) {
       const state = life && { originCount: life.originCount, isRejoining: life.isRejoining };
-      this.#outline = { id: replica.id, memberCount: this.#memberCount, life: state };
+      this.#outline = { id: replica.id, memberCount: this.#memberCount, life: state, isHeldBack };
       this.#remote.tell("onOutline", [this.#outline]);
     }
     if (member.admin !== this.#admin) this.#remote.tell("onAdmin", [(this.#admin = member.admin)]);
