@@ -2,12 +2,15 @@ import {
   backupFilesIn,
   decodeAnswer,
   decodeBackupClaim,
+  decodeConfirmation,
   decodeFolderState,
+  decodeLeaseRecord,
   decodeQuestion,
   decodeReceipt,
-  decodeReport,
+  decodeMemberRequest,
   encodeBackupClaim,
   encodeInstanceMessage as encode,
+  encodeLeaseMessage,
 } from "@quorate/forming";
 import { type Target, target, textTarget } from "./target.ts";
 
@@ -29,7 +32,11 @@ const standing = {
   leaderlessMs: 0,
   confState: { voters: [2, 7, 8], votersOutgoing: [1, 2, 7] },
 };
-const card = { ...empty, member: standing };
+const card = {
+  ...empty,
+  member: standing,
+  watch: { number: 42, origin, forMs: 900, promisedMs: 5 },
+};
 const place = { id: 7, zone: "a", host: "grüß", isLeaving: true };
 const backup = { savedAt: 1_800_000_000_000, index: 88, failure: "it is full" };
 const roster = {
@@ -46,9 +53,30 @@ const claim = {
   writtenAt: 1_800_000_000_000,
   holdMs: 30_000,
   hasBackups: true,
+  lease: {
+    round: 80,
+    voters: [{ id: 7, address: founder.address }],
+    voterCount: 3,
+    waits: false,
+    isTested: true,
+    mark: { id: "0a", index: 88 },
+    closing: { id: 80, ended: [2] },
+  },
+  source: { origin, index: 5 },
+  kept: [12],
 };
+const record = {
+  round: 80,
+  named: [7],
+  needed: [2, 7],
+  closing: { id: 80, voters: [2, 7] },
+  terms: [{ id: "0a", term: 2, from: 70 }],
+};
+const permit = { kind: "timed" as const, term: 2, forMs: 6000, leaseMs: 0, unconfirmed: [2] };
+const grant = { permit, writtenRound: 80, restoredIndex: 1 };
 
-type Name = `decode${"Answer" | "BackupClaim" | "FolderState" | "Question" | "Receipt" | "Report"}`;
+type Name =
+  `decode${"Answer" | "BackupClaim" | "FolderState" | "Question" | "Receipt" | "MemberRequest" | "Confirmation" | "LeaseRecord"}`;
 
 /** What instances of a group that forms itself tell one another, and keep. */
 export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> = {
@@ -62,6 +90,7 @@ export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> 
       "claim-000000000042.json",
       `backup-000000000042-1800000000000-${origin}-88-3.snap`,
       "monday.snap",
+      `${origin}-88.snap.abandoned`,
     ],
     { name: "backupFilesIn", codes: [] },
   ),
@@ -82,14 +111,23 @@ export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> 
     ],
     { encode },
   ),
-  decodeReport: target(
-    decodeReport,
-    [encode({ ...place, ageMs: 5000, isCaughtUp: true, mayGo: false, lasts: false, checksum: 99 })],
+  decodeMemberRequest: target(
+    decodeMemberRequest,
+    [
+      encode({ ...place, ageMs: 5000, isCaughtUp: true, mayGo: false, lasts: false, checksum: 99 }),
+      encode({ kind: "confirm", waives: 80 }),
+    ],
     { encode },
   ),
+  decodeConfirmation: target(decodeConfirmation, [encodeLeaseMessage({ hasWaived: true })], {
+    encode: encodeLeaseMessage,
+  }),
+  decodeLeaseRecord: target(decodeLeaseRecord, [encodeLeaseMessage(record)], {
+    encode: encodeLeaseMessage,
+  }),
   decodeReceipt: target(
     decodeReceipt,
-    [encode({ commitIndex: 90, mayGo: true, checksum: 99, roster })],
+    [encode({ commitIndex: 90, mayGo: true, checksum: 99, roster, grant })],
     { encode },
   ),
   decodeFolderState: target(

@@ -31,7 +31,7 @@ export const floorPlan: FloorPlan = {
   ],
   typed: ["values/", "drafts/", "machine/"],
   host: ["api/", "links/", "routing/", "catalog/", "placement/", "observe/", "copies/", "open/"],
-  forming: ["rules/", "backup/", "./"],
+  forming: ["rules/", "backup/", "lease/", "./"],
   store: [
     "model/",
     "tree/",

@@ -3,7 +3,7 @@ import { formatsOf, type InstanceOptions } from "./options.ts";
 import type { Prober } from "./prober.ts";
 import type { Replicas } from "./replicas.ts";
 import { randomHex } from "./rules/origin.ts";
-import type { Announcement, InstanceMembership } from "./rules/view.ts";
+import type { Announcement, InstanceMembership, Watch } from "./rules/view.ts";
 
 /** Composes the current announcement of an instance, and owns its token. */
 export class Announcer<Query, Reply> {
@@ -11,6 +11,9 @@ export class Announcer<Query, Reply> {
    * Whether the log with which the instance has started was last used elsewhere. Undefined for a later log.
    */
   hasMoved: boolean | undefined;
+  /** What a person has ordered this instance to do, while that order is in force. */
+  order: "continue" | "resume" | undefined;
+  readonly #watch: () => Watch | undefined;
   readonly #options: InstanceOptions<Query, Reply>;
   readonly #folder: Folder;
   readonly #replicas: Replicas<Query, Reply>;
@@ -23,7 +26,9 @@ export class Announcer<Query, Reply> {
     folder: Folder,
     replicas: Replicas<Query, Reply>,
     prober: () => Pick<Prober, "known" | "seed">,
+    watch: () => Watch | undefined,
   ) {
+    this.#watch = watch;
     this.#options = options;
     this.#folder = folder;
     this.#replicas = replicas;
@@ -50,7 +55,9 @@ export class Announcer<Query, Reply> {
       startedAt: this.#startedAt,
       hasMoved: this.hasMoved,
       format: formatsOf(this.#options).newest,
-      continues: onLoss === "continue",
+      continues: onLoss === "continue" || this.order === "continue",
+      isOrdered: this.order === "continue",
+      watch: this.#watch(),
       known: member?.isInTouch === true ? member.network.addresses : this.#prober().known,
       accepted: state.kind === "accepted" ? state.founding.origin : undefined,
       member: member?.membership ?? this.#unopened(),

@@ -9,8 +9,9 @@ import {
 } from "@quorate/core";
 import { type Clock, type InnerHost, isLarge, type ReplicaStatus, Scope } from "@quorate/runtime";
 import { Admissions, lastIdOf } from "./admissions.ts";
-import type { Assurance } from "./assurance.ts";
 import { Health, type HealthDeps } from "./health.ts";
+import type { LeaseHolder } from "./lease/holder.ts";
+import type { MemberLease } from "./lease/member.ts";
 import type { Receipt, Report, Roster } from "./messages.ts";
 import { type RosterDeps, RosterDraft } from "./roster.ts";
 import { times } from "./rules/limits.ts";
@@ -23,7 +24,7 @@ export interface AutopilotDeps
     HealthDeps,
     RosterDeps {
   readonly clock: Clock;
-  readonly assurance: Assurance;
+  readonly lease: MemberLease;
   /** Ends when the member stops. It bounds the short waits that the end of a term does not cut short. */
   readonly memberScope: Scope;
 }
@@ -64,6 +65,7 @@ export class Autopilot {
   readonly #deps: AutopilotDeps;
   readonly #scope: Scope;
   readonly #health: Health;
+  readonly #holder: LeaseHolder;
   readonly #draft: RosterDraft;
   readonly #admissions = new Admissions();
   /** The last index at the start of the term. It covers all that earlier leaders have committed. */
@@ -83,6 +85,7 @@ export class Autopilot {
   constructor(deps: AutopilotDeps, roster: Roster) {
     this.#deps = deps;
     this.#health = new Health(deps);
+    this.#holder = deps.lease.lead(() => this.#observe());
     this.#draft = new RosterDraft(deps, roster);
     this.#scope = new Scope(deps.clock);
     this.term = deps.node.term;
@@ -99,8 +102,12 @@ export class Autopilot {
     return this.#isCalm;
   }
 
-  /** Takes turns until `stop` is called, and then resolves. */
+  /** Takes turns and keeps the lease until `stop` is called, and then resolves. */
   async run(): Promise<void> {
+    await Promise.all([this.#takeTurns(), this.#holder.run()]);
+  }
+
+  async #takeTurns(): Promise<void> {
     const { clock, node } = this.#deps;
     while (this.#scope.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
@@ -118,6 +125,7 @@ export class Autopilot {
 
   /** Takes the next turn at once. */
   wake(): void {
+    this.#holder.wake();
     this.#scope.wake();
   }
 
@@ -128,6 +136,7 @@ export class Autopilot {
 
   stop(): void {
     this.#scope.stop();
+    this.#deps.lease.resign();
     this.#admissions.refuse(notLeading());
     this.#answerHeld();
   }
@@ -150,7 +159,10 @@ export class Autopilot {
   async onReport(report: Report): Promise<Receipt> {
     const { clock, node } = this.#deps;
     const { id, isLeaving } = report;
+    if (!this.#health.hasReported(id) || report.isStarting === true) this.#holder.wake();
     this.#health.onReport(report, clock.now());
+    if (report.isReplaced === true) this.#deps.lease.onReplaced();
+    if (report.isOrdered === true) this.#holder.onOrder();
     const asksAgain = this.#released.get(id)?.isNotified === true && !report.mayGo;
     if (!isLeaving || asksAgain) this.#released.delete(id);
     if (isLeaving && !this.#released.has(id) && this.#scope.isRunning) {
@@ -171,11 +183,15 @@ export class Autopilot {
     const { roster, checksum } = this.#draft;
     const release = this.#released.get(id);
     if (release !== undefined) release.isNotified = true;
+    const grant = this.#holder.grant(isLeaving && report.isStarting !== true);
+    const isPaused =
+      grant !== undefined && (grant.permit.kind === "denied" || grant.permit.forMs === 0);
     return {
       commitIndex,
       mayGo: release !== undefined,
       mustWait,
-      assuredAgoMs: this.#deps.assurance.ageMs,
+      grant,
+      assuredAgoMs: isPaused && report.policy === undefined ? 2 ** 31 : undefined,
       checksum,
       roster: report.checksum === checksum ? undefined : roster,
     };
@@ -183,7 +199,7 @@ export class Autopilot {
 
   #mayBeReady(id: NodeId): boolean {
     const isChanging = this.#isSwapping || isJoint(this.#deps.node.confState);
-    if (isChanging) return false;
+    if (isChanging || this.#holder.isNaming) return false;
     const members = this.#observe();
     // Once the member is ready, all others may be killed. So the roster in its receipt must be current.
     this.#publish(members);
@@ -197,6 +213,7 @@ export class Autopilot {
   /** Makes at most one configuration change. Returns whether there will be more to do in a moment. */
   async #turn(): Promise<boolean> {
     const { replica, clock } = this.#deps;
+    if (this.#held.size > 0) await this.#holder.prepareLeaving();
     const status = replica.status();
     const now = clock.now();
     if (status.strain.loopLateMs > status.electionTimeoutMs) this.#health.restart(now);
@@ -206,7 +223,7 @@ export class Autopilot {
       ({ healthyMs = 0, isLeaving }) => healthyMs > times.proven && !isLeaving,
     );
     if (!this.#mayDecide(status, members)) return now - this.#startedAt < firstReportsMs;
-    const plan = planVoters(members);
+    const plan = planVoters(members, this.#deps.lease.record.needed);
     const leavers = members.filter(
       (member) =>
         member.isLeaving && !this.#released.has(member.id) && mayGo(member, plan, members),
@@ -242,8 +259,8 @@ export class Autopilot {
     for (const id of this.#released.keys()) {
       if (!members.some((member) => member.id === id)) this.#released.delete(id);
     }
-    this.#draft.update(members, this.#deps.clock.now() - this.#startedAt < firstReportsMs);
-    this.#deps.assurance.onRollCall(this.roster.missing?.length === 0);
+    const isNew = this.#deps.clock.now() - this.#startedAt < firstReportsMs;
+    this.#draft.update(members, isNew, this.#holder.noArbiter);
   }
 
   #answerHeld(): void {

@@ -1,24 +1,25 @@
-import { expected, inSection, RaftError } from "@quorate/core";
-import {
-  type AbortSignalLike,
-  type Clock,
-  type FormingEvent,
-  type FormingStatus,
-  Scope,
-} from "@quorate/runtime";
-import { Claims } from "./backup/claims.ts";
+import { expected, inSection, none, RaftError } from "@quorate/core";
+import { type AbortSignalLike, Scope, shortOrigin } from "@quorate/runtime";
+import { SerialQueue } from "@quorate/wal";
+import { Claims, toRead } from "./backup/claims.ts";
 import { backupTimes } from "./backup/limits.ts";
 import { Restorer } from "./backup/restorer.ts";
+import { showsSuccessor } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
 import { type BackupTarget, GuardedTarget } from "./backup/target.ts";
+import { Watcher } from "./backup/watcher.ts";
 import { BackupWriter } from "./backup/writer.ts";
 import type { Member } from "./member.ts";
 import { formatsOf, type InstanceOptions } from "./options.ts";
+import type { Policy } from "./rules/policy.ts";
 
 /** What the backups need from their instance. */
 export interface BackupsDeps<Query, Answer> {
   /** Aborts when the instance stops. */
   readonly signal: AbortSignalLike;
+  readonly policy: Policy;
+  /** Called when the watcher has read the target. */
+  onWatched(): void;
   member(): Member<Query, Answer> | undefined;
   onBroken(error: unknown): void;
 }
@@ -33,19 +34,22 @@ const againMs = 1000;
 const snapshotMs = 300_000;
 
 /**
- * The part of an instance that uses its backup target. Without a group, it reads the target for a founding.
- * As the leader, it saves the state at intervals, and as the last instance when it leaves. See
- * docs/internals/backups.md.
+ * The part of an instance that uses its backup target. Without a leader, it watches the newest claim. As the
+ * leader, it renews that claim and saves the state at intervals. It also saves as the last instance when it
+ * leaves, and when its group gives way. See docs/internals/backups.md.
  */
 export class Backups<Query, Answer> {
   readonly restorer: Restorer;
+  readonly watcher: Watcher;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #deps: BackupsDeps<Query, Answer>;
   readonly #saving: SaverDeps;
   /** Ends when the instance stops, or has made its last backup. */
   readonly #loop: Scope;
   #saver: Saver | undefined;
-  #seekingSince: number;
+  readonly #asides = new SerialQueue();
+  /** The last member whose state was put aside, or did not have to be. */
+  #aside: Member<Query, Answer> | undefined;
   /** The backup that a leaving instance has begun, because nobody stays. */
   #atLeave: Promise<unknown> | undefined;
   /** When that backup may be repeated. It is infinite while one is under way, and after one has failed. */
@@ -67,63 +71,69 @@ export class Backups<Query, Answer> {
   ) {
     const { clock, disk, clusterId, names = [] } = options;
     const warn = (error: RaftError): void => options.warn(inSection("backups-fail", error));
-    const { backupIntervalMs: intervalMs = backupTimes.interval } = options;
-    const renewalMs = Math.min(
-      Math.max(backupTimes.renewalMin, intervalMs),
-      backupTimes.renewalMax,
-    );
+    const { policy } = deps;
     const target = new GuardedTarget(given, clock, deps.signal);
-    const common = { clock, target, service: { clusterId, names }, renewalMs, warn };
+    const common = { clock, target, service: { clusterId, names }, policy, warn };
     const claims = new Claims(common);
     const formatNewest = (): number => formatsOf(options).newest;
     const formatUsed = (): number => formatsOf(options).used;
     this.restorer = new Restorer({ claims, formatNewest, ...common });
+    this.watcher = new Watcher({ clock, claims, restorer: this.restorer });
     this.#options = options;
     this.#deps = deps;
     this.#loop = new Scope(clock, deps.signal);
-    this.#seekingSince = clock.now();
     this.#saving = {
       writer: new BackupWriter({ claims, disk, formatUsed, ...common }),
       scope: new Scope(clock, deps.signal),
-      intervalMs,
+      intervalMs: policy.backupIntervalMs,
+      renewalMs: policy.renewalMs,
+      onDone: () => this.wake(),
       onBroken: (error) => deps.onBroken(error),
       ...common,
     };
   }
 
-  /**
-   * Whether any number of instances may found a group, because a backup shows that one has existed. Lasting
-   * directories have later writes than any backup, so they are waited for as usual.
-   */
-  get allowsFewer(): boolean {
-    const { clock, dataDirLasts = false } = this.#options;
-    const hasWaited = clock.now() - this.#seekingSince >= backupTimes.fewer;
-    return this.restorer.hasBackup && hasWaited && !dataDirLasts;
-  }
-
   /** Does the work that is due until the instance stops, and then resolves. */
   async run(): Promise<void> {
     const { clock } = this.#options;
-    let surveyedAt = clock.now();
+    // Most instances find a leader at once, and never have to read the target.
+    let watchAt = clock.now() + backupTimes.survey;
     for (let pauseMs = calmMs; this.#loop.isRunning; await this.#loop.idle(pauseMs)) {
       const member = this.#deps.member();
       pauseMs = this.#isLeaving ? leavingMs : member?.isLeader === true ? leaderMs : calmMs;
-      if (member !== undefined) {
-        this.#seekingSince = surveyedAt = clock.now();
-        this.restorer.forget();
-        this.#poll(member);
-      } else if (clock.now() - surveyedAt >= backupTimes.survey) {
-        surveyedAt = clock.now();
-        await this.restorer.plan();
+      if (member?.isReplaced === false) this.#poll(member);
+      if (member?.isInTouch === true || member?.awaitsLeader === true) this.watcher.forget();
+      else if (clock.now() >= watchAt) {
+        watchAt = Infinity;
+        this.#watch(member).then(
+          () => (watchAt = clock.now() + calmMs / 2),
+          (error: unknown) => this.#deps.onBroken(error),
+        );
       }
     }
   }
 
-  /** Call this with each event of the instance. */
-  onEvent(event: FormingEvent): void {
-    if (event.kind === "yielded") this.#saving.writer.onGivenUp(event.origin);
-    else if (event.kind === "continued") this.#saving.writer.onGivenUp(event.other);
-    else if (event.kind === "joined") this.#loop.wake();
+  /** Polls at once. */
+  wake(): void {
+    this.#loop.wake();
+  }
+
+  /**
+   * Saves the state of `member`, whose group gives way, unless the target or the next group has it. If that fails,
+   * the state is left only in the data directory.
+   */
+  async putAside(member: Member<Query, Answer>): Promise<void> {
+    const { writer, scope } = this.#saving;
+    const saving = this.#asides.take(async () => {
+      const [{ origin }, { appliedIndex: index }] = [member.network, member.replica.status()];
+      if (member === this.#aside || index === none) return;
+      const isSafe = await scope.within(backupTimes.lastAttempts, writer.has({ origin, index }));
+      if (isSafe === undefined) return;
+      const name = isSafe ? undefined : await writer.putAside(savingMemberOf(member));
+      if (member.isReplaced) this.#aside = member;
+      if (name !== undefined) this.#options.warn(putAside(origin, name));
+    });
+    await scope.within(backupTimes.lastBackup, saving.catch(expected));
   }
 
   /** Returns what the leader tells its members, given what they were told `before`. */
@@ -149,12 +159,36 @@ export class Backups<Query, Answer> {
   async finish(): Promise<void> {
     const member = this.#deps.member();
     this.#isLeaving = false;
-    const isSaved = member !== undefined && !isRelieved(member) && (await this.#saveLast(member));
+    const isClosing = member?.lease.isClosing === true;
+    // The last backup must have every write that was acknowledged, so none may follow it.
+    if (isClosing) member.end();
+    const isSaved =
+      member !== undefined && (isClosing || !isRelieved(member)) && (await this.#saveLast(member));
     this.#loop.stop();
-    if (!isSaved || !isLast(member)) return;
-    // Without this, the next founding only has to wait for the claim to expire.
-    const releasing = this.#saving.writer.release(member.network.origin).catch(expected);
-    await this.#saving.scope.within(backupTimes.lastAttempts, releasing);
+    if (isSaved && member.lease.isClosing) await this.#end(member);
+  }
+
+  /** Adds `member` to the voters that have ended. Without that, the next group waits for the claim to lapse. */
+  async #end(member: Member<Query, Answer>): Promise<void> {
+    const { clock, writer } = this.#saving;
+    // The member may have learned of the closing only while it saved.
+    if (!member.network.isCut) return this.finish();
+    const scope = new Scope(clock, this.#deps.signal, backupTimes.lastAttempts);
+    const { appliedIndex } = member.replica.status();
+    const ending = scope.retry(() => writer.end(member.lease, appliedIndex), {
+      firstMs: 5,
+      longestMs: 100,
+    });
+    await scope.within(scope.leftMs, ending.catch(expected));
+  }
+
+  async #watch(member: Member<Query, Answer> | undefined): Promise<void> {
+    const result = await this.watcher.poll();
+    this.#deps.onWatched();
+    if (result instanceof RaftError || member === undefined || member !== this.#deps.member())
+      return;
+    if (showsSuccessor(result.survey, member.network.origin)) member.lease.onReplaced();
+    if (member.isReplaced) await this.putAside(member);
   }
 
   #poll(member: Member<Query, Answer>): void {
@@ -171,28 +205,27 @@ export class Backups<Query, Answer> {
   }
 
   async #saveLast(member: Member<Query, Answer>): Promise<boolean> {
-    return (await this.#saverOf(member)?.saveLast(savingMemberOf(member))) ?? false;
+    const saver = member.isReplaced ? undefined : this.#saverOf(member);
+    const isSaved = (await saver?.saveLast(savingMemberOf(member))) ?? false;
+    // The attempt may have been the first to see the claim of a successor.
+    if (member.isReplaced) await this.putAside(member);
+    return isSaved;
   }
 
   /** Returns undefined for a member that has yet to get the state of its group. */
   #saverOf(member: Member<Query, Answer>): Saver | undefined {
     const { origin } = member.network;
-    if (origin === "" || !member.reporter.isCaughtUp) return undefined;
+    if (origin === "" || !(member.reporter.isCaughtUp || member.isLeader)) return undefined;
     if (this.#saver?.origin !== origin) this.#saver = new Saver(origin, this.#saving);
     return this.#saver;
   }
 }
 
-/** Returns the status of the backups, from what the leader has told `member`. */
-export function backupStatusOf<Query, Answer>(
-  member: Member<Query, Answer> | undefined,
-  clock: Clock,
-): Pick<FormingStatus, "backup"> {
-  const report = member?.roster.backup;
-  if (report === undefined) return {};
-  const { savedAt, index, failure } = report;
-  const ageMs = savedAt === undefined ? undefined : Math.max(0, Math.floor(clock.wall() - savedAt));
-  return { backup: { ageMs, index, failure } };
+function putAside(origin: string, name: string): RaftError {
+  const reason =
+    `the group ${shortOrigin(origin)} gives way to another, which may lack some of its writes. Its state ` +
+    `stays in the backup target as ${name} until you remove it. ${toRead}`;
+  return inSection("there-are-two-groups", new RaftError("log_lost", reason));
 }
 
 /** Returns the other members that have the state and are not leaving, as far as the leader has said. */
@@ -202,31 +235,29 @@ function stayersOf<Query, Answer>({ roster, replica }: Member<Query, Answer>): u
   );
 }
 
-/** Whether the group ends with `member`. To a leader that is cut off, the others only seem to be gone. */
-function isLast<Query, Answer>(member: Member<Query, Answer>): boolean {
-  const { roster, reporter, replica } = member;
-  if (reporter.mayGo) return stayersOf(member).length === 0;
-  return roster.instances.every(({ id, isLeaving }) => id === replica.id || isLeaving);
-}
-
 /** Whether a leader has let `member` go, and others stay. Without its word, the roster may be out of date. */
 function isRelieved<Query, Answer>(member: Member<Query, Answer>): boolean {
   return member.reporter.mayGo && stayersOf(member).length > 0;
 }
 
 function savingMemberOf<Query, Answer>(member: Member<Query, Answer>): SavingMember {
-  const { replica, network, isLeader } = member;
+  const { replica, network, lease } = member;
   return {
-    origin: network.origin,
-    isLeader,
+    claimant: lease,
+    isLeader: lease.holder?.mayClaim === true,
+    owesClaim: lease.holder?.owesClaim === true,
+    isNaming: () => lease.holder?.isNaming === true,
     takeSnapshot: () =>
       replica.snapshot({ timeoutMs: snapshotMs }).catch((cause: unknown) => {
         const { code, reason } = expected(cause);
         throw new RaftError(code, `this instance cannot take a snapshot: ${reason}`, { cause });
       }),
     progress() {
-      const { appliedIndex, last } = replica.status();
-      return { appliedIndex, isComplete: appliedIndex >= last.index };
+      const { appliedIndex, commitIndex, last } = replica.status();
+      return {
+        appliedIndex,
+        isComplete: appliedIndex >= (network.isCut ? commitIndex : last.index),
+      };
     },
   };
 }

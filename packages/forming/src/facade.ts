@@ -21,6 +21,7 @@ import {
   type SnapshotTaken,
   WaitQueue,
 } from "@quorate/runtime";
+import { Gate } from "./lease/gate.ts";
 import { Links } from "./links.ts";
 
 /** Makes a call at `replica`, which may be a later one than the caller has seen. */
@@ -29,19 +30,18 @@ type Make<Query, Answer, Options, Result> = (
   options: Options,
 ) => Promise<Result>;
 
-/** How long a finished call waits for the assurance of a new leader, in milliseconds. */
-const assuranceMs = 1000;
-const assurance = "discovery to show that this group has not been continued elsewhere";
+/** How long a finished call waits for the permit of a new leader, in milliseconds. */
+const permitMs = 1000;
+const permit =
+  "proof that no other group has taken the place of this one (quorate status says more)";
 
 /** What a facade needs from the instance behind it. */
 export interface FacadeDeps {
   readonly clock: Clock;
   readonly callTimeoutMs: number;
   forming(): FormingStatus;
-  /** Whether the member must acknowledge nothing, since its group may have been continued without it. */
-  isUnassured(): boolean;
-  /** Whether that is so although the member has a leader, so that a call would take effect. */
-  isHoldingBack(): boolean;
+  /** Whether no leader has answered the member lately. A call then fails with the better reason by itself. */
+  isCutOff(): boolean;
   leave(): Promise<void>;
   close(): Promise<void>;
 }
@@ -56,16 +56,15 @@ export interface FacadeDeps {
  *   replica is attached and has caught up, `resume` makes the facade serve again.
  * - **ended:** no replica will follow, and waiting calls reject. `end` leads here from any state, for good.
  *
- * While it serves, proposals and reads that are not local also need the member's `Assurance`, both before
+ * While it serves, proposals and reads that are not local also need the `gate` to be open, both before
  * they begin and before they are answered.
  */
 export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly members: ReplicaMembers;
   readonly life: InstanceLife = new InstanceLife();
+  readonly gate: Gate;
   readonly #deps: FacadeDeps;
   readonly #events: Events;
-  /** The calls that wait for the member to be assured. */
-  readonly #held = new WaitQueue();
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait for the next replica. Undefined while the facade is serving. */
@@ -76,6 +75,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
 
   constructor(deps: FacadeDeps) {
     this.#deps = deps;
+    this.gate = new Gate(deps.clock, this.life);
     this.#events = new Events(deps.clock, () => false);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
@@ -91,22 +91,24 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   propose(command: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
-    const isHeld = this.#deps.isHoldingBack();
+    const isHeld = this.#mustWait;
     // A command that has to wait is copied, since the caller may change its bytes as soon as this returns.
     const kept =
       command instanceof Uint8Array && (this.#waiting !== undefined || isHeld)
         ? Uint8Array.from(command)
         : command;
-    return this.#assuredCall(options, (replica, left) => replica.propose(kept, left), isHeld);
+    return this.#gatedCall(options, (replica, left) => replica.propose(kept, left), isHeld);
   }
 
   read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
     const fitsAnyOrigin = (options?.atLeast ?? none) === none;
     const make: Make<Query, Answer, ReadOptions, Answered<Answer>> = (replica, left) =>
       replica.read(query, left);
-    return options?.consistency === "local"
+    // A leader's heartbeats say nothing about freshness once another group may have taken its place.
+    const mayBeTooStale = options?.stalenessMsMax !== undefined && this.life.isHeldBack;
+    return options?.consistency === "local" && !mayBeTooStale
       ? this.#call(options, make, fitsAnyOrigin)
-      : this.#assuredCall(options, make, this.#deps.isHoldingBack(), fitsAnyOrigin);
+      : this.#gatedCall(options, make, this.#mustWait, fitsAnyOrigin);
   }
 
   snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
@@ -166,18 +168,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (this.#isOver) return;
     this.#waiting ??= new WaitQueue();
     this.life.isRejoining = true;
-    this.#held.fail(rejoiningRefusal());
-  }
-
-  /** Lets the calls proceed that were held back for want of assurance. */
-  onAssured(): void {
-    this.#held.notify();
+    this.gate.waiting.fail(rejoiningRefusal());
   }
 
   /** Lets waiting calls proceed, because the new replica has caught up, in the same group or in another. */
   resume(isSameGroup: boolean): void {
     if (!isSameGroup) this.life.originCount += 1;
     this.life.isRejoining = false;
+    this.gate.onArrived();
     this.#waiting?.notify();
     this.#waiting = undefined;
   }
@@ -190,7 +188,9 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     this.#failure ??= failure;
     this.life.isRejoining = false;
     this.#waiting?.notify();
-    this.#held.fail(new RaftError("closed", "this instance has ended", { cause: this.#failure }));
+    this.gate.waiting.fail(
+      new RaftError("closed", "this instance has ended", { cause: this.#failure }),
+    );
     if (failure !== undefined) this.#events.emit({ kind: "failed", error: failure });
   }
 
@@ -226,6 +226,10 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     };
   }
 
+  get #mustWait(): boolean {
+    return !this.gate.isOpen && !this.#isOver && !this.#deps.isCutOff();
+  }
+
   get #current(): LibraryHost<Query, Answer> {
     assert(this.#link !== undefined, "an instance is used only once it has a replica");
     return this.#link;
@@ -243,7 +247,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return call.catch(this.#rethrow);
   }
 
-  #assuredCall<Options extends CallOptions, Result>(
+  #gatedCall<Options extends CallOptions, Result>(
     options: Options,
     make: Make<Query, Answer, Options, Result>,
     isHeld: boolean,
@@ -262,21 +266,21 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     fitsAnyOrigin: boolean,
   ): Promise<Result> {
     const scope = Scope.ofCall(this.#deps.clock, options, this.#deps.callTimeoutMs);
-    await scope.until(assurance, this.#held, () => true);
+    await scope.until(permit, this.gate.waiting, () => true);
     const left = { ...options, ...scope.leftToWrite() };
     return this.#call(left, make, fitsAnyOrigin).then(this.#confirm);
   }
 
   /**
-   * Passes on the result of a call once the member is assured. The process may have been paused meanwhile.
+   * Passes on the result of a call once the gate is open. The process may have been paused meanwhile.
    */
   readonly #confirm = <Result>(result: Result): Result | Promise<Result> => {
-    if (!this.#deps.isUnassured()) return result;
-    const scope = new Scope(this.#deps.clock, undefined, assuranceMs);
-    // The assurance of the next replica would say nothing about this result.
-    if (this.#waiting !== undefined) scope.stop();
+    if (this.gate.isOpen) return result;
+    const scope = new Scope(this.#deps.clock, undefined, permitMs);
+    // The permit of the next replica would say nothing about this result.
+    if (this.#waiting !== undefined || this.#isOver) scope.stop();
     return scope
-      .until(assurance, this.#held, () => true)
+      .until(permit, this.gate.waiting, () => true)
       .then(
         () => result,
         (cause: unknown) => {

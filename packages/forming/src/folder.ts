@@ -1,5 +1,6 @@
 import { hasCode, RaftError } from "@quorate/core";
-import { type Disk, parseFileName, type ReadableDisk } from "@quorate/wal";
+import { type Disk, parseFileName, type ReadableDisk, SerialQueue } from "@quorate/wal";
+import type { StoredLease } from "./lease/member.ts";
 import { type LogOwner, readLogOwner } from "./logs.ts";
 import {
   decodeFolderState,
@@ -37,11 +38,14 @@ const suffixes = { removed: ".removed", yielded: ".abandoned", continued: ".aban
  */
 export class Folder {
   /** Returns what is recorded with each new log. */
-  surroundings: () => Surroundings = () => ({});
+  readonly #surroundings: () => Surroundings;
   readonly #disk: Disk;
+  /** The writes of the state file. A running member amends it beside the steps of its instance. */
+  readonly #writes = new SerialQueue();
   #state: FolderState = { kind: "empty" };
 
-  private constructor(disk: Disk) {
+  private constructor(disk: Disk, surroundings: () => Surroundings) {
+    this.#surroundings = surroundings;
     this.#disk = disk;
   }
 
@@ -49,8 +53,8 @@ export class Folder {
    * Opens the folder, and takes over the log of a fixed member if there is one. Rejects with `corrupt`, or
    * with an error of the disk.
    */
-  static async open(disk: Disk): Promise<Folder> {
-    const folder = new Folder(disk);
+  static async open(disk: Disk, surroundings: () => Surroundings = () => ({})): Promise<Folder> {
+    const folder = new Folder(disk, surroundings);
     await folder.reload();
     return folder;
   }
@@ -80,7 +84,7 @@ export class Folder {
       const state = (this.#state = await readState(disk));
       // The process that wrote the state file may have crashed before it was durable.
       await disk.syncDirectory();
-      if (state.kind === "retiring") await this.#setAside(state.reason);
+      if (state.kind === "retiring") await this.#setAside(state.reason, state.origin);
       // A member that has lost its log has forgotten its votes, and must not use its id again.
       else if (state.kind === "empty" || (state.kind === "member" && !hasFiles)) {
         await this.set({ kind: "empty" });
@@ -113,7 +117,7 @@ export class Folder {
 
   /** Changes the state durably. An empty folder keeps no state file, since a fixed member may use it next. */
   async set(state: FolderState): Promise<void> {
-    await this.#write(state);
+    await this.#writes.take(() => this.#write(state));
     if (state.kind !== "empty") return;
     await this.#remove((name) => parseFileName(name) !== undefined);
     await this.#remove((name) => name === stateName);
@@ -125,23 +129,43 @@ export class Folder {
     if (this.#state.kind === "empty") await this.#write(this.#state);
     await this.#remove((name) => parseFileName(name) !== undefined);
     const owner = await write();
-    await this.set({ kind: "member", id: owner.id, origin: owner.origin, ...this.surroundings() });
+    await this.set({ kind: "member", id: owner.id, origin: owner.origin, ...this.#surroundings() });
     return owner;
   }
 
-  /** Whether the state file of a member has other surroundings than `now`. */
-  differsFrom(now: Surroundings): boolean {
-    const state = this.#state;
-    return (
-      state.kind === "member" && JSON.stringify({ ...state, ...now }) !== JSON.stringify(state)
-    );
+  /**
+   * Stores `change` and the present surroundings for the member `owner`, if they are new. Resolves with false if
+   * the folder is no longer that member's, or if the disk is full, with which a member goes on.
+   */
+  amend(owner: LogOwner, change: StoredLease = {}): Promise<boolean> {
+    return this.#writes.take(async () => {
+      const state = this.#state;
+      if (state.kind !== "member" || state.id !== owner.id || state.origin !== owner.origin)
+        return false;
+      const next = { ...state, ...this.#surroundings(), ...change };
+      try {
+        if (JSON.stringify(next) !== JSON.stringify(state)) await this.#write(next);
+        return true;
+      } catch (error) {
+        if (hasCode(error, "disk_full")) return false;
+        throw error;
+      }
+    });
   }
 
-  /** Sets the log aside. It replaces any earlier log that was set aside with the same suffix. */
-  async retire(reason: Reason): Promise<void> {
+  /** Resolves once the state file is no longer being written. */
+  idle(): Promise<void> {
+    return this.#writes.take(async () => {});
+  }
+
+  /**
+   * Sets the log aside. It replaces any earlier log that was set aside with the same suffix. `origin` is that
+   * under which the log is to be continued, if a claim has been won for it.
+   */
+  async retire(reason: Reason, origin?: string): Promise<void> {
     await this.#remove((name) => name.endsWith(suffixes[reason]));
-    await this.set({ kind: "retiring", reason });
-    await this.#setAside(reason);
+    await this.set({ kind: "retiring", reason, origin });
+    await this.#setAside(reason, origin);
   }
 
   /** Deletes the log that the instance had before it was removed. */
@@ -149,13 +173,13 @@ export class Folder {
     return this.#remove((name) => name.endsWith(suffixes.removed));
   }
 
-  async #setAside(reason: Reason): Promise<void> {
+  async #setAside(reason: Reason, origin: string | undefined): Promise<void> {
     const disk = this.#disk;
     for (const name of await disk.list()) {
       if (isOfLog(name)) await disk.rename(name, name + suffixes[reason]);
     }
     await disk.syncDirectory();
-    await this.set({ kind: reason === "continued" ? "continuing" : "empty" });
+    await this.set(reason === "continued" ? { kind: "continuing", origin } : { kind: "empty" });
   }
 
   async #write(state: FolderState): Promise<void> {

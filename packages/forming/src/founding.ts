@@ -1,14 +1,16 @@
 // The steps of founding a group. All founders must accept the proposal, and then the user's `mayFound` must
 // allow it. The founding takes effect when the proposer has written its log. With a backup target, the
-// proposer must also win the claim to that, and begins from its newest backup if it has one.
-import { assert, expected, messageOf, RaftError } from "@quorate/core";
+// proposer must also win the claim to that. A group that begins from a backup is no founding of this kind.
+import { assert, expected, messageOf, none, RaftError } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
-import type { Beginning, Restorer, Source } from "./backup/restorer.ts";
+import type { Beginning } from "./backup/restorer.ts";
 import type { Past } from "./rules/founding-warning.ts";
-import { writeFounderLog, writeRestoredLog } from "./logs.ts";
+import { writeFounderLog } from "./logs.ts";
 import type { Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
-import { newOriginId, restoredOriginId } from "./rules/origin.ts";
+import { rightTo, waitForTarget } from "./rules/claim.ts";
+import { isOrderedIn, type Loss, withCommand } from "./rules/loss.ts";
+import { claimedOriginId, isSuccessorOf, newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
 import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
@@ -16,32 +18,45 @@ import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 const hookMs = 10_000;
 const pollMs = 250;
 
+/** Describes the instance for the rules that apply while it has no leader. */
+export function lossOf<Query, Reply>(parts: InstanceParts<Query, Reply>): Loss {
+  const { policy, backups, replicas } = parts;
+  const target = backups?.watcher.view ?? { kind: "none" };
+  const round = target.kind === "read" ? target.claim?.lease?.round : undefined;
+  const mayPromise = round !== undefined && replicas.member?.lease.mayPromise(round) === true;
+  return { policy, target, mayPromise, isLeaving: parts.isLeaving() };
+}
+
 /** Describes the instance for the rules that apply while it has no log. */
-export function seekerOf<Query, Reply>({
-  folder,
-  settings,
-  own,
-  backups,
-}: InstanceParts<Query, Reply>): Seeker {
+export function seekerOf<Query, Reply>(parts: InstanceParts<Query, Reply>): Seeker {
+  const { folder, own } = parts;
   const accepted = folder.state.kind === "accepted" ? folder.state.founding : undefined;
-  return {
-    own: own.announcement,
-    accepted,
-    expect: backups?.allowsFewer === true ? 1 : settings.expect,
-    mayFound: settings.mayFound !== false,
-  };
+  return { own: own.announcement, accepted, ...lossOf(parts) };
 }
 
 /** Returns what is wrong with the backup target in place of a wait for other instances, which it outlasts. */
-export function explained<Query, Reply>(
-  { backups }: InstanceParts<Query, Reply>,
-  wait: Wait,
-): Wait {
-  const obstacle = backups?.restorer.obstacle;
+export function explained<Query, Reply>(parts: InstanceParts<Query, Reply>, wait: Wait): Wait {
   const isForOthers = wait.cause === "too-few" || wait.cause === "proposer";
-  if (obstacle === undefined || !isForOthers) return wait;
-  // The claim of a group that is about to come in sight is no cause for a warning yet.
-  return { ...waitForTarget(obstacle), usualMs: obstacle.code === "unavailable" ? 5000 : 0 };
+  const obstacle = isForOthers ? obstacleInTarget(parts) : undefined;
+  // The group may be about to come in sight, and the target is then no cause for a warning.
+  return obstacle === undefined
+    ? wait
+    : { ...obstacle, usualMs: obstacle.code === "unavailable" ? 5000 : 0 };
+}
+
+/** Returns the origin for a group that follows what the target has. That is `earlier`, if it still fits. */
+export function originAfter<Query, Reply>(
+  { options: { random, clock } }: InstanceParts<Query, Reply>,
+  beginning: Beginning | undefined,
+  earlier: string | undefined,
+): string {
+  const { claim, backups = [] } = beginning?.survey ?? {};
+  const holder = claim?.origin ?? backups[0]?.origin;
+  if (holder === undefined) return earlier ?? newOriginId(random, clock.wall());
+  // An earlier attempt may have left a claim, under which no leader has written.
+  const isOwn = holder === earlier && claim?.lease?.round === none;
+  const fits = earlier !== undefined && (isOwn || isSuccessorOf(earlier, holder));
+  return fits ? earlier : claimedOriginId(random, clock.wall(), holder);
 }
 
 /**
@@ -52,37 +67,45 @@ export async function propose<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founders: Founding["founders"],
 ): Promise<Wait | undefined> {
-  const { options, settings, folder, prober, own, backups } = parts;
+  const { folder, prober, own, backups } = parts;
   const { accepted } = seekerOf(parts);
-  const beginning = await backups?.restorer.plan();
+  await backups?.watcher.poll();
   if (!parts.isRunning()) return undefined;
-  if (beginning instanceof RaftError) return waitForTarget(beginning);
-  const source = beginning?.source;
-  // Fewer instances may have met for the sake of a backup that is gone by now.
-  if (beginning !== undefined && source === undefined && founders.length < settings.expect) {
-    return folder.set({ kind: "empty" }).then(() => undefined);
+  const beginning = backups?.watcher.beginning;
+  const origin = originAfter(parts, beginning, accepted?.origin);
+  // The next step restores the backup. And fewer instances may have met for one that is gone by now.
+  const isObsolete =
+    (accepted?.origin ?? origin) !== origin || founders.length < parts.policy.expect;
+  if (beginning?.source !== undefined || (beginning !== undefined && isObsolete)) {
+    if (accepted !== undefined) await folder.set({ kind: "empty" });
+    parts.wake();
+    return undefined;
   }
-  const founding = accepted ?? {
-    origin: newOriginId(options.random, options.clock.wall()),
-    founders,
-  };
+  const obstacle = obstacleInTarget(parts);
+  if (obstacle !== undefined) return obstacle;
+  const founding = accepted ?? { origin, founders };
   if (accepted === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
   const refusal = await refusalOf(parts, founding);
-  const origin =
-    source === undefined ? founding.origin : restoredOriginId(founding.origin, source.origin);
-  const verdict = refusal === undefined && (await verdictOn(parts, origin));
+  if (refusal !== undefined) {
+    if (parts.isRunning()) await folder.set({ kind: "empty" });
+    return waitFor("declined", 10_000, refusal);
+  }
+  const wait = await refusalOfHook(parts, origin);
   // A member of an existing group may have come in sight meanwhile. The next step deals with it.
   if (!parts.isRunning() || membersIn(prober.view()).length > 0) return undefined;
-  if (typeof verdict === "string") {
+  return wait ?? claimAndBegin(parts, founding, beginning);
+}
+
+/** Asks the user's `mayFound` about the founding that the instance has accepted. A no ends that founding. */
+export async function refusalOfHook<Query, Reply>(
+  parts: InstanceParts<Query, Reply>,
+  origin: string,
+): Promise<Wait | undefined> {
+  const verdict = await verdictOn(parts, origin);
+  if (verdict === true) return undefined;
+  if (verdict !== false)
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
-  }
-  if (verdict && backups !== undefined && beginning !== undefined) {
-    const use = { restorer: backups.restorer, beginning, origin };
-    return source === undefined ? claimAndBegin(parts, founding, use) : restore(parts, source, use);
-  }
-  if (verdict) return begin(parts, founding).then(() => undefined);
-  await folder.set({ kind: "empty" });
-  if (refusal !== undefined) return waitFor("declined", 10_000, refusal);
+  await parts.folder.set({ kind: "empty" });
   return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
 }
 
@@ -111,85 +134,46 @@ export async function begin<Query, Reply>(
   await folder.becomeMember(() =>
     writeFounderLog(options, id, founding).then(() => ({ id, origin })),
   );
-  await replicas.open(id);
+  await replicas.open(folder);
   notices.emit({ kind: "founded", origin, id }, { past });
   // The other founders wait for the proposer's new announcement, and may probe only rarely themselves.
   if (id === 1) prober.hurry();
 }
 
 /** What a founder can tell about earlier groups without reading the backup target. */
-function pastOf<Query, Reply>({ options, backups }: InstanceParts<Query, Reply>): Past {
-  if (backups !== undefined) return "left-to-proposer";
-  return options.pool === undefined ? "unknown" : "empty-directory";
+function pastOf<Query, Reply>({ policy }: InstanceParts<Query, Reply>): Past {
+  if (policy.hasTarget) return "left-to-proposer";
+  return policy.kind === "folders" ? "empty-directory" : "unknown";
 }
 
-/** How the founding of the group `origin` uses the backup target. */
-interface TargetUse {
-  readonly restorer: Restorer;
-  readonly beginning: Beginning;
-  readonly origin: string;
+/** Returns why the target, as it was last read, allows no empty group. */
+function obstacleInTarget<Query, Reply>(parts: InstanceParts<Query, Reply>): Wait | undefined {
+  const [{ own, policy, target }, view] = [seekerOf(parts), parts.prober.view()];
+  if (target.kind === "failing") return waitForTarget(target.error);
+  if (target.kind !== "read") return undefined;
+  if (target.damage !== undefined) return waitForTarget(target.damage);
+  const right =
+    target.claim && rightTo(target.claim, { own, policy, isOrdered: isOrderedIn(own, view) }, view);
+  return right?.kind === "wait" ? withCommand(right) : undefined;
 }
 
-/** Founds an empty group, provided that the target is still without a backup and without a group. */
+/** Founds an empty group, provided that the target, if there is one, is still as it was at `beginning`. */
 async function claimAndBegin<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
-  { restorer, beginning, origin }: TargetUse,
+  beginning: Beginning | undefined,
 ): Promise<Wait | undefined> {
-  const failure = await restorer.claim(beginning, origin).catch(expected);
+  const { backups } = parts;
+  if (backups === undefined) return begin(parts, founding).then(() => undefined);
+  assert(beginning !== undefined, "a target that has not been read is an obstacle");
+  const { origin } = founding;
+  const failure = await backups.restorer.claim(beginning, origin).catch(expected);
   if (failure !== undefined) return parts.isRunning() ? waitForTarget(failure) : undefined;
   const { claim, claims } = beginning.survey;
   // An earlier attempt at this very founding may have left a claim.
   const isOwn = claim?.origin === origin && claim.replaced.length === 0;
   await begin(parts, founding, claims.length === 0 || isOwn ? "unused-target" : "used-target");
   return undefined;
-}
-
-/**
- * Founds a group from `source`, with this instance as its only member. The claim comes after the copy, so it
- * also proves that no group has used the target meanwhile.
- */
-async function restore<Query, Reply>(
-  parts: InstanceParts<Query, Reply>,
-  source: Source,
-  { restorer, beginning, origin }: TargetUse,
-): Promise<Wait | undefined> {
-  const { options, folder, replicas, prober, notices } = parts;
-  const { clock, endpoint } = options;
-  notices.onWait(
-    waitFor("restoring", 60_000, `this instance is reading the backup ${source.name}`),
-  );
-  const owner = await folder
-    .becomeMember(async () => {
-      const written = await restorer.read(source, (backup) =>
-        writeRestoredLog(options, backup, { origin, address: endpoint.address }),
-      );
-      await restorer.claim(beginning, origin);
-      return written;
-    })
-    .catch(expected);
-  if (owner instanceof RaftError) {
-    if (!parts.isRunning()) return undefined;
-    if (owner.code === "unavailable" || owner.code === "busy") return waitForTarget(owner);
-    throw owner;
-  }
-  await replicas.open(owner.id);
-  const { name, savedAt } = source;
-  const ageMs = savedAt === undefined ? undefined : Math.max(0, Math.floor(clock.wall() - savedAt));
-  notices.emit({ kind: "founded", origin, id: owner.id, backup: { name, ageMs } });
-  prober.hurry();
-  return undefined;
-}
-
-/** A lost race, or a file that has just turned out to be damaged, is usual. All else is warned of at once. */
-function waitForTarget({ code, reason }: RaftError): Wait {
-  return {
-    kind: "wait",
-    cause: `backup ${code}`,
-    code: code === "busy" ? "unavailable" : code,
-    reason: `no group is founded, because ${reason}`,
-    usualMs: code === "busy" ? 10_000 : 0,
-  };
 }
 
 /** Asks the other founders to accept `founding`. Returns the first refusal, or undefined if all accept. */

@@ -85,7 +85,7 @@ export class Health {
       healthyMs: watched.healthySince === undefined ? undefined : now - watched.healthySince,
       isLeaving: report?.isLeaving ?? false,
       awaitsReplacement: report?.awaitsReplacement === true,
-      holdsBack: report && report.holdsBack === true,
+      policy: report?.policy,
       lasts: report?.lasts ?? false,
     };
   }

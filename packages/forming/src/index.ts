@@ -8,16 +8,16 @@ export {
 export { type BackupTarget, isBackupTarget } from "./backup/target.ts";
 export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
 export { Instance } from "./instance.ts";
+export { decodeConfirmation, decodeLeaseRecord, encodeLeaseMessage } from "./lease/messages.ts";
 export {
   decodeAnswer,
   decodeFolderState,
   decodeQuestion,
   decodeReceipt,
-  decodeReport,
+  decodeRequest as decodeMemberRequest,
   encodeMessage as encodeInstanceMessage,
   messageBytesMax as instanceMessageBytesMax,
 } from "./messages.ts";
 export type { InstanceOptions } from "./options.ts";
 export type { Endpoint, FolderPool } from "./ports.ts";
 export { instanceCountMax, times as formingTimes } from "./rules/limits.ts";
-export { isFoundingOf } from "./rules/origin.ts";

@@ -1,5 +1,6 @@
-import { asError, hasCode, inSection, type NodeId, RaftError } from "@quorate/core";
+import { asError, assert, hasCode, RaftError } from "@quorate/core";
 import {
+  type ContinuationPlan,
   type FormingEvent,
   type FormingStatus,
   type Replica,
@@ -7,7 +8,8 @@ import {
   StopSignal,
   whenAborted,
 } from "@quorate/runtime";
-import { Backups, backupStatusOf } from "./backups.ts";
+import { Backups } from "./backups.ts";
+import { Departure } from "./departure.ts";
 import { ReplicaFacade } from "./facade.ts";
 import { Folder } from "./folder.ts";
 import type { Member } from "./member.ts";
@@ -20,13 +22,12 @@ import {
 } from "./options.ts";
 import { Announcer } from "./announcer.ts";
 import type { InstanceParts } from "./parts.ts";
-import { Precaution } from "./precaution.ts";
+import { carryOutOrder, planOf } from "./order.ts";
 import { Replicas } from "./replicas.ts";
-import { times } from "./rules/limits.ts";
-import { lossTimesOf } from "./rules/loss.ts";
 import { checkService } from "./rules/service.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Prober } from "./prober.ts";
+import { arbiterStatusOf, backupStatusOf } from "./status.ts";
 
 /** What the status says an instance waits for in each phase, if there is no particular obstacle. */
 const usualWaits = {
@@ -34,6 +35,23 @@ const usualWaits = {
   joining: "it is catching up with the leader",
   stranded: "it is looking for its group",
 } as const;
+
+/** The state of an instance. It only moves down this list, and may skip to the end. */
+type State<Query, Answer> =
+  /** The folder is being opened. */
+  | { readonly kind: "opening" }
+  /** The instance takes its steps, and has never been ready. */
+  | ({ readonly kind: "starting" } & Working<Query, Answer>)
+  /** The instance has been ready. `member` is the last one that has caught up. */
+  | ({ readonly kind: "ready"; readonly member: Member<Query, Answer> } & Working<Query, Answer>)
+  /** No further step begins. `error` is what has ended the instance. */
+  | { readonly kind: "stopped"; readonly error: unknown };
+
+/** What exists once the folder is open. */
+interface Working<Query, Answer> {
+  readonly parts: InstanceParts<Query, Answer>;
+  readonly reconciler: Reconciler<Query, Answer>;
+}
 
 /**
  * One of any number of equal processes that form a group by themselves. It founds a group or joins one, and
@@ -48,7 +66,7 @@ const usualWaits = {
  * - **joined:** the instance serves calls, as a voter or as a learner.
  * - **stranded:** the replica of a joining or joined instance is leaderless, so the instance probes again.
  *   It returns to its previous phase if a leader answers, and is *seeking* if it gives up its log. An
- *   instance that holds back its answers for want of an `Assurance` shows this phase too.
+ *   instance that holds back its answers for want of a `Permit` shows this phase too.
  *
  * In any phase, the instance can end in three stages, each of which includes those before it: `leave` hands
  * over its vote, `finish` stops its work, and `close` frees its resources. A failure frees them at once.
@@ -64,99 +82,96 @@ export class Instance<Query, Answer> {
   readonly #facade: ReplicaFacade<Query, Answer>;
   readonly #replicas: Replicas<Query, Answer>;
   readonly #notices: Notices;
-  readonly #precaution: Precaution;
+  readonly #departure: Departure<Query, Answer>;
   readonly #backups: Backups<Query, Answer> | undefined;
   readonly #scope: Scope;
   /** Aborts what the current step waits for, which is an answer or the start of a replica. */
   readonly #stopped = new StopSignal();
   readonly #running: Promise<void>;
-  #reconciler: Reconciler<Query, Answer> | undefined;
-  /** `#onJoined` resolves the promise `joined`, and `#onEnded` rejects it. */
-  #onJoined: (replica: Replica<Query, Answer>) => void = () => {};
-  #onEnded: (error: unknown) => void = () => {};
-  /** The last member for which the event `joined` was emitted. */
-  #caughtUp: object | undefined;
-  #failure: { readonly error: unknown } | undefined;
-  #isLeaving = false;
-  #isEvicted = false;
-  #leaving: Promise<void> | undefined;
-  #finishing: Promise<void> | undefined;
-  #closing: Promise<void> | undefined;
+  #state: State<Query, Answer> = { kind: "opening" };
 
   /** Starts the instance. Throws `invalid_options` if an option is wrong. */
   constructor(options: InstanceOptions<Query, Answer>) {
-    const { clock, endpoint, warn, callTimeoutMs = 5000 } = options;
-    const settings = (this.#settings = validateInstanceOptions(options));
-    const { zone, host, dataDirLasts: lasts } = settings;
-    this.#options = options;
-    this.#scope = new Scope(clock, this.#stopped);
-    this.#backups = Backups.of(options, {
+    const { clock, random, endpoint, warn, callTimeoutMs = 5000 } = options;
+    const { policy, zone, host, onForming } = (this.#settings = validateInstanceOptions(options));
+    const scope = (this.#scope = new Scope(clock, this.#stopped));
+    const member = (): Member<Query, Answer> | undefined => this.#replicas.member;
+    const common = { clock, policy, member, onBroken: (error: unknown) => this.#fail(error) };
+    const backups = Backups.of(options, {
       signal: this.#stopped,
-      member: () => this.#replicas.member,
-      onBroken: (error) => this.#fail(error),
+      onWatched: () => scope.wake(),
+      ...common,
     });
-    this.#notices = new Notices(clock, warn, (event) => {
-      this.#backups?.onEvent(event);
-      settings.onForming(event);
-    });
-    const precaution = (this.#precaution = new Precaution(settings, options));
+    this.#options = options;
+    this.#backups = backups;
+    this.#notices = new Notices(clock, warn, onForming);
     this.#facade = new ReplicaFacade({
       clock,
       callTimeoutMs,
       forming: () => this.status(),
-      isUnassured: () => this.#replicas.member?.assurance.isOverdue === true,
-      isHoldingBack: () => this.#replicas.member?.isHoldingBack === true,
+      isCutOff: () => member()?.isInTouch === false && member()?.isReplaced === false,
       leave: () => this.leave(),
       close: () => this.close(),
     });
+    const { life, gate } = this.#facade;
+    const onLeft = (): void => this.#emit("left");
+    this.#departure = new Departure({ life, scope, backups, warn, onLeft, ...common });
     this.#replicas = new Replicas({ ...options, signal: this.#stopped }, this.#facade, {
-      clock,
+      ...{ random, gate, ...common },
       address: () => endpoint.address,
-      lossTimes: lossTimesOf(settings.lossWaitMs),
       about: () => ({
-        ...{ zone, host, lasts },
-        isStarting: this.#caughtUp === undefined,
-        isLeaving: this.#isLeaving,
-        awaitsReplacement: this.#isEvicted,
-        holdsBack: precaution.holdsBack,
+        ...{ zone, host, lasts: policy.dataDirLasts, policy: policy.kind },
+        isStarting: this.#state.kind !== "ready",
+        isLeaving: this.#departure.isLeaving,
+        awaitsReplacement: this.#departure.isEvicted,
+        isOrdered: this.#working?.parts.own.order === "resume",
       }),
-      mayBeReplaced: () => precaution.holdsBack,
-      watchListing: (address) => precaution.watchListing(address),
-      isAtHome: () => precaution.isAtHome,
-      lastRoster: () => precaution.lastRoster,
-      onAssured: () => this.#facade.onAssured(),
-      otherOrigin: () => this.#reconciler?.otherOrigin,
-      backup: (before) => this.#backups?.report(before),
-      onReceipt: () => this.#onReceipt(),
-      onBroken: (error) => this.#fail(error),
+      otherOrigin: () => this.#working?.reconciler.otherOrigin,
+      backup: (before) => backups?.report(before),
+      onClaimDue: () => backups?.wake(),
+      onReceipt: () => void (this.#newlyJoined && scope.wake()),
     });
+    let running = Promise.resolve();
     this.joined = new Promise((resolve, reject) => {
-      this.#onJoined = resolve;
-      this.#onEnded = reject;
+      running = this.#run(() => resolve(this.#facade)).then(reject);
     });
-    this.#running = this.#run();
+    this.#running = running;
   }
 
   /** Returns the status of the instance. This works from the start, also while there is no replica. */
   status(): FormingStatus {
     const { member } = this.#replicas;
     const { instances = [], otherOrigin } = member?.roster ?? {};
-    let phase: FormingStatus["phase"] = this.#hasJoined(member) ? "joined" : "joining";
+    const hasJoined = this.#state.kind === "ready" && this.#state.member === member;
+    let phase: FormingStatus["phase"] = hasJoined || this.#newlyJoined ? "joined" : "joining";
     if (member === undefined) phase = "seeking";
-    else if (member.isLeaderless || member.isHoldingBack) phase = "stranded";
+    else if (member.isLeaderless || (this.#facade.life.isHeldBack && member.reporter.isCaughtUp))
+      phase = "stranded";
     return {
       phase,
       waitsFor: phase === "joined" ? undefined : (this.#notices.waitsFor ?? usualWaits[phase]),
-      isLeaving: this.#isLeaving,
-      onLoss: this.#settings.onLoss === "continue" ? "continue" : "stop",
-      continuesAfterMs:
-        member?.mayContinue === true ? lossTimesOf(this.#settings.lossWaitMs).goneMs : undefined,
-      recovery: recoveryOf(this.#settings, this.#options),
+      isLeaving: this.#departure.isLeaving,
+      ...arbiterStatusOf(member, this.#settings.policy),
+      recovery: recoveryOf(this.#settings, this.#options.givenMayFound),
       instances,
-      otherOrigin: this.#reconciler?.otherOrigin ?? otherOrigin,
+      otherOrigin: this.#working?.reconciler.otherOrigin ?? otherOrigin,
       ...backupStatusOf(member, this.#options.clock),
       eventCounts: this.#notices.eventCounts,
     };
+  }
+
+  /** Says what `continue` would do now. This works from the start, and changes nothing. */
+  planContinuation(): ContinuationPlan {
+    return planOf(this.#working?.parts);
+  }
+
+  /**
+   * Orders a group that waits to go on, at the risks that `planContinuation` names. Resolves once this instance
+   * serves, or at once if there is nothing to order. Rejects with `unavailable` if an order would not help, with
+   * `busy` while another is in force, and with `deadline_exceeded` or `stopped` if it has not succeeded.
+   */
+  continue(): Promise<void> {
+    return carryOutOrder(this.#working?.parts, () => this.status());
   }
 
   /**
@@ -164,7 +179,7 @@ export class Instance<Query, Answer> {
    * then waits for a replacement that has yet to start. Call this before `leave`.
    */
   evict(): void {
-    this.#isEvicted = this.#options.expectsReplacements === true;
+    this.#departure.isEvicted = this.#options.expectsReplacements === true;
   }
 
   /**
@@ -173,7 +188,7 @@ export class Instance<Query, Answer> {
    * safe to call again.
    */
   leave(): Promise<void> {
-    return (this.#leaving ??= this.#leave());
+    return this.#departure.leave();
   }
 
   /**
@@ -181,55 +196,81 @@ export class Instance<Query, Answer> {
    * sessions, as far as that takes only a moment. Never rejects, and is safe to call again.
    */
   finish(): Promise<void> {
-    return (this.#finishing ??= this.#finish());
+    return this.#departure.finish();
   }
 
   /** Leaves the group and frees all resources. It is safe to call again. */
-  close(): Promise<void> {
-    return (this.#closing ??= this.#close());
+  async close(): Promise<void> {
+    await this.finish();
+    this.#stop(new RaftError("closed", "the instance was closed before it had joined"));
+    await this.#running;
   }
 
-  async #run(): Promise<void> {
-    const { disk, endpoint, signal } = this.#options;
+  get #working(): Working<Query, Answer> | undefined {
+    return "parts" in this.#state ? this.#state : undefined;
+  }
+
+  /** The current member, if it can serve, and the instance has yet to say so. */
+  get #newlyJoined(): Member<Query, Answer> | undefined {
+    const [{ member }, state] = [this.#replicas, this.#state];
+    if (member === undefined || !member.gate.isOpen) return undefined;
+    // Only the first member of an instance decides its readiness, and so waits until a rollout may go on.
+    if (state.kind !== "ready") return member.reporter.mayBeReady ? member : undefined;
+    return member !== state.member && member.reporter.isCaughtUp ? member : undefined;
+  }
+
+  /** Takes steps until the instance stops, frees its resources, and resolves with what has ended it. */
+  async #run(onJoined: () => void): Promise<unknown> {
+    const { disk, endpoint, signal, names = [] } = this.#options;
     const abort = (): void => {
-      if (this.#caughtUp !== undefined) return;
+      if (this.#state.kind === "ready") return;
       this.#fail(new RaftError("aborted", "the start was aborted", { cause: signal?.reason }));
     };
     const unlisten = signal && whenAborted(signal, abort);
+    let working: Working<Query, Answer> | undefined;
     try {
-      const folder = await Folder.open(disk);
+      const folder = await Folder.open(disk, () => ({ address: endpoint.address, names }));
       if (signal?.aborted === true) abort();
-      if (folder.state.kind === "member") checkService(folder.state.names, this.#options.names);
-      const reconciler = (this.#reconciler = new Reconciler(this.#partsWith(folder), (error) =>
-        this.#fail(error),
-      ));
+      if (folder.state.kind === "member") checkService(folder.state.names, names);
+      const parts = this.#partsWith(folder);
+      const reconciler = new Reconciler(parts, (error) => this.#fail(error));
+      working = { parts, reconciler };
+      if (this.#state.kind === "opening") this.#state = { kind: "starting", ...working };
       await endpoint.open((question) => reconciler.answer(question));
       this.#backups?.run().catch((error: unknown) => this.#fail(error));
       while (this.#scope.isRunning) {
         const pauseMs = await reconciler.next();
-        await this.#observe(folder);
+        await this.#observe(working, onJoined);
         await this.#scope.idle(pauseMs);
       }
     } catch (error) {
       this.#fail(error);
     }
     unlisten?.();
-    await this.#end();
+    await this.#end(working);
+    assert(this.#state.kind === "stopped", "the steps end only when the instance stops");
+    return this.#state.error;
   }
 
   #partsWith(folder: Folder): InstanceParts<Query, Answer> {
     const [options, replicas, scope] = [this.#options, this.#replicas, this.#scope];
     const { clock, endpoint } = options;
-    const own: Announcer<Query, Answer> = new Announcer(options, folder, replicas, () => prober);
+    const { policy } = this.#settings;
+    const own: Announcer<Query, Answer> = new Announcer(
+      options,
+      folder,
+      replicas,
+      () => prober,
+      () => this.#backups?.watcher.watch,
+    );
     const prober: Prober = new Prober({
       clock,
       endpoint,
       own,
-      trustsDiscovery: options.pool === undefined,
+      trustsDiscovery: policy.kind !== "folders",
       signal: this.#stopped,
       onChanged: () => scope.wake(),
     });
-    this.#precaution.follow(folder, prober.listing, () => replicas.member);
     const isRunning = (): boolean => scope.isRunning;
     return {
       options,
@@ -239,33 +280,23 @@ export class Instance<Query, Answer> {
       notices: this.#notices,
       prober,
       own,
-      precaution: this.#precaution,
+      policy,
+      isLeaving: () => this.#departure.isLeaving,
       wake: () => scope.wake(),
       backups: this.#backups,
       isRunning,
     };
   }
 
-  async #observe(folder: Folder): Promise<void> {
-    const { member } = this.#replicas;
-    if (!this.#hasJoined(member) || member === this.#caughtUp) return;
-    await folder.dropRemoved();
-    if (!this.#scope.isRunning) return;
-    this.#caughtUp = member;
+  async #observe(working: Working<Query, Answer>, onJoined: () => void): Promise<void> {
+    const member = this.#newlyJoined;
+    if (member === undefined) return;
+    await working.parts.folder.dropRemoved();
+    if (this.#state.kind === "stopped") return;
+    this.#state = { kind: "ready", member, ...working };
     this.#replicas.resume();
     this.#emit("joined");
-    this.#onJoined(this.#facade);
-  }
-
-  /** Only the first member of an instance decides its readiness, and so waits until a rollout may go on. */
-  #hasJoined(member: Member<Query, Answer> | undefined): boolean {
-    if (member === undefined) return false;
-    return this.#caughtUp === undefined ? member.reporter.mayBeReady : member.reporter.isCaughtUp;
-  }
-
-  #onReceipt(): void {
-    const { member } = this.#replicas;
-    if (this.#hasJoined(member) && member !== this.#caughtUp) this.#scope.wake();
+    onJoined();
   }
 
   #emit(kind: "joined" | "left"): void {
@@ -275,106 +306,24 @@ export class Instance<Query, Answer> {
     this.#notices.emit(event);
   }
 
-  async #leave(): Promise<void> {
-    const { member } = this.#replicas;
-    this.#isLeaving = true;
-    if (member === undefined) return;
-    member.reporter.hurry();
-    this.#backups?.onLeaving();
-    // If this voter's log ends with it, absent voters may never have a majority again. So it waits for
-    // them.
-    const pooledMs = this.#options.pool === undefined ? times.leave : times.deserted;
-    const desertedMs = this.#settings.dataDirLasts ? 0 : pooledMs;
-    const isReleased = await this.#release(member, desertedMs);
-    await this.#backups?.afterLeaving();
-    if (isReleased) this.#emit("left");
-  }
-
-  /**
-   * Asks the leader again if this member was allowed to end as a voter because nobody could replace it.
-   * Another instance may have joined since.
-   */
-  async #leaveAgain(): Promise<void> {
-    const { member } = this.#replicas;
-    if (member?.reporter.mayGo !== true || !member.isVoter || this.#settings.dataDirLasts) return;
-    member.reporter.askAgain();
-    await this.#release(member, 0);
-  }
-
-  /**
-   * Waits for the leader to let `member` go, and returns whether it did. After `desertedMs`, the wait goes
-   * on only while a majority of the voters is connected.
-   */
-  async #release(member: Member<Query, Answer>, desertedMs: number): Promise<boolean> {
-    const { clock, warn } = this.#options;
-    const { reporter } = member;
-    const beganAt = clock.now();
-    // A learner that has caught up waits too: it may be promoted until the leader knows that it is leaving.
-    while (this.#scope.isRunning && (reporter.isCaughtUp || member.isVoter)) {
-      if (reporter.mayGo) return true;
-      const isDeserted = clock.now() - beganAt >= desertedMs && !member.reachesMajority;
-      // On a machine that is being drained, the others may only be slow. The data must not end with this
-      // voter.
-      const mustStay = this.#isEvicted && member.isVoter && !this.#settings.dataDirLasts;
-      if (isDeserted || (member.isLeaderless && !mustStay)) break;
-      if (clock.now() - beganAt >= times.leave) {
-        warn(overdue(member.replica.id));
-        break;
-      }
-      await new Scope(clock).sleep(10);
-    }
-    return false;
-  }
-
-  async #finish(): Promise<void> {
-    const { life } = this.#facade;
-    const scope = new Scope(this.#options.clock);
-    const leaving = Promise.all([this.leave(), this.#leaveAgain()]);
-    await Promise.all([scope.within(times.lastWork, life.stopWork()), leaving]);
-    if (this.#replicas.member?.isInTouch === true) await life.closeSessions(times.lastWrite);
-    await this.#backups?.finish();
-  }
-
-  async #close(): Promise<void> {
-    await this.finish();
-    this.#stop();
-    await this.#running;
-  }
-
   #fail(error: unknown): void {
-    if (!this.#scope.isRunning) return;
-    this.#failure = { error };
-    this.#stop();
+    this.#stop(error, hasCode(error, "aborted") ? undefined : asError(error));
   }
 
-  #stop(): void {
-    if (!this.#scope.isRunning) return;
-    const error = this.#failure?.error;
-    const isQuiet = this.#failure === undefined || hasCode(error, "aborted");
+  /** Rejects `joined` with `error` unless it has resolved, and tells the application of any `failure`. */
+  #stop(error: unknown, failure?: Error): void {
+    if (this.#state.kind === "stopped") return;
+    this.#state = { kind: "stopped", error };
     this.#stopped.abort();
-    this.#facade.end(isQuiet ? undefined : asError(error));
+    this.#facade.end(failure);
   }
 
-  async #end(): Promise<void> {
-    await this.#reconciler?.idle();
+  async #end(working: Working<Query, Answer> | undefined): Promise<void> {
+    await working?.reconciler.idle();
     await this.#replicas.close();
+    await working?.parts.folder.idle();
+    this.#facade.gate.stop();
     await this.#options.endpoint.close();
     await this.#options.onEnded?.();
-    this.#onEnded(
-      this.#failure?.error ??
-        new RaftError("closed", "the instance was closed before it had joined"),
-    );
   }
-}
-
-function overdue(id: NodeId): RaftError {
-  return inSection(
-    "an-instance-does-not-shut-down-gracefully",
-    new RaftError(
-      "deadline_exceeded",
-      `node ${id} has waited ${times.leave / 1000} s for another instance to replace it as a voter, ` +
-        "and now leaves without a replacement. The group may then lack a majority. Stop an instance " +
-        "only once its replacement is ready",
-    ),
-  );
 }

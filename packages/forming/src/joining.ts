@@ -6,7 +6,7 @@ import type { Member } from "./member.ts";
 import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
-import { isOlder } from "./rules/origin.ts";
+import { prevails } from "./rules/origin.ts";
 import {
   isOneGroup,
   type Join,
@@ -52,8 +52,8 @@ export async function join<Query, Reply>(
       `the leader at ${address} answers, but cannot reach ${announcement.address}`,
     );
   }
-  // If the instance's own group has a leader again and is older, the other group is about to join it.
-  const isBack = replicas.member?.isInTouch === true && isOlder(old?.origin ?? "", leader.origin);
+  // If the instance's own group has a leader again and prevails, the other group is about to join it.
+  const isBack = replicas.member?.isInTouch === true && prevails(old?.origin ?? "", leader.origin);
   if (isBack || !parts.isRunning()) return undefined;
   // The membership is read again, since the log may have received entries during the question.
   if (old !== undefined) {
@@ -65,7 +65,7 @@ export async function join<Query, Reply>(
   }
   const owner = { id, origin: leader.origin };
   await folder.becomeMember(() => writeJoinerLog(options, id, owner.origin).then(() => owner));
-  const member = await replicas.open(id);
+  const member = await replicas.open(folder);
   member.onAdmitted(leader.id, answer.card.address);
   return undefined;
 }
@@ -111,11 +111,15 @@ async function isDispensable<Query, Reply>(
 
 /** Closes the replica, if there is one, and sets the log aside in favour of the group `other`. */
 export async function giveUp<Query, Reply>(
-  { folder, replicas, notices, own }: InstanceParts<Query, Reply>,
+  { folder, replicas, notices, own, backups }: InstanceParts<Query, Reply>,
   { origin, id, last }: InstanceMembership,
   other: string,
   reason: "removed" | "yielded",
 ): Promise<void> {
+  if (replicas.member !== undefined && other !== origin) {
+    replicas.member.gate.onMoving();
+    await backups?.putAside(replicas.member);
+  }
   notices.emit(
     reason === "removed" ? { kind: reason, origin, id } : { kind: reason, origin, id, other },
   );

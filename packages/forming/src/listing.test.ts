@@ -1,39 +1,21 @@
 import { expect, test } from "vitest";
 import { Listing } from "./listing.ts";
-import { times } from "./rules/limits.ts";
 
-/** A listing of the instance `own`, whose discovery answers four times a second. */
 function newListing() {
   const listing = new Listing();
-  const clock = { now: 0 };
-  const answer = (count: number, addresses: readonly string[]): void => {
-    for (let left = count; left > 0; left--) listing.onAnswer(addresses, "own", (clock.now += 250));
+  const answer = (count: number, addresses: readonly string[], isPartial = false): void => {
+    for (let left = count; left > 0; left--) listing.onAnswer(addresses, isPartial);
   };
-  return { listing, clock, answer };
+  return { listing, answer };
 }
 
-test("an address is absent for as long as many answers that name the asker have left it out", () => {
+test("an address is listed until three answers in a row have left it out", () => {
   const { listing, answer } = newListing();
   answer(1, ["own", "x"]);
-  answer(59, ["own"]);
-  expect([listing.isListed("x"), listing.absentMs("x")]).toEqual([false, 0]);
-  answer(21, ["own"]);
-  expect(listing.absentMs("x")).toBe(20_000);
-  answer(1, ["x"]);
-  expect([listing.isListed("x"), listing.absentMs("x")]).toEqual([true, 0]);
-});
-
-test("answers without the asker, and the time without answers, prove nothing", () => {
-  const { listing, clock, answer } = newListing();
-  answer(1, ["own", "x"]);
-  answer(1000, []);
-  expect([listing.absentMs("x"), listing.watchedMs(clock.now)]).toEqual([0, 0]);
-  answer(60, ["own"]);
-  const absentMs = listing.absentMs("x");
-  clock.now += 3_600_000;
-  expect(listing.watchedMs(clock.now)).toBe(0);
+  answer(2, ["own"]);
+  expect(listing.addresses).toEqual(["x", "own"]);
   answer(1, ["own"]);
-  expect(listing.absentMs("x")).toBe(absentMs + times.step);
+  expect(listing.addresses).toEqual(["own"]);
 });
 
 test.each([
@@ -48,19 +30,9 @@ test.each([
   expect(listing.isListed("x")).toBe(false);
 });
 
-test("an instance concludes that discovery leaves it out only once it has had time to appear", () => {
-  const { listing, answer } = newListing();
-  answer(100, ["seed"]);
-  expect(listing.namesOwn).toBeUndefined();
-  answer(30, ["seed"]);
-  expect(listing.namesOwn).toBe(false);
-  answer(1, ["own"]);
-  expect(listing.namesOwn).toBe(true);
-});
-
 test("an answer that is known to be partial shows no absence", () => {
   const { listing, answer } = newListing();
   answer(1, ["own", "x"]);
-  for (let at = 500; at < 100_000; at += 250) listing.onPartialAnswer(["own"], "own", at);
-  expect([listing.isListed("x"), listing.absentMs("x")]).toEqual([true, 0]);
+  answer(100, ["own"], true);
+  expect(listing.isListed("x")).toBe(true);
 });

@@ -1,8 +1,10 @@
 import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
 import { type InnerHost, isOneOfMany, type Replica, Scope } from "@quorate/runtime";
-import { Assurance, type AssuranceDeps } from "./assurance.ts";
 import { Autopilot, notLeading } from "./autopilot.ts";
-import { decodeReport, encodeMessage, type Roster } from "./messages.ts";
+import type { Gate } from "./lease/gate.ts";
+import { MemberLease, type MemberLeaseDeps } from "./lease/member.ts";
+import { encodeLeaseMessage } from "./lease/messages.ts";
+import { decodeRequest, encodeMessage, type Roster } from "./messages.ts";
 import type { InstanceNetwork } from "./network.ts";
 import { HealthReporter, type HealthReporterDeps } from "./reporter.ts";
 import type { RosterDeps } from "./roster.ts";
@@ -12,14 +14,12 @@ import type { InstanceMembership } from "./rules/view.ts";
 /** What a member needs from its instance. */
 export interface MemberDeps
   extends
-    AssuranceDeps,
-    Pick<HealthReporterDeps, "about" | "onReceipt">,
-    Omit<RosterDeps, "addressOf"> {
+    Pick<MemberLeaseDeps, "clock" | "random" | "policy" | "gate" | "onClaimDue">,
+    Pick<HealthReporterDeps, "about">,
+    RosterDeps {
   address(): string;
-  /** Returns what the instance remembers of its group from an earlier replica. */
-  lastRoster(): Roster;
-  /** Whether the log was last used at the address that the instance has now. */
-  isAtHome(): boolean;
+  /** Called whenever a leader has answered a report. */
+  onReceipt(): void;
   /** Called when a background loop fails with an unexpected error, which ends the instance. */
   readonly onBroken: (error: unknown) => void;
 }
@@ -33,49 +33,60 @@ export interface MemberDeps
  * - **in touch** (`isInTouch`): a receipt has arrived within `times.leaderless`. Any receipt leads here.
  * - **out of touch:** the instance probes the candidates, and `count` adds up the time. A founder or a
  *   restarted member begins here.
- * - **leaderless** (`isLeaderless`): more than `times.step` has been counted. A stopped member stays here.
+ * - **leaderless** (`isLeaderless`): more than `times.step` has been counted. A member that is stopped, or
+ *   whose group was replaced, stays here.
  */
 export class Member<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
   readonly network: InstanceNetwork;
   readonly reporter: HealthReporter;
-  readonly assurance: Assurance;
+  readonly lease: MemberLease;
+  readonly gate: Gate;
   readonly #link: InnerHost<Query, Answer>;
   readonly #deps: MemberDeps;
   readonly #scope: Scope;
-  readonly #isAtHome: boolean;
   #autopilot: Autopilot | undefined;
   #leaderlessMs = 0;
   #countedAt: number;
   #admittedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(link: InnerHost<Query, Answer>, network: InstanceNetwork, deps: MemberDeps) {
+  constructor(
+    link: InnerHost<Query, Answer>,
+    network: InstanceNetwork,
+    deps: MemberDeps & Pick<MemberLeaseDeps, "stored" | "store">,
+  ) {
     const { replica, node } = link;
     this.replica = replica;
     this.network = network;
     this.#link = link;
     this.#deps = deps;
     this.#scope = new Scope(deps.clock);
-    this.#isAtHome = deps.isAtHome();
     this.#countedAt = deps.clock.now();
-    this.assurance = new Assurance(deps);
-    this.reporter = new HealthReporter(
-      {
-        ...deps,
-        node,
-        assurance: this.assurance,
-        ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
-        onReceipt: () => {
-          this.#leaderlessMs = 0;
-          deps.onReceipt();
-        },
+    this.gate = deps.gate;
+    this.lease = new MemberLease({
+      ...deps,
+      link,
+      origin: () => network.origin,
+      addressOf: (id) => this.addressOf(id),
+      isDraining: () => deps.about().isLeaving && deps.about().isStarting !== true,
+    });
+    this.reporter = new HealthReporter({
+      ...deps,
+      node,
+      ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
+      onReceipt: ({ grant }, askedAt) => {
+        // The gate may belong to the next member by now.
+        if (!this.#scope.isRunning) return;
+        this.lease.onGrant(grant, askedAt);
+        if (!this.isReplaced) this.#leaderlessMs = 0;
+        deps.onReceipt();
       },
-      deps.lastRoster(),
-    );
+    });
     network.follow(() => node.confState);
     network.onEnded = () => this.#autopilot?.wake();
     replica.subscribe((event) => {
       if (event.kind === "role-changed") this.#pilot();
+      else if (event.kind === "members-changed") this.lease.holder?.wake();
       const isLeader = event.kind === "peer-connected" && event.peer === node.leader;
       if (isLeader || event.kind === "leader-changed") this.reporter.hurry();
       else if (event.kind === "members-changed" || event.kind === "peer-disconnected") {
@@ -108,23 +119,13 @@ export class Member<Query, Answer> {
   /** Whether a leader has answered this member lately. */
   get isInTouch(): boolean {
     const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
-    return this.#scope.isRunning && this.#deps.clock.now() - answeredAt < times.leaderless;
+    const isRecent = this.#deps.clock.now() - answeredAt < times.leaderless;
+    return isRecent && this.#scope.isRunning && !this.isReplaced;
   }
 
-  /** Whether this member has a leader, but acknowledges nothing, since its group may have been continued. */
-  get isHoldingBack(): boolean {
-    return this.assurance.isOverdue && this.isInTouch;
-  }
-
-  /** Whether the group knows this member's address. That of a directory which has moved is not missed. */
-  get wouldBeMissed(): boolean {
-    return this.#isAtHome || this.reporter.answeredAt !== undefined;
-  }
-
-  /** Whether this member continues its group by itself once the majority is shown to be gone. */
-  get mayContinue(): boolean {
-    const { holdsBack = false, isLeaving } = this.#deps.about();
-    return holdsBack && !isLeaving && this.wouldBeMissed && this.roster.mayContinue === true;
+  /** Whether another group has taken the place of this member's. Its leader then counts for nothing. */
+  get isReplaced(): boolean {
+    return this.gate.isReplaced;
   }
 
   /** How long ago a leader last answered this member, in milliseconds. Undefined if none has. */
@@ -170,7 +171,7 @@ export class Member<Query, Answer> {
     // Founders accept no command before their first commit, and every later entry arrives with a commit
     // index. So a founder that knows of no commit has nothing worth keeping.
     const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
-    const address = leader === id ? this.#deps.address() : this.network.addressOf(leader);
+    const address = this.addressOf(leader);
     return {
       origin: this.network.origin,
       id,
@@ -181,9 +182,14 @@ export class Member<Query, Answer> {
         ? ((leader === none ? undefined : address) ?? this.#deps.address())
         : undefined,
       leaderlessMs: Math.floor(this.#leaderlessMs),
-      mayContinue: this.mayContinue,
+      isReplaced: this.isReplaced,
       confState: { voters: confState.voters, votersOutgoing: confState.votersOutgoing },
     };
+  }
+
+  /** Returns the best known address of the member `id`, which may be this one. */
+  addressOf(id: NodeId): string | undefined {
+    return id === this.replica.id ? this.#deps.address() : this.network.addressOf(id);
   }
 
   /** Records that `leader`, which listens at `address`, has just given this member its id. */
@@ -219,18 +225,27 @@ export class Member<Query, Answer> {
 
   /** Admits an instance as `Autopilot.admit` does, or refuses if this member is not the leader. */
   async admit(address: string, knownId: NodeId | undefined): Promise<NodeId | RaftError> {
+    if (this.isReplaced || this.network.isCut) return notLeading();
     return this.#autopilot?.admit(address, knownId) ?? notLeading();
   }
 
-  async answer(request: Uint8Array): Promise<Uint8Array> {
-    const report = decodeReport(request);
+  async answer(bytes: Uint8Array): Promise<Uint8Array> {
+    const request = decodeRequest(bytes);
+    if ("kind" in request) return encodeLeaseMessage(await this.lease.right.confirm(request));
     if (this.#autopilot === undefined) throw notLeading();
-    return encodeMessage(await this.#autopilot.onReport(report));
+    return encodeMessage(await this.#autopilot.onReport(request));
+  }
+
+  /** Takes no further part in the group, but keeps the replica open for a last backup. */
+  end(): void {
+    this.lease.end();
+    this.network.cut();
   }
 
   stop(): void {
     this.#scope.stop();
     this.reporter.stop();
+    this.lease.stop();
     this.#pilot();
   }
 
@@ -247,9 +262,8 @@ export class Member<Query, Answer> {
       {
         ...this.#deps,
         ...{ replica, node, isUnfit, prepareSnapshot },
-        assurance: this.assurance,
+        lease: this.lease,
         memberScope: this.#scope,
-        addressOf: (id) => (id === node.id ? this.#deps.address() : this.network.addressOf(id)),
         hasEnded: (id) => this.network.hasEnded(id),
       },
       this.reporter.roster,

@@ -21,8 +21,10 @@ import {
   whole,
 } from "@quorate/wire";
 import type { BackupReport } from "./backup/saver.ts";
+import type { StoredLease } from "./lease/member.ts";
+import { type ConfirmRequest, confirmShape, type Grant, grantShape } from "./lease/messages.ts";
 import { instanceCountMax } from "./rules/limits.ts";
-import type { Announcement, Founding, InstanceMembership } from "./rules/view.ts";
+import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/view.ts";
 
 /**
  * A request to the instance at an address. On the wire, the sender's announcement is called `card`, and a
@@ -59,8 +61,12 @@ export interface Report {
   readonly awaitsReplacement?: boolean | undefined;
   /** Whether the member has yet to report ready, and asks whether it may. */
   readonly isStarting?: boolean | undefined;
-  /** Whether the member stops acknowledging when its group may be continued without it. */
-  readonly holdsBack?: boolean | undefined;
+  /** The kind of the member's policy. Versions up to 0.4.0 send none. */
+  readonly policy?: string | undefined;
+  /** Whether a person has ordered the member to serve without the backup target. */
+  readonly isOrdered?: boolean | undefined;
+  /** Whether the member knows that another group has taken the place of its own. */
+  readonly isReplaced?: boolean | undefined;
   /** The checksum of the last roster that the member has received. */
   readonly checksum: number;
 }
@@ -69,10 +75,8 @@ export interface Report {
 export interface Roster {
   readonly instances: readonly InstanceView[];
   readonly otherOrigin?: string | undefined;
-  /** Whether all members have reported `holdsBack`, so that survivors may continue by themselves. */
-  readonly mayContinue?: boolean | undefined;
-  /** The addresses of present and former members that are out of touch, and may still run. */
-  readonly missing?: readonly string[] | undefined;
+  /** Why the leader names no voters in its claims, if it has a reason. */
+  readonly noArbiter?: string | undefined;
   /** Undefined if the leader has no backup target. */
   readonly backup?: BackupReport | undefined;
 }
@@ -84,7 +88,9 @@ export interface Receipt {
   readonly mayGo: boolean;
   /** Whether the member, which is starting, must not report ready yet. */
   readonly mustWait?: boolean | undefined;
-  /** How old the leader's assurance is, in milliseconds. Undefined if the group needs none. */
+  /** Whether the member may acknowledge. Undefined if the group is plain Raft. */
+  readonly grant?: Grant | undefined;
+  /** Only members of 0.4.0 read this. A large value keeps them from acknowledging. */
   readonly assuredAgoMs?: number | undefined;
   readonly checksum: number;
   /** The current roster. It is left out if the report's checksum shows that the member has it. */
@@ -97,12 +103,6 @@ export interface Surroundings {
   readonly address?: string | undefined;
   /** The names by which the member's service was discovered. */
   readonly names?: readonly string[] | undefined;
-  /** Whether discovery names the member. Undefined while that is not known. */
-  readonly isListed?: boolean | undefined;
-  /** The last word of a leader on whether survivors may continue by themselves. */
-  readonly mayContinue?: boolean | undefined;
-  /** The addresses of former members that the last roster had as missing. */
-  readonly missing?: readonly string[] | undefined;
 }
 
 /** The content of an instance's state file. `Folder` describes the transitions. */
@@ -112,18 +112,23 @@ export type FolderState =
   /** The instance has no log yet, but is bound to a founding. */
   | { readonly kind: "accepted"; readonly token: string; readonly founding: Founding }
   /** The log is valid. `origin` is empty if the log did not name one when it was taken over. */
-  | (Surroundings & { readonly kind: "member"; readonly id: NodeId; readonly origin: string })
+  | (Surroundings &
+      StoredLease & { readonly kind: "member"; readonly id: NodeId; readonly origin: string })
   /** The log is being set aside. */
-  | { readonly kind: "retiring"; readonly reason: "removed" | "yielded" | "continued" }
-  /** A new log is being made from the one that was set aside. */
-  | { readonly kind: "continuing" };
+  | {
+      readonly kind: "retiring";
+      readonly reason: "removed" | "yielded" | "continued";
+      readonly origin?: string | undefined;
+    }
+  /** A new log is being made from the one that was set aside, under `origin` if that has won a claim. */
+  | { readonly kind: "continuing"; readonly origin?: string | undefined };
 
 /** The maximum length of a message, in bytes. */
 export const messageBytesMax: number = 128 * 1024;
 
 /** Encodes a message, a roster, or the state of a folder. */
 export function encodeMessage(
-  message: Question | Answer | Report | Receipt | Roster | FolderState,
+  message: Question | Answer | Report | ConfirmRequest | Receipt | Roster | FolderState,
 ): Uint8Array {
   return encodeUtf8(JSON.stringify(message), Number.POSITIVE_INFINITY);
 }
@@ -151,7 +156,7 @@ const membership = objectOf<InstanceMembership>({
   last: objectOf({ term: whole, index: whole }),
   leader: optional(text),
   leaderlessMs: whole,
-  mayContinue: optional(flag),
+  isReplaced: optional(flag),
   confState: optional(objectOf({ voters: itemsOf(nodeId), votersOutgoing: itemsOf(nodeId) })),
 });
 
@@ -165,6 +170,16 @@ const announcement = objectOf<Announcement>({
   hasMoved: optional(flag),
   format: whole,
   continues: lenientFlag,
+  isOrdered: optional(flag),
+  watch: optional(
+    objectOf<Watch>({
+      number: whole,
+      origin: originOrEmpty,
+      forMs: whole,
+      promisedMs: optional(whole),
+      isUnused: optional(flag),
+    }),
+  ),
   known: itemsOf(text),
   accepted: optional(origin),
   member: optional(membership),
@@ -219,9 +234,17 @@ const report = objectOf<Report>({
   lasts: lenientFlag,
   awaitsReplacement: optional(flag),
   isStarting: optional(flag),
-  holdsBack: optional(flag),
+  policy: optional(text),
+  isOrdered: optional(flag),
+  isReplaced: optional(flag),
   checksum: whole,
 });
+
+const requestHead = objectOf<{ kind?: string | undefined }>({ kind: optional(text) });
+
+/** A report has no kind, since it was once the only request between members. */
+const request: Shape<Report | ConfirmRequest> = (value, name) =>
+  requestHead(value, name).kind === undefined ? report(value, name) : confirmShape(value, name);
 
 const instance = objectOf<InstanceView>({
   id: nodeId,
@@ -240,8 +263,7 @@ const backup = objectOf<BackupReport>({
 const roster = objectOf<Roster>({
   instances: itemsOf(instance),
   otherOrigin: optional(text),
-  mayContinue: optional(flag),
-  missing: optional(itemsOf(text)),
+  noArbiter: optional(text),
   backup: optional(backup),
 });
 
@@ -249,6 +271,7 @@ const receipt = objectOf<Receipt>({
   commitIndex: whole,
   mayGo: lenientFlag,
   mustWait: optional(flag),
+  grant: optional(grantShape),
   assuredAgoMs: optional(whole),
   checksum: whole,
   roster: optional(roster),
@@ -263,12 +286,16 @@ const folderState = kindOf<FolderState>({
     origin: originOrEmpty,
     address: optional(text),
     names: optional(itemsOf(text)),
-    isListed: optional(flag),
-    mayContinue: optional(flag),
-    missing: optional(itemsOf(text)),
+    promisedRound: optional(whole),
+    waivedRound: optional(whole),
+    isReplaced: optional(flag),
   }),
-  retiring: objectOf({ kind: oneOf("retiring"), reason: oneOf("removed", "yielded", "continued") }),
-  continuing: objectOf({ kind: oneOf("continuing") }),
+  retiring: objectOf({
+    kind: oneOf("retiring"),
+    reason: oneOf("removed", "yielded", "continued"),
+    origin: optional(origin),
+  }),
+  continuing: objectOf({ kind: oneOf("continuing"), origin: optional(origin) }),
 });
 
 /** Decodes a question. Throws `malformed`, or `unknown_message` for a kind of a later version. */
@@ -281,9 +308,9 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
   return decode(bytes, answer);
 }
 
-/** Decodes a member's report to its leader. Throws `malformed`. */
-export function decodeReport(bytes: Uint8Array): Report {
-  return decode(bytes, report);
+/** Decodes a member's report to its leader, or a leader's request to a member. Throws `malformed`. */
+export function decodeRequest(bytes: Uint8Array): Report | ConfirmRequest {
+  return decode(bytes, request);
 }
 
 /** Decodes the leader's answer to a report. Throws `malformed`. */

@@ -14,6 +14,8 @@ export class InstanceNetwork extends WrappedNetwork {
   origin = "";
   /** Called when a peer is found to have ended. */
   onEnded: () => void = () => {};
+  /** Whether `cut` has been called. */
+  isCut = false;
   readonly #network: Network;
   readonly #self: NodeId;
   #peers: readonly Peer[] = [];
@@ -60,7 +62,13 @@ export class InstanceNetwork extends WrappedNetwork {
   }
 
   send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
-    return this.#network.send(to, chunks, onSent);
+    return !this.isCut && this.#network.send(to, chunks, onSent);
+  }
+
+  /** Stops sending and receiving for good, so that the replica takes part in no further commit. */
+  cut(): void {
+    this.isCut = true;
+    this.#updatePeers();
   }
 
   override setPeers(peers: readonly Peer[]): void {
@@ -103,7 +111,9 @@ export class InstanceNetwork extends WrappedNetwork {
    */
   #reportingMoves(receiver: Receiver): Receiver {
     return {
-      onFrame: (from, frame) => receiver.onFrame(from, frame),
+      onFrame: (from, frame) => {
+        if (!this.isCut) receiver.onFrame(from, frame);
+      },
       onConnected: (id, incarnation) => {
         this.#ended.delete(id);
         receiver.onConnected(id, incarnation);
@@ -127,6 +137,7 @@ export class InstanceNetwork extends WrappedNetwork {
   }
 
   #updatePeers(): void {
+    if (this.isCut) return super.setPeers([]);
     const learners = this.#confState?.().learners ?? [];
     // A joining replica dials its leader, which would otherwise take a while to dial again.
     const peers =

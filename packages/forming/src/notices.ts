@@ -100,7 +100,8 @@ const leaderlessCauses = [
   "electing",
   "leaderless",
   "suspended",
-  "unassured",
+  "paused",
+  "claim",
 ];
 
 function sectionOfWait({ cause, code }: Wait): Section {
@@ -126,8 +127,8 @@ function warningOf(
       return new RaftError(
         "wrong_identity",
         `there are two groups of this name, ${own} and ${other}: both may have run the same jobs and ` +
-          "held the same locks. Once both have a leader, the instances of the younger group join the " +
-          "older one, and lose what only their group has stored",
+          "held the same locks. Once both have a leader, the instances of one group join the " +
+          "other, and lose what only their group has stored",
       );
     case "yielded":
       if (event.other === event.origin) {

@@ -12,7 +12,8 @@ import {
 } from "@quorate/runtime";
 import type { BackupTarget } from "./backup/target.ts";
 import type { Endpoint, FolderPool } from "./ports.ts";
-import { instanceCountMax } from "./rules/limits.ts";
+import { instanceCountMax, times } from "./rules/limits.ts";
+import { type Policy, policyOf } from "./rules/policy.ts";
 
 /** The options that all replicas of an instance share. The instance supplies the id, peers and network. */
 export type SharedOptions<Query, Answer> = Omit<
@@ -44,13 +45,11 @@ export interface InstanceOptions<Query, Answer>
 
 /** `FormingOptions` with the defaults filled in. */
 export interface FormingSettings {
-  readonly expect: number;
+  readonly policy: Policy;
   readonly mayFound: NonNullable<FormingOptions["mayFound"]>;
   readonly zone: string;
   readonly host: string;
-  readonly dataDirLasts: boolean;
   readonly onLoss: "auto" | "stop" | "continue";
-  readonly lossWaitMs: number;
   readonly onForming: (event: FormingEvent) => void;
 }
 
@@ -67,16 +66,16 @@ export function formatsOf<Query, Answer>({
 
 /** Returns the settings that decide what a loss costs, for the status. */
 export function recoveryOf(
-  { dataDirLasts, lossWaitMs, mayFound }: FormingSettings,
-  options: Pick<InstanceOptions<never, unknown>, "pool" | "backupTarget" | "givenMayFound">,
+  { policy, mayFound, onLoss }: FormingSettings,
+  givenMayFound: FormingOptions["mayFound"] = mayFound,
 ): FormingStatus["recovery"] {
-  const { pool, backupTarget, givenMayFound = mayFound } = options;
   return {
-    isLocal: pool !== undefined,
-    dataDirLasts,
-    lossWaitMs: Math.ceil(lossWaitMs),
+    isLocal: policy.kind === "folders",
+    dataDirLasts: policy.dataDirLasts,
+    lossWaitMs: Math.ceil(policy.lossWaitMs),
     mayFound: givenMayFound === true,
-    hasBackupTarget: backupTarget !== undefined,
+    hasBackupTarget: policy.hasTarget,
+    onLoss,
   };
 }
 
@@ -114,5 +113,12 @@ export function validateInstanceOptions<Query, Answer>(
     );
   }
   validateWithoutNetwork({ ...options, id: 1, voters: [1] });
-  return { expect, mayFound, zone, host, dataDirLasts, onLoss, lossWaitMs, onForming };
+  const policy = policyOf({
+    hasPool: options.pool !== undefined,
+    hasTarget: options.backupTarget !== undefined,
+    backupIntervalMs: options.backupIntervalMs ?? times.backup,
+    mayFound: mayFound !== false,
+    ...{ onLoss, dataDirLasts, lossWaitMs, expect },
+  });
+  return { policy, mayFound, zone, host, onLoss, onForming };
 }

@@ -3,9 +3,9 @@ import type { Folder } from "./folder.ts";
 import type { Notices } from "./notices.ts";
 import type { FormingSettings, InstanceOptions } from "./options.ts";
 import type { Announcer } from "./announcer.ts";
-import type { Precaution } from "./precaution.ts";
 import type { Replicas } from "./replicas.ts";
 import type { Prober } from "./prober.ts";
+import type { Policy } from "./rules/policy.ts";
 
 /** The parts of an instance on which its steps act. */
 export interface InstanceParts<Query, Reply> {
@@ -16,7 +16,8 @@ export interface InstanceParts<Query, Reply> {
   readonly notices: Notices;
   readonly prober: Prober;
   readonly own: Announcer<Query, Reply>;
-  readonly precaution: Precaution;
+  readonly policy: Policy;
+  readonly isLeaving: () => boolean;
   /** Makes the next step follow at once. */
   readonly wake: () => void;
   /** Undefined if the instance has no backup target. */

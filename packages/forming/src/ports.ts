@@ -21,8 +21,6 @@ export interface Endpoint {
   discover(): Promise<readonly string[]>;
   /** Whether the last answer of `discover` is known to lack candidates, because a part of it has failed. */
   isPartial?(): boolean;
-  /** Whether this instance is in a list that a person has written, and so is never dropped while it runs. */
-  isFixed?(): boolean;
   /**
    * Whether the platform has named `address` as that of an instance which exists. If such an address refuses
    * connections, a proxy or a firewall may be doing so for an instance that runs. In a list that a person has

@@ -5,7 +5,7 @@ import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messa
 import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import { mismatchOf } from "./rules/service.ts";
-import type { Announcement, ProbeOutcome, Unreached, View } from "./rules/view.ts";
+import type { Announcement, ProbeOutcome, View } from "./rules/view.ts";
 
 /** What a prober needs from its instance. */
 export interface ProberDeps {
@@ -85,7 +85,7 @@ const aliasMs = 30_000;
  * Each probe can move a candidate from any state to any other.
  */
 export class Prober {
-  readonly listing: Listing = new Listing();
+  readonly #listing = new Listing();
   readonly #deps: ProberDeps;
   readonly #candidates = new Map<string, Candidate>();
   /** The addresses that lead to this instance, or to one that announces a different address. */
@@ -99,7 +99,6 @@ export class Prober {
   #hasDiscovered = false;
   #stillSince: number;
   #polledAt = 0;
-  #leaderlessMs = 0;
 
   constructor(deps: ProberDeps) {
     this.#deps = deps;
@@ -137,30 +136,21 @@ export class Prober {
       undiscovered: this.#undiscovered,
       stillMs: now - this.#stillSince,
       unreached: this.#unreached(),
-      isOwnListed: this.listing.isListed(this.#deps.endpoint.address),
-      leaderlessMs: this.#leaderlessMs,
-      watchedMs: this.listing.watchedMs(now),
+      isOwnListed: this.#listing.isListed(this.#deps.endpoint.address),
     };
-  }
-
-  /** Starts a discovery if the last one has ended at least `everyMs` ago, without waiting for its answer. */
-  discover(everyMs: number): void {
-    const isDue = this.#deps.clock.now() - this.#discoveredAt >= everyMs;
-    if (isDue && !this.#isDiscovering) void this.#discover();
   }
 
   /** Starts the discovery and the probes that are due, without waiting for their answers. */
   poll({ also, except, everyMs, isGradual = false }: ProbeScope): void {
     const now = this.#deps.clock.now();
     this.#except = except;
-    this.discover(everyMs);
+    if (now - this.#discoveredAt >= everyMs && !this.#isDiscovering) void this.#discover();
     if (!this.#hasDiscovered) return;
     this.#countSilence(now);
     const announced = [...this.#candidates.values()].flatMap(({ outcome }) =>
       outcome.kind === "answered" ? outcome.announcement.known : [],
     );
-    const listed = this.listing.addresses.filter((address) => this.listing.isListed(address));
-    const named = new Set([...also, ...this.#discovered, ...listed, ...announced]);
+    const named = new Set([...also, ...this.#discovered, ...this.#listing.addresses, ...announced]);
     this.#reviewAliases(now);
     const skipped = new Set([...except, ...this.#aliases.keys(), this.#deps.endpoint.address, ""]);
     for (const address of named) if (!skipped.has(address)) this.#candidateAt(address);
@@ -192,7 +182,6 @@ export class Prober {
   clear(): void {
     this.#candidates.clear();
     this.#aliases.clear();
-    this.#leaderlessMs = 0;
     this.#stillSince = this.#deps.clock.now();
   }
 
@@ -230,12 +219,11 @@ export class Prober {
 
   async #discover(): Promise<void> {
     const { clock, endpoint, trustsDiscovery } = this.#deps;
-    const askedAt = clock.now();
     this.#isDiscovering = true;
     try {
       this.#discovered = await endpoint.discover();
-      const record = endpoint.isPartial?.() === true ? "onPartialAnswer" : "onAnswer";
-      if (trustsDiscovery) this.listing[record](this.#discovered, endpoint.address, askedAt);
+      if (trustsDiscovery)
+        this.#listing.onAnswer(this.#discovered, endpoint.isPartial?.() === true);
       this.#undiscovered = undefined;
     } catch (error) {
       this.#discovered = [];
@@ -248,23 +236,9 @@ export class Prober {
     this.#deps.onChanged();
   }
 
-  /** Whether a listed instance is out of reach, or says that its group has a leader. */
-  #mayHaveLeader(): boolean {
-    const { origin } = this.#deps.own.announcement.member ?? {};
-    const isLed = ({ outcome }: Candidate): boolean =>
-      outcome.kind === "answered" &&
-      outcome.announcement.member?.leader !== undefined &&
-      outcome.announcement.member.origin === origin;
-    return (
-      [...this.#candidates.values()].some(isLed) ||
-      this.#unreached().some(({ isListed }) => isListed)
-    );
-  }
-
-  #unreached(): Unreached[] {
-    const { listing } = this;
+  #unreached(): string[] {
     const { endpoint } = this.#deps;
-    return listing.addresses.flatMap((address) => {
+    return this.#listing.addresses.filter((address) => {
       const outcome = this.#candidates.get(address)?.outcome;
       const isReached =
         outcome?.kind === "answered" ||
@@ -272,10 +246,8 @@ export class Prober {
         address === endpoint.address ||
         this.#aliases.has(address) ||
         this.#except.includes(address);
-      if (isReached) return [];
       const isVacant = outcome?.kind === "refused" && endpoint.isExpected?.(address) !== true;
-      const [isListed, absentMs] = [listing.isListed(address), listing.absentMs(address)];
-      return { address, isListed, isVacant, absentMs };
+      return !isReached && !isVacant;
     });
   }
 
@@ -302,7 +274,6 @@ export class Prober {
   #countSilence(now: number): void {
     const stepMs = Math.min(now - this.#polledAt, stepMsMax);
     this.#polledAt = now;
-    this.#leaderlessMs = this.#mayHaveLeader() ? 0 : this.#leaderlessMs + stepMs;
     for (const candidate of this.#candidates.values()) {
       const { outcome, isAsked, noteCount, answerMs } = candidate;
       const isSilent = outcome.kind === "silent";

@@ -1,7 +1,6 @@
-import { assert, hasCode, messageOf, type NodeId, RaftError } from "@quorate/core";
-import { accept, begin, explained, propose, seekerOf } from "./founding.ts";
+import { assert, messageOf, type NodeId, RaftError } from "@quorate/core";
+import { accept, begin, explained, lossOf, propose, seekerOf } from "./founding.ts";
 import { admit, giveUp, join } from "./joining.ts";
-import { writeContinuedLog } from "./logs.ts";
 import type { Member } from "./member.ts";
 import { decodeQuestion, encodeMessage, type Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
@@ -11,8 +10,16 @@ import { stepOfMember } from "./rules/member.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
 import { mismatchOf } from "./rules/service.ts";
-import { type Announcement, type Join, otherIn, type Wait } from "./rules/view.ts";
-import { noteProbes, routineWaitOf } from "./standing.ts";
+import {
+  type Announcement,
+  announcementsIn,
+  type Join,
+  otherIn,
+  type Wait,
+  waitFor,
+} from "./rules/view.ts";
+import { noteProbes, routineWaitOf } from "./routine.ts";
+import { resume, takeOver } from "./takeover.ts";
 
 /**
  * How often an instance polls, in milliseconds: while it waits, once it is settled or has waited for
@@ -22,12 +29,8 @@ const eagerMs = 250;
 const calmMs = 1000;
 const leaderMs = 2000;
 const longWaitMs = 30_000;
-/** How often a follower that discovery does not name asks again, in milliseconds. */
-const unlistedMs = 10_000;
 /** How long a leader may take to admit an instance at the first attempt, in milliseconds. */
 const joinMs = 5000;
-/** What is known of a log from a pool unless this instance has just chosen it, as after a crash. */
-const uncompared = { doubt: "it has not compared its log with those in the other folders" };
 
 /**
  * Carries out the steps that the rules decide for one instance, and answers the questions of the others.
@@ -64,7 +67,7 @@ export class Reconciler<Query, Reply> {
 
   /** Takes a step if one is due. Resolves with how long the next call can wait, in milliseconds. */
   async next(): Promise<number> {
-    const { options, replicas, folder, prober, notices } = this.#parts;
+    const { options, replicas, folder, prober, notices, backups } = this.#parts;
     const [{ member }, { state }, now] = [replicas, folder, options.clock.now()];
     const isSettled = member?.isInTouch === true;
     if (isSettled) this.#waitingSince = now;
@@ -72,6 +75,9 @@ export class Reconciler<Query, Reply> {
     if (this.#work !== undefined || member?.awaitsLeader === true) return eagerMs;
     this.#poll(member, pauseMs);
     if (!prober.hasDiscovered) return pauseMs;
+    for (const { watch } of isSettled ? [] : announcementsIn(prober.view())) {
+      if (watch !== undefined) backups?.watcher.learn(watch);
+    }
     if (member !== undefined) notices.onWait(await this.#stay(member));
     else if (folder.hasLog) notices.onWait(await this.#return());
     else notices.onWait(await this.#seek());
@@ -106,8 +112,8 @@ export class Reconciler<Query, Reply> {
   }
 
   /**
-   * Sends the probes that are due. A follower in touch with its leader probes nobody, and asks discovery only
-   * until that has named it. A leader probes the candidates that are not connected members.
+   * Sends the probes that are due. A follower in touch with its leader probes nobody. A leader probes the
+   * candidates that are not connected members.
    */
   #poll(member: Member<Query, Reply> | undefined, everyMs: number): void {
     const { prober, folder } = this.#parts;
@@ -120,25 +126,15 @@ export class Reconciler<Query, Reply> {
       prober.poll({ also, except: [], everyMs, isGradual: !folder.hasLog });
     } else if (member.isLeader) {
       const except = member.connected.flatMap((id) => member.network.addressOf(id) ?? []);
-      // Only the lookups are hurried for an assurance. A probe costs both sides a handshake.
-      if ((member.roster.missing?.length ?? 0) > 0) prober.discover(calmMs / 2);
       prober.poll({ also: [], except, everyMs: leaderMs });
-    } else if (this.#parts.precaution.isOn && prober.listing.namesOwn !== true) {
-      prober.discover(prober.listing.namesOwn === undefined ? leaderMs : unlistedMs);
     }
   }
 
   /** Writes down the member's surroundings if they have changed, for its next start. */
   async #remember(): Promise<void> {
-    const { folder, replicas, options } = this.#parts;
-    const [{ state }, now] = [folder, folder.surroundings()];
-    const isFree = this.#work === undefined && options.pool === undefined;
-    if (!isFree || replicas.member === undefined || state.kind !== "member") return;
-    if (!folder.differsFrom(now)) return;
-    await this.#exclusively(() => folder.set({ ...state, ...now })).catch((error: unknown) => {
-      // A member goes on with a full disk, and the next step tries again.
-      if (!hasCode(error, "disk_full")) throw error;
-    });
+    const { folder, replicas, policy } = this.#parts;
+    const isRunning = replicas.member !== undefined && policy.kind !== "folders";
+    if (isRunning && folder.state.kind === "member") await folder.amend(folder.state);
   }
 
   async #seek(): Promise<Wait | undefined> {
@@ -152,6 +148,8 @@ export class Reconciler<Query, Reply> {
     const step = stepOfSeeker(seekerOf(parts), parts.prober.view());
     if (step.kind === "wait") return explained(parts, step);
     if (step.kind === "join") return this.#join(step);
+    if (step.kind === "take-over") return this.#attempt(() => takeOver(parts, step));
+    assert(step.kind !== "promise", "a claim names only members");
     if (step.kind === "propose") return this.#attempt(() => propose(parts, step.founders));
     await this.#exclusively(() =>
       step.kind === "begin" ? begin(parts, step.founding) : parts.folder.set({ kind: "empty" }),
@@ -160,13 +158,13 @@ export class Reconciler<Query, Reply> {
   }
 
   async #stay(member: Member<Query, Reply>): Promise<Wait | undefined> {
-    const { options, settings, folder, replicas, notices, prober, own } = this.#parts;
+    const { options, folder, replicas, notices, prober, own } = this.#parts;
     member.count();
     const view = prober.view();
     if (member.isInTouch && !member.isLeader) prober.clear();
     this.otherOrigin = undefined;
-    noteProbes(this.#parts, member, view);
-    const usual = routineWaitOf(member, view);
+    noteProbes(member, view);
+    const usual = routineWaitOf(member);
     if (member.isInTouch && view.probes.length === 0) return usual;
     const { membership } = member;
     const { origin, id } = membership;
@@ -174,21 +172,35 @@ export class Reconciler<Query, Reply> {
     if (other !== undefined) notices.emit({ kind: "met", origin, id, other });
     const step =
       (options.pool && poolStepOfMember(membership, view)) ??
-      stepOfMember({ ...own.announcement, member: membership }, settings.lossWaitMs, view);
+      stepOfMember({ ...own.announcement, member: membership }, lossOf(this.#parts), view);
     if (step.kind === "exchange") return this.#exchange();
     if (step.kind === "stay") return usual;
     // After a pause of its process, a leader lacks a receipt for its own report, but needs no election.
     if (step.kind === "wait") return step.cause === "electing" && member.isLeader ? usual : step;
     if (step.kind === "join") return this.#join(step);
+    if (step.kind === "take-over") return this.#attempt(() => takeOver(this.#parts, step));
+    if (step.kind === "promise") return this.#promise(member, step.round);
     await this.#exclusively(async () => {
       if (step.kind === "resign") return giveUp(this.#parts, membership, origin, "yielded");
-      const { outOfTouchMs } = member;
       await replicas.replace();
       own.renew();
-      if (step.kind === "discard") return folder.set({ kind: "empty" });
-      await folder.retire("continued");
-      return this.#resume({ isProven: step.isProven, outOfTouchMs });
+      return folder.set({ kind: "empty" });
     });
+    return undefined;
+  }
+
+  /** Promises to confirm no leader, for the claim of `round` that the watcher has just shown. */
+  async #promise(member: Member<Query, Reply>, round: number): Promise<Wait | undefined> {
+    const { backups, options, prober, wake } = this.#parts;
+    const watch = backups?.watcher.watch;
+    assert(backups !== undefined && watch !== undefined, "the rules have seen a claim");
+    const confirmedAt = await member.lease.right.promise(round);
+    if (confirmedAt === undefined) {
+      return waitFor("claim", 0, "this instance cannot continue its group while its disk is full");
+    }
+    backups.watcher.learn({ ...watch, forMs: 0, promisedMs: options.clock.now() - confirmedAt });
+    prober.hurry();
+    wake();
     return undefined;
   }
 
@@ -196,13 +208,14 @@ export class Reconciler<Query, Reply> {
   #exchange(): Promise<undefined> {
     const { options, folder, replicas, prober, own, isRunning } = this.#parts;
     return this.#exclusively(async () => {
+      replicas.member?.gate.onMoving();
       if (replicas.member !== undefined) await replicas.replace();
       const choice = await options.pool?.exchange(isRunning);
       if (!isRunning()) return undefined;
       await folder.reload();
       prober.clear();
       own.renew();
-      await (folder.hasLog ? this.#resume({}, choice) : folder.set({ kind: "empty" }));
+      await (folder.hasLog ? resume(this.#parts, {}, choice) : folder.set({ kind: "empty" }));
       return undefined;
     });
   }
@@ -213,41 +226,14 @@ export class Reconciler<Query, Reply> {
     // An answer may have begun to change the folder meanwhile.
     if (this.#work !== undefined) return undefined;
     if (step.kind === "wait") return step;
-    if (step.kind === "stay") return this.#exclusively(() => this.#resume()).then(() => undefined);
+    if (step.kind === "stay")
+      return this.#exclusively(() => resume(this.#parts)).then(() => undefined);
     const wait = await this.#join(step);
     if (wait === undefined && !returning.isConfirmed) {
       returning.isConfirmed = true;
       this.#parts.wake();
     }
     return wait;
-  }
-
-  /**
-   * Starts a replica from the log in the folder, or from a continuation of the log that was set aside. A
-   * continuation that a crash has interrupted has lost its `proof`, since another survivor may have made one.
-   * `choice` is what the pool has said of the log, if there is a pool.
-   */
-  async #resume(
-    proof: { isProven?: boolean; outOfTouchMs?: number | undefined } = {},
-    choice: { readonly doubt: string | undefined } = uncompared,
-  ): Promise<void> {
-    const { options, folder, replicas, notices } = this.#parts;
-    if (folder.state.kind === "member") {
-      await replicas.open(folder.state.id);
-      return;
-    }
-    const next = { wallMs: options.clock.wall(), address: options.endpoint.address, ...proof };
-    const {
-      id,
-      origin,
-      parent: other,
-    } = await folder.becomeMember(() => writeContinuedLog(options, folder.abandoned, next));
-    await replicas.open(id);
-    const { doubt } = choice;
-    notices.emit(
-      { kind: "continued", origin, id, other, ...proof },
-      options.pool && { isHarmless: doubt === undefined, doubt },
-    );
   }
 
   /**

@@ -8,6 +8,8 @@ import {
   type StateMachine,
 } from "@quorate/runtime";
 import type { ReplicaFacade } from "./facade.ts";
+import type { Folder } from "./folder.ts";
+import type { StoredLease } from "./lease/member.ts";
 import { Member, type MemberDeps } from "./member.ts";
 import { InstanceNetwork } from "./network.ts";
 import type { InstanceOptions } from "./options.ts";
@@ -37,8 +39,16 @@ export class Replicas<Query, Answer> {
     this.#deps = deps;
   }
 
-  /** Starts a replica from the log on the disk. Rejects as `openReplica` does. */
-  async open(id: NodeId): Promise<Member<Query, Answer>> {
+  /** Starts a replica from the log in `folder`. Rejects as `openReplica` does. */
+  async open(folder: Folder): Promise<Member<Query, Answer>> {
+    const { state: stored } = folder;
+    assert(stored.kind === "member", "only a valid log is opened");
+    const { id } = stored;
+    const store = (change: StoredLease): Promise<boolean> =>
+      folder.amend(stored, change).catch((error: unknown) => {
+        this.#deps.onBroken(error);
+        return false;
+      });
     const { endpoint, stateMachine, onMissing, warn } = this.#options;
     if (this.#blank === undefined) this.#blank = await saved(stateMachine);
     else await restore(stateMachine, this.#blank);
@@ -58,7 +68,7 @@ export class Replicas<Query, Answer> {
     };
     await openInstanceReplica(options, {
       start: (link) => {
-        this.member = member = new Member(link, network, this.#deps);
+        this.member = member = new Member(link, network, { stored, store, ...this.#deps });
         link.replica.subscribe((event) => {
           if (event.kind === "failed") this.#deps.onBroken(event.error);
         });

@@ -1,6 +1,6 @@
 import { expected, isMember, type LogIndex, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, isLarge, Scope } from "@quorate/runtime";
-import type { Assurance } from "./assurance.ts";
+import type { Gate } from "./lease/gate.ts";
 import {
   decodeReceipt,
   encodeMessage,
@@ -13,11 +13,11 @@ import { times } from "./rules/limits.ts";
 /** What a reporter needs from its replica and instance. */
 export interface HealthReporterDeps extends Pick<InnerHost<never, unknown>, "node" | "ask"> {
   readonly clock: Clock;
-  readonly assurance: Assurance;
+  readonly gate: Gate;
   /** Returns the part of a report that concerns the instance rather than its replica. */
   about(): Omit<Report, "id" | "ageMs" | "isCaughtUp" | "mayGo" | "checksum">;
-  /** Called whenever a leader has answered a report. */
-  onReceipt(): void;
+  /** Called whenever a leader has answered a report, which was sent at `askedAt`. */
+  onReceipt(receipt: Receipt, askedAt: number): void;
 }
 
 /** How often a member reports while it catches up or leaves, and how long it waits for a receipt. */
@@ -52,7 +52,7 @@ export class HealthReporter {
   answeredAt: number | undefined;
   /** Whether all members in the roster are healthy, and none is leaving. */
   isCalm = false;
-  roster: Roster;
+  roster: Roster = { instances: [] };
   readonly #deps: HealthReporterDeps;
   readonly #scope: Scope;
   readonly #startedAt: number;
@@ -61,10 +61,8 @@ export class HealthReporter {
   #sameCount = 0;
   #round: { readonly index: LogIndex; readonly beganAt: number } | undefined;
 
-  /** `roster` is what the member knows of its group until a leader tells it more. */
-  constructor(deps: HealthReporterDeps, roster: Roster) {
+  constructor(deps: HealthReporterDeps) {
     this.#deps = deps;
-    this.roster = roster;
     this.#scope = new Scope(deps.clock);
     this.#startedAt = deps.clock.now();
   }
@@ -89,11 +87,14 @@ export class HealthReporter {
       const isAnswered = await this.#report();
       if (!isAnswered) this.expectNews();
       const { isLeaving, isStarting = false } = this.#deps.about();
-      if (!isAnswered) pauseMs = Math.min(2 * pauseMs + eagerMs, retryMsMax);
+      // Calls wait for the first permit of a new leader.
+      const isUrgent = wasCaughtUp && !deps.gate.isOpen;
+      if (isUrgent) pauseMs = pauseMs > retryMsMax ? 2 : Math.min(1.5 * pauseMs + 2, retryMsMax);
+      else if (!isAnswered) pauseMs = Math.min(2 * pauseMs + eagerMs, retryMsMax);
       else if (!wasCaughtUp) pauseMs = this.isCaughtUp ? 0 : eagerMs;
       else if (isLeaving && !this.mayGo) pauseMs = eagerMs;
       else if (isStarting && !this.mayBeReady) pauseMs = Math.min(2 * pauseMs + 5, retryMsMax);
-      else pauseMs = deps.assurance.isOverdue ? retryMsMax : times.report;
+      else pauseMs = this.#isPermitLong ? times.report : retryMsMax;
     }
   }
 
@@ -122,7 +123,12 @@ export class HealthReporter {
     const deps = this.#deps;
     if (!this.isCalm || !this.isCaughtUp || !isLarge(deps.node.confState)) return false;
     const { isLeaving, isStarting = false } = deps.about();
-    return !isLeaving && !isStarting && deps.assurance.lastsFor(times.report + receiptMs);
+    return !isLeaving && !isStarting && deps.gate.staysOpenFor(times.confirmation);
+  }
+
+  /** Whether the member's permit lasts until the receipt for its next regular report. */
+  get #isPermitLong(): boolean {
+    return this.#deps.gate.staysOpenFor(times.report + receiptMs);
   }
 
   async #report(): Promise<boolean> {
@@ -133,6 +139,7 @@ export class HealthReporter {
       ageMs: Math.floor(clock.now() - this.#startedAt),
       isCaughtUp: this.isCaughtUp,
       mayGo: this.mayGo,
+      isReplaced: this.#deps.gate.isReplaced,
       checksum: this.#checksum,
     };
     const askedAt = clock.now();
@@ -147,8 +154,8 @@ export class HealthReporter {
       ? { commitIndex: node.commitIndex, mayGo: report.isLeaving, checksum: 0 }
       : answer;
     this.mayBeReady ||= report.isCaughtUp && receipt.mustWait !== true;
-    if (node.leader !== node.id) this.#deps.assurance.onReceipt(askedAt, receipt.assuredAgoMs);
     this.#onReceipt(receipt);
+    this.#deps.onReceipt(receipt, askedAt);
     return true;
   }
 
@@ -164,7 +171,6 @@ export class HealthReporter {
       this.isCaughtUp ||= isQuick && isMember(node.confState, node.id);
       this.#round = undefined;
     }
-    this.#deps.onReceipt();
   }
 
   #onRoster(roster: Roster): void {

@@ -25,7 +25,7 @@ export class Return<Query, Reply> {
 
   /** Decides the next step. Rejects with an error of the disk. */
   async next(): Promise<ReturnerStep> {
-    const { options, settings, prober, own } = this.#parts;
+    const { options, policy, prober, own } = this.#parts;
     const hasMoved = (own.hasMoved = await this.#hasMoved());
     const { member, ...announcement } = own.announcement;
     assert(member !== undefined, "an instance with a log announces a membership");
@@ -37,7 +37,7 @@ export class Return<Query, Reply> {
         waitedMs,
         hasMoved,
         isConfirmed,
-        lasts: settings.dataDirLasts,
+        lasts: policy.dataDirLasts,
       },
       prober.view(),
     );
@@ -47,8 +47,8 @@ export class Return<Query, Reply> {
 
   /** The folders of a pool have a new port at each start, and are never copied from elsewhere. */
   async #hasMoved(): Promise<boolean> {
-    const { options, folder } = this.#parts;
-    if (options.pool !== undefined || folder.state.kind !== "member") return false;
+    const { options, policy, folder } = this.#parts;
+    if (policy.kind === "folders" || folder.state.kind !== "member") return false;
     const last = folder.state.address ?? (await this.#readLog()).own;
     return last !== undefined && last !== "" && last !== options.endpoint.address;
   }

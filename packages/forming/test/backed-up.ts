@@ -6,7 +6,11 @@ const backupIntervalMs = 1000;
 /** A world, and the options with which its instances save to one target every second. */
 export function backedUp() {
   const backupTarget = new MemoryTarget();
-  return { world: new World(), target: backupTarget, options: { backupTarget, backupIntervalMs } };
+  return {
+    world: new World(),
+    target: backupTarget,
+    options: { backupTarget, backupIntervalMs, lossWaitMs: 9000 },
+  };
 }
 
 /** Waits until the newest backup has all that `process` has applied. */

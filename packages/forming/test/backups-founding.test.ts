@@ -50,13 +50,14 @@ describe("founding", () => {
   test("only a target that no group has used shows a first start", async () => {
     const { world, target, options } = backedUp();
     const alone = { ...options, expect: 1 };
+    let claim: Uint8Array | undefined;
+    target.before = () => void (claim ??= target.files.get(claimNameOf(1)));
     const first = await world.joined(1, alone);
     expect(first[0]?.warnings.map(presentationOf)).toMatchObject([{ isNews: true }]);
-    const claim = target.files.get(claimNameOf(1)) ?? expect.unreachable();
     await world.leave(first);
     // Only the first claim is left, as after a crash before the first backup.
     target.files.clear();
-    target.files.set(claimNameOf(1), claim);
+    target.files.set(claimNameOf(1), claim ?? expect.unreachable());
     await world.run(60_000);
     const [next] = await world.joined(1, alone);
     expect(reasonsOf(next)).toEqual([expect.stringContaining("before it saved its first backup")]);
@@ -200,7 +201,7 @@ describe("founding", () => {
     await world.run(5000);
     expect(reasonsOf(one)).toEqual([expect.stringContaining("Leave only the one to begin from")]);
     seeded.files.delete("b.snap");
-    await world.until(() => seeded.backups.length > 0, 100);
+    await world.until(() => seeded.backups.length > 0 && one?.replica !== undefined, 100);
     expect([await world.read(one), seeded.files.has("monday.snap")]).toEqual(["a", true]);
   });
 

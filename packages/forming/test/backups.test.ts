@@ -49,9 +49,7 @@ describe("saving", () => {
         explain(replicaOf(one).status()).map(({ code }) => code);
       expect(all.map(codesAt)).toEqual(all.map(() => ["backup_failing"]));
       expect(all.flatMap((one) => reasonsOf(one).slice(1))).toEqual([
-        expect.stringMatching(
-          /^unavailable: the group keeps working, but saves no backups, because .*no room$/,
-        ),
+        expect.stringMatching(/^unavailable: the group saves no backups, because .*no room$/),
       ]);
       target.repair();
       await saved(world, target, all[0]);
@@ -78,16 +76,27 @@ describe("saving", () => {
 
   test("a member that is behind its group's last backup saves no older state on top", async () => {
     const { world, target, options } = backedUp();
-    const [one] = await world.joined(1, { ...options, expect: 1 });
+    const all = await world.joined(3, options);
+    const follower = at(
+      all.filter((one) => replicaOf(one).status().role !== "leader"),
+      0,
+    );
     await world.run(3000);
+    await world.write(follower, "a");
+    await world.read(follower);
     const before = target.backups;
+    for (const one of all) if (one !== follower) world.kill(one.pid);
     target.change(filesIn(await target.list()).claims[0]?.name, (bytes) =>
       encodeClaim({ ...decodeClaim(bytes), index: 1000 }),
     );
-    await world.write(one, "a");
-    await world.run(8000);
+    // After a failure, the member no longer leaves the backup to the one that has announced a later state.
+    target.before = () => {
+      target.repair();
+      throw new Error("no route");
+    };
+    await world.leave([follower]);
     expect(target.backups).toEqual(before);
-    expect(reasonsOf(one).at(-1)).toContain("has saved its state at index 1000");
+    expect(reasonsOf(follower).join()).toContain("has saved its state at index 1000");
   });
 
   test("a target that ignores conditions is warned of", async () => {
@@ -164,7 +173,7 @@ describe("leaving", () => {
     await world.write(all[0], "a");
     await world.run(2000);
     for (const { pid } of all) world.kill(pid);
-    expect(await world.read((await world.joined(1, { backupTarget: target }))[0])).toBe("a");
+    expect(await world.read((await world.joined(3, { backupTarget: target }))[0])).toBe("a");
   });
 
   test("a follower whose fellows have just died saves as soon as it begins to leave", async () => {
@@ -226,17 +235,21 @@ describe("two groups", () => {
     return { world, target, far, options, old, successor };
   }
 
-  test("a group that was replaced leaves the target alone, also after its successor has ended", async () => {
-    const { world, target, far, options, old, successor } = await replaced();
+  test("a group that was replaced serves no more, and takes over the data of a successor that ends", async () => {
+    const { world, target, far, old, successor } = await replaced();
     far.repair();
-    await world.run(5000);
+    await world.run(6000);
+    expect(old.instance.status().waitsFor).toContain("has been replaced by another");
+    await expect(world.write(old, "x")).rejects.toThrow("no other group has taken the place");
     await world.leave([successor]);
-    const before = new Map(target.files);
-    await world.run(10_000);
-    expect(old.instance.status().backup?.failure).toContain("must not replace");
-    await world.leave([old]);
-    expect(target.files).toEqual(before);
-    expect(await world.read((await world.joined(1, options))[0])).toBe("as");
+    await world.until(() => kindsOf(old).length === 5, 100);
+    expect([kindsOf(old).slice(2), await world.read(old)]).toEqual([
+      ["yielded", "founded", "joined"],
+      "as",
+    ]);
+    expect(filesIn(await target.list()).abandoned).toMatchObject([
+      { origin: old.events[0]?.origin },
+    ]);
   });
 
   test("a group that was replaced gives way when it meets its successor", async () => {
@@ -247,7 +260,7 @@ describe("two groups", () => {
     expect([kindsOf(old)[3], await world.read(old)]).toEqual(["yielded", "as"]);
   });
 
-  longTest("the group that wins when two meet takes the target over", async () => {
+  longTest("the group with the later claim wins when two meet, even without a backup", async () => {
     const { world, target, options } = backedUp();
     const far = new MemoryTarget(target.files);
     far.before = (method, name) => {
@@ -261,9 +274,11 @@ describe("two groups", () => {
     await saved(world, target, younger);
     far.repair();
     world.discover = () => [older.address, younger.address];
-    await world.until(() => kindsOf(younger).includes("yielded"), 100);
-    await world.until(() => target.backups[0]?.origin === older.events[0]?.origin, 100);
-    expect(await world.read(younger)).toBe("o");
+    await world.until(() => kindsOf(older).at(-2) === "yielded", 100);
+    expect([await world.read(older), kindsOf(younger).includes("yielded")]).toEqual(["", false]);
+    expect(filesIn(await target.list()).abandoned).toMatchObject([
+      { origin: older.events[0]?.origin },
+    ]);
   });
 
   longTest(
@@ -277,8 +292,8 @@ describe("two groups", () => {
       );
       const rest = all.filter((one) => one !== away);
       world.split([away.address]);
-      await world.until(() => kindsOf(away).length === 4, 100);
-      await world.run(5000);
+      await world.run(25_000);
+      expect(kindsOf(away)).toEqual(["founded", "joined"]);
       world.kill(away.pid);
       await world.write(rest[0], "m");
       await world.leave(rest);

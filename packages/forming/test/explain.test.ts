@@ -129,7 +129,7 @@ longTest("a zone, then a voter, then the majority is what the next loss costs", 
   await world.finds("error instance_stranded");
   expect(world.summary).toEqual(["error no_majority", "error instance_stranded"]);
   expect(world.findings[1]?.remedy).toMatch(
-    /^Unless the majority comes back, the group continues by itself in about \d+ s/,
+    /^It does not continue by itself, because it has no backup target\..*npx quorate continue/,
   );
   expect(JSON.stringify(world.findings)).not.toMatch(/--join|quorate member|replace/);
 });

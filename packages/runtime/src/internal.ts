@@ -21,7 +21,7 @@ export {
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
 export { backupInWords } from "./explain/backup.ts";
-export { overdueMs, shortOrigin, span, spareVoters } from "./explain/words.ts";
+export { nodes, overdueMs, shortOrigin, span, spareVoters } from "./explain/words.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";

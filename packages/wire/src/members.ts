@@ -54,6 +54,8 @@ export interface MemberTable {
    * restore or a recovery.
    */
   readonly restoredIndex?: LogIndex | undefined;
+  /** The encoded lease record of a group that forms itself. @internal */
+  readonly lease?: Uint8Array | undefined;
 }
 
 /**
@@ -69,6 +71,8 @@ export interface MembersDelta {
   readonly origin?: Origin | undefined;
   /** The new `restoredIndex` of the table, or undefined to leave it as it is. */
   readonly restoredIndex?: LogIndex | undefined;
+  /** The new `lease` of the table, or undefined to leave it as it is. @internal */
+  readonly lease?: Uint8Array | undefined;
 }
 
 const tagMember = tagOf(1, wireBytes);
@@ -76,7 +80,8 @@ const tagRemoved = tagOf(2, wireVarint);
 const tagLeaving = tagOf(3, wireBytes);
 const tagOrigin = tagOf(4, wireBytes);
 const tagRestored = tagOf(5, wireVarint);
-const tableFieldMax = 5;
+const tagLease = tagOf(6, wireBytes);
+const tableFieldMax = 6;
 const memberFieldMax = 4;
 
 /**
@@ -93,8 +98,9 @@ export function encodeMembers(table: MemberTable): Uint8Array {
   for (const id of table.removed) size += 1 + varintBytes(id);
   const origin = table.origin && encodeOrigin(table.origin);
   if (origin !== undefined) size += 1 + prefixedBytes(origin.length);
-  const { restoredIndex = none } = table;
+  const { restoredIndex = none, lease } = table;
   if (restoredIndex !== none) size += 1 + varintBytes(restoredIndex);
+  if (lease !== undefined) size += 1 + prefixedBytes(lease.length);
   const writer = new ChunkWriter(size, Number.POSITIVE_INFINITY);
   for (const member of members) {
     writer.field(tagMember, member.length);
@@ -110,6 +116,10 @@ export function encodeMembers(table: MemberTable): Uint8Array {
     writer.raw(origin);
   }
   if (restoredIndex !== none) writer.field(tagRestored, restoredIndex);
+  if (lease !== undefined) {
+    writer.field(tagLease, lease.length);
+    writer.raw(lease);
+  }
   return writer.finish()[0] ?? new Uint8Array(0);
 }
 
@@ -124,6 +134,7 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
   const leaving: Member[] = [];
   let origin: Origin | undefined;
   let restoredIndex: LogIndex = none;
+  let lease: Uint8Array | undefined;
   while (reader.more) {
     const tag = reader.tag();
     if (tag === tagMember || tag === tagLeaving) {
@@ -136,6 +147,8 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
       origin = readOrigin(reader);
     } else if (tag === tagRestored) {
       restoredIndex = reader.number();
+    } else if (tag === tagLease) {
+      lease = Uint8Array.from(reader.bytes());
     } else {
       reader.skipUnknown(tag, tableFieldMax);
     }
@@ -146,6 +159,7 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
     leaving,
     ...(origin && { origin }),
     ...(restoredIndex !== none && { restoredIndex }),
+    ...(lease && { lease }),
   };
   const problem = tableProblem(table);
   if (problem !== undefined) throw malformed(problem);
@@ -157,8 +171,8 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
  * bytes. Throws `invalid_argument` if the delta breaks the rules of `MembersDelta`.
  */
 export function encodeMembersDelta(delta: MembersDelta): Uint8Array {
-  const { set: members, removed, origin, restoredIndex } = delta;
-  return encodeMembers({ members, removed, leaving: [], origin, restoredIndex });
+  const { set: members, removed, origin, restoredIndex, lease } = delta;
+  return encodeMembers({ members, removed, leaving: [], origin, restoredIndex, lease });
 }
 
 /**

@@ -1,5 +1,8 @@
 import { expected, hasCode, type LogIndex, none, RaftError } from "@quorate/core";
-import { Alerts, type Clock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
+import type { Lease } from "../rules/lease.ts";
+import { renewalCount, times } from "../rules/limits.ts";
+import type { Policy } from "../rules/policy.ts";
 import {
   type Claim,
   claimBytesMax,
@@ -9,9 +12,10 @@ import {
   filesIn,
   lastNumberIn,
   type NumberedFile,
+  type SavedState,
+  type TargetFiles,
 } from "./layout.ts";
-import { backupTimes, renewalCount } from "./limits.ts";
-import type { Service, Survey } from "./rights.ts";
+import { keptIn, type Service, type Survey } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
 /** What reading and writing claims needs. */
@@ -19,8 +23,7 @@ export interface ClaimsDeps {
   readonly clock: Clock;
   readonly target: BackupTarget;
   readonly service: Service;
-  /** How often a running group renews its claim, in milliseconds. */
-  readonly renewalMs: number;
+  readonly policy: Policy;
   warn(error: RaftError): void;
 }
 
@@ -29,8 +32,23 @@ export interface Wish {
   readonly origin: string;
   /** The index of the backup that is about to be saved. */
   readonly index?: LogIndex;
-  /** Whether the group ends, so that the next one need not wait. */
-  readonly isEnding?: boolean;
+  readonly lease: Omit<Lease, "isTested">;
+  /** Whether the group has ended, so that the next one need not wait. */
+  readonly isReleased?: boolean;
+  /** Whether the group goes on from an earlier state than the target has of it. */
+  readonly isRestore?: boolean;
+  /** The state from which a new group begins. */
+  readonly source?: SavedState | undefined;
+  /** Called once the claim is known to be the newest. */
+  onWritten?(written: Written): void;
+}
+
+/** A claim that has been written, and when it was sent. Its lease counts from then. */
+export interface Written {
+  readonly claim: Claim;
+  readonly sentAt: number;
+  /** Whether the target is known to have conditional writes. The test may have followed this claim. */
+  readonly isTested: boolean;
 }
 
 /** How many claims stay. With only one, a listing that is not atomic could miss it and its successor. */
@@ -38,7 +56,14 @@ const keptCount = 3;
 /** How many former groups a claim names. */
 const replacedCountMax = 16;
 /** The longest that any claim holds, whatever it says. */
-const holdMsMax = renewalCount * backupTimes.renewalMax;
+const holdMsMax = renewalCount * times.renewalMax;
+/** How many backups a claim keeps from being pruned. */
+const keptBackupCountMax = 32;
+
+/** Returns how long the newest claim holds, in milliseconds. */
+export function holdMsOf({ claim, isDamaged }: Pick<Survey, "claim" | "isDamaged">): number {
+  return isDamaged ? holdMsMax : Math.min(claim?.holdMs ?? 0, holdMsMax);
+}
 
 /**
  * The numbered claims of a target, as a register with a compare-and-set: whoever has read claim N may create
@@ -46,7 +71,8 @@ const holdMsMax = renewalCount * backupTimes.renewalMax;
  */
 export class Claims {
   readonly #deps: ClaimsDeps;
-  readonly #checks = new Alerts();
+  /** Whether the target has refused to create a file twice. Undefined until this instance has tried. */
+  #isConditional: boolean | undefined;
   /** The newest claim that this instance has seen, and when it first saw that. */
   #seen: { readonly number: number; readonly at: number } | undefined;
 
@@ -57,14 +83,18 @@ export class Claims {
   /** Reads the target. Rejects as a guarded target does, and with `unsupported_version`. */
   async survey(): Promise<Survey> {
     const files = filesIn(await this.#deps.target.list());
-    const [newest] = files.claims;
-    if (newest === undefined) return { claim: undefined, heldMs: 0, ...files };
-    for (const file of files.claims.slice(0, keptCount)) {
+    for (const [place, file] of files.claims.slice(0, keptCount).entries()) {
       const claim = await this.#read(file);
-      if (claim === undefined) continue;
-      return { claim, heldMs: this.#heldMs(newest, file === newest ? claim : undefined), ...files };
+      if (claim !== undefined) return this.#surveyOf(files, claim, place > 0);
     }
-    return { claim: undefined, heldMs: this.#heldMs(newest, undefined), ...files };
+    return this.#surveyOf(files, undefined, files.claims.length > 0);
+  }
+
+  /** Tests whether the target accepts writes while the claim `number` is the newest. Rejects if it does not. */
+  async probe(number: number): Promise<void> {
+    const { target } = this.#deps;
+    await target.create(`probe-${number}`, only(Uint8Array.of(10)), 1);
+    await target.remove(`probe-${number}`).catch(expected);
   }
 
   /**
@@ -78,36 +108,67 @@ export class Claims {
     const bytes = encodeClaim(claim);
     const create = (): Promise<boolean> =>
       target.create(claimNameOf(number), only(bytes), bytes.length);
+    const sentAt = this.#deps.clock.now();
     if (!(await create())) throw overtaken();
     const files = filesIn(await target.list());
     // The name was also free if its claim has been removed, because many later ones exist.
     if (lastNumberIn(files) > number) throw overtaken();
     if (lastNumberIn(files) < number) throw unlisted();
-    const isTakenOver = survey.claim?.origin !== claim.origin;
-    if (isTakenOver && (await create().catch(expected)) === true && this.#checks.note("create")) {
-      this.#deps.warn(unconditional());
+    const isTested = claim.lease?.isTested === true;
+    if (this.#isConditional === undefined && (!isTested || survey.claim?.origin !== claim.origin)) {
+      const isCreated = await create().catch(expected);
+      if (typeof isCreated === "boolean") this.#isConditional = !isCreated;
+      if (isCreated === true) this.#deps.warn(unconditional());
     }
+    wish.onWritten?.({ claim, sentAt, isTested: this.#isConditional ?? isTested });
+    this.#warnOfKept(survey, wish);
     // What is left over is removed with the next claim.
     for (const { name } of files.claims.slice(keptCount, 4 * keptCount)) {
       await target.remove(name).catch(expected);
     }
-    return { claim, heldMs: claim.holdMs, ...files };
+    return this.#surveyOf(files, claim, false);
   }
 
-  #claimAfter({ claim, backups }: Survey, { origin, index = none, isEnding }: Wish): Claim {
-    const { clock, service, renewalMs } = this.#deps;
+  #claimAfter(survey: Survey, wish: Wish): Claim {
+    const { clock, service, policy } = this.#deps;
+    const { claim, backups } = survey;
+    const { origin, index = none, isReleased = false, isRestore = false } = wish;
     const isOwn = claim?.origin === origin;
+    // A leader with other options may still count on the rest of a longer lease.
+    const holdMs = Math.max(policy.holdMs, isOwn ? Math.ceil(holdMsOf(survey) - survey.seenMs) : 0);
     const holders = claim === undefined ? [] : [...claim.replaced, claim.origin];
     return {
       clusterId: service.clusterId,
       names: service.names,
       origin,
       replaced: holders.filter((holder) => holder !== origin).slice(-replacedCountMax),
-      index: Math.max(index, isOwn ? claim.index : none),
+      index: Math.max(index, isOwn && !isRestore ? claim.index : none),
       writtenAt: Math.max(0, Math.floor(clock.wall())),
-      holdMs: isEnding === true ? 0 : renewalCount * renewalMs,
+      holdMs: isReleased ? 0 : holdMs,
       hasBackups: backups.length > 0 || claim?.hasBackups === true,
+      lease: { ...wish.lease, isTested: this.#isConditional ?? claim?.lease?.isTested === true },
+      source: wish.source ?? (isOwn ? claim.source : undefined),
+      kept: [...new Set([...(claim?.kept ?? []), ...givenUpBy(wish, survey)])].slice(
+        -keptBackupCountMax,
+      ),
     };
+  }
+
+  /** Says where the backups are whose data the group does not have. */
+  #warnOfKept(survey: Survey, wish: Wish): void {
+    const { source, isRestore = false } = wish;
+    const last = keptIn(survey.backups, givenUpBy(wish, survey)).at(-1);
+    if (isRestore) {
+      const reason =
+        "the data directories are older than the backup target, as after their restore from a snapshot of " +
+        "the disks. The group goes on with their data, and later writes are lost";
+      const kept =
+        last === undefined ? "" : `. The target keeps its backups, up to ${last.name}. ${toRead}`;
+      this.#deps.warn(new RaftError("log_lost", reason + kept));
+    } else if (last !== undefined && source === undefined && this.#deps.policy.obeysTarget) {
+      const reason = `this group has taken the backup target from another, whose last backup stays there as ${last.name}`;
+      this.#deps.warn(new RaftError("log_lost", `${reason}. ${toRead}`));
+    }
   }
 
   /** Returns undefined for a claim that is damaged. */
@@ -122,16 +183,37 @@ export class Claims {
     }
   }
 
-  /**
-   * A claim holds until it is old by the time of day, or has been the newest for long enough by this
-   * instance's own clock. So a writer whose clock is ahead keeps nobody waiting for longer.
-   */
-  #heldMs({ number }: NumberedFile, claim: Claim | undefined): number {
+  #surveyOf(files: TargetFiles, claim: Claim | undefined, isDamaged: boolean): Survey {
     const { clock } = this.#deps;
+    const number = lastNumberIn(files);
     if (this.#seen?.number !== number) this.#seen = { number, at: clock.now() };
-    const ageMs = Math.max(clock.now() - this.#seen.at, claim ? clock.wall() - claim.writtenAt : 0);
-    return Math.max(0, Math.min(claim?.holdMs ?? holdMsMax, holdMsMax) - ageMs);
+    const seenMs = clock.now() - this.#seen.at;
+    const ageMs = Math.max(
+      seenMs,
+      claim === undefined || isDamaged ? 0 : clock.wall() - claim.writtenAt,
+    );
+    const heldMs = Math.max(0, holdMsOf({ claim, isDamaged }) - ageMs);
+    return { claim, isDamaged, seenMs, heldMs, ...files };
   }
+}
+
+/** How a person gets at the data in a file that was put aside. */
+export const toRead: string =
+  "To read that file, copy it into an empty directory under a name that ends in .snap, and start a " +
+  "script with QUORATE_DISCOVER=local, a new QUORATE_DATA_DIR, and that directory as QUORATE_BACKUP";
+
+/** Returns the numbers that a claim adds to `kept`. The last one also covers a backup that is still on its way. */
+function givenUpBy({ origin, source, isRestore }: Wish, survey: Survey): number[] {
+  const { claim, backups } = survey;
+  const last = lastNumberIn(survey);
+  if (isRestore === true) {
+    const own = backups.filter((backup) => backup.origin === origin);
+    return [...own.map(({ number }) => number).toReversed(), last];
+  }
+  if (claim === undefined || claim.origin === origin) return [];
+  const isHandedOver =
+    claim.holdMs === 0 && source?.origin === claim.origin && source.index >= claim.index;
+  return isHandedOver ? [] : [last];
 }
 
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
@@ -157,6 +239,6 @@ function unconditional(): RaftError {
   return new RaftError(
     "invalid_options",
     "the backup target has stored a file under a name that was taken, so it cannot decide between two " +
-      "groups that are founded at the same moment. Use one that has conditional writes",
+      "groups, and a group that loses its majority does not continue by itself. Use one that has conditional writes",
   );
 }

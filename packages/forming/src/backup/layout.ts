@@ -8,11 +8,13 @@ import {
   integerFrom,
   listOf,
   objectOf,
+  optional,
   type Shape,
   text,
   textMatching,
   whole,
 } from "@quorate/wire";
+import type { Lease } from "../rules/lease.ts";
 import type { ListedFile } from "./target.ts";
 
 /** Says which group may write to the target. Of all claims, the one with the highest number counts. */
@@ -27,10 +29,22 @@ export interface Claim {
   readonly index: LogIndex;
   /** The wall-clock time at which the claim was written. */
   readonly writtenAt: number;
-  /** For how long the claim shows that its group runs, in milliseconds. It is 0 if the group has ended. */
+  /** The duration of the group's lease, in milliseconds. It is 0 if the group has released the claim. */
   readonly holdMs: number;
   /** Whether the target has had a backup. It is then not taken for a new one if it has none. */
   readonly hasBackups: boolean;
+  /** Who may take the claim over. Version 0.4.0 writes neither this field nor the following. */
+  readonly lease?: Lease | undefined;
+  /** The state of an earlier group from which this one has begun. */
+  readonly source?: SavedState | undefined;
+  /** For each of these numbers, the newest backup up to it is never pruned. */
+  readonly kept?: readonly number[] | undefined;
+}
+
+/** The state of the group `origin` up to the entry at `index`. */
+export interface SavedState {
+  readonly origin: string;
+  readonly index: LogIndex;
 }
 
 /** A file that has the number of a claim in its name. */
@@ -58,6 +72,8 @@ export interface TargetFiles {
   readonly backups: readonly BackupFile[];
   /** The snapshots that a person has put there, under any name that ends in `.snap`. */
   readonly seeds: readonly ListedFile[];
+  /** The states that groups have put aside when they gave way. */
+  readonly abandoned: readonly SavedState[];
 }
 
 /** The maximum length of a claim, in bytes. */
@@ -66,6 +82,7 @@ export const claimBytesMax: number = 64 * 1024;
 const layoutVersion = 1;
 const claimPattern = /^claim-(\d{12,15})\.json$/;
 const backupPattern = /^backup-(\d{12,15})-(\d{1,15})-([0-9a-f]{32})-(\d{1,15})-(\d{1,9})\.snap$/;
+const abandonedPattern = /^([0-9a-f]{32})-(\d{1,15})\.snap\.abandoned$/;
 
 /** Returns the name of the claim with `number`. */
 export function claimNameOf(number: number): string {
@@ -77,18 +94,31 @@ export function backupNameOf({ number, savedAt, origin, index, format }: BackupN
   return `backup-${digitsOf(number)}-${savedAt}-${origin}-${index}-${format}.snap`;
 }
 
+/** Returns the name of a state that is put aside. No version takes such a file for a backup. */
+export function abandonedNameOf({ origin, index }: SavedState): string {
+  return `${origin}-${index}.snap.abandoned`;
+}
+
 /** Sorts the files of a target by their names, and leaves out those that mean nothing. */
 export function filesIn(listed: readonly ListedFile[]): TargetFiles {
   const [claims, backups, seeds]: [NumberedFile[], BackupFile[], ListedFile[]] = [[], [], []];
+  const abandoned: SavedState[] = [];
   for (const file of listed) {
+    const [, from, index] = abandonedPattern.exec(file.name) ?? [];
     const [, claim] = claimPattern.exec(file.name) ?? [];
     const backup = parseBackupName(file.name);
     if (claim !== undefined) claims.push({ number: Number(claim), ...file });
     else if (backup !== undefined) backups.push({ ...backup, ...file });
     else if (file.name.endsWith(".snap")) seeds.push(file);
+    else if (from !== undefined) abandoned.push({ origin: from, index: Number(index) });
   }
   const newestFirst = (a: NumberedFile, b: NumberedFile): number => b.number - a.number;
-  return { claims: claims.toSorted(newestFirst), backups: backups.toSorted(newestFirst), seeds };
+  return {
+    claims: claims.toSorted(newestFirst),
+    backups: backups.toSorted(newestFirst),
+    seeds,
+    abandoned,
+  };
 }
 
 /** Returns the highest number that any file has, or 0 in a new target. */
@@ -112,6 +142,19 @@ const claimFields = objectOf<Claim>({
   writtenAt: whole,
   holdMs: whole,
   hasBackups: flag,
+  lease: optional(
+    objectOf<Lease>({
+      round: whole,
+      voters: listOf(objectOf({ id: whole, address: text })),
+      voterCount: whole,
+      waits: flag,
+      isTested: flag,
+      mark: optional(objectOf({ id: text, index: whole })),
+      closing: optional(objectOf({ id: whole, ended: listOf(whole) })),
+    }),
+  ),
+  source: optional(objectOf({ origin, index: whole })),
+  kept: optional(listOf(whole)),
 });
 
 const claimShape: Shape<Claim> = (value, name) => {

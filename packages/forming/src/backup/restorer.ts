@@ -1,10 +1,13 @@
-import { at, expected, hasCode, none, RaftError } from "@quorate/core";
+import { at, type EntryId, expected, hasCode, none, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { openSnapshotIn, type SnapshotReader } from "@quorate/wal";
+import type { NewestBackup } from "../rules/claim.ts";
+import type { Policy } from "../rules/policy.ts";
+import type { Watch } from "../rules/view.ts";
 import type { Claims } from "./claims.ts";
-import type { BackupFile } from "./layout.ts";
+import { type BackupFile, lastNumberIn, type SavedState } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
-import { foreignIn, type Service, stillHeld, type Survey } from "./rights.ts";
+import { foreignIn, type Service, type Survey } from "./rights.ts";
 import type { GuardedTarget, ListedFile } from "./target.ts";
 
 /** What a founder needs in order to read its target. */
@@ -13,55 +16,77 @@ export interface RestorerDeps {
   readonly target: GuardedTarget;
   readonly claims: Claims;
   readonly service: Service;
+  readonly policy: Policy;
   /** Returns the newest format of the state that this version reads. */
   formatNewest(): number;
   warn(error: RaftError): void;
 }
 
 /** A backup, or a snapshot that a person has put into the target. */
-export type Source = ListedFile & Partial<BackupFile>;
+type SourceFile = ListedFile & Partial<BackupFile>;
+
+/** Such a file, with what its name and its header say. */
+export type Source = ListedFile & NewestBackup;
 
 /** What a group would begin with if it were founded now. */
 export interface Beginning {
   readonly survey: Survey;
-  /** The newest backup that is not known to be damaged, or undefined if the target has never had one. */
+  /** The newest backup that is not known to be damaged, if there is one. */
   readonly source: Source | undefined;
   /** What is wrong with each newer one. */
   readonly damages: readonly string[];
+  /** Why there is no `source`, although the target has had a backup. */
+  readonly damage?: RaftError;
 }
+
+/** How many failed attempts at a claim are remembered. */
+const unusedCountMax = 16;
 
 /** Finds the backup that a founding begins from, and claims the target for the new group. */
 export class Restorer {
-  /** Why no group can be founded, as of the last time that the target was read. */
-  obstacle: RaftError | undefined;
-  /** Whether the target then showed that the group has existed. */
-  hasBackup = false;
   readonly #deps: RestorerDeps;
   /** The files that could not be restored. Only names that the target lists are kept. */
   readonly #unusable = new Map<string, { readonly error: RaftError; readonly foundAt: number }>();
-  /** The origin for which this instance last tried to claim the target. */
-  #claimed: string | undefined;
+  /** The last entry of the file whose header was read last. */
+  #header: { readonly name: string; readonly last: EntryId } | undefined;
+  /** The claims of the last attempts that have failed. Each may be in the target all the same, or arrive there. */
+  #unused: readonly Pick<Watch, "number" | "origin">[] = [];
 
   constructor(deps: RestorerDeps) {
     this.#deps = deps;
   }
 
-  /** Reads the target, and returns what a group would begin with, or why none may be founded. */
-  async plan(): Promise<Beginning | RaftError> {
-    const plan = await this.#deps.claims
-      .survey()
-      .then((survey) => this.#planFor(survey))
-      .catch(expected);
-    this.obstacle = plan instanceof RaftError ? plan : undefined;
-    this.hasBackup = !(plan instanceof RaftError) && plan.source !== undefined;
-    return plan;
+  /** Reads the target, and returns what a group would begin with. Rejects if none may use the target. */
+  async plan(): Promise<Beginning> {
+    const survey = await this.#deps.claims.survey();
+    const { claim, backups, seeds } = survey;
+    const foreign = foreignIn(this.#deps.service, claim);
+    if (foreign !== undefined) throw foreign;
+    const damages: string[] = [];
+    const nothing = { survey, source: undefined, damages };
+    if (backups.length === 0 && seeds.length > 1)
+      return { damage: tooManySeeds(seeds), ...nothing };
+    const files: readonly SourceFile[] = backups.length > 0 ? backups : seeds;
+    if (files.length === 0 && claim?.hasBackups === true) return { damage: vanished(), ...nothing };
+    for (const name of this.#unusable.keys()) {
+      if (!files.some((file) => file.name === name)) this.#unusable.delete(name);
+    }
+    for (const file of files) {
+      const source = await this.#sourceOf(file);
+      if (!(source instanceof RaftError)) return { survey, source, damages };
+      // An older backup would lose writes that the right version or configuration can have.
+      if (hasCode(source, "unsupported_version")) throw this.#stuck(ofLaterVersion(source));
+      if (hasCode(source, "wrong_identity")) throw this.#stuck(source);
+      damages.push(source.reason.replace(/; use another copy.*/, ""));
+    }
+    return damages.length === 0
+      ? nothing
+      : { damage: this.#stuck(allDamaged(damages)), ...nothing };
   }
 
-  /** Forgets what the target has shown, since the instance has a group. */
-  forget(): void {
-    this.obstacle = undefined;
-    this.hasBackup = false;
-    this.#claimed = undefined;
+  /** Reads all of `source`. Rejects as `read` does. */
+  verify(source: ListedFile): Promise<void> {
+    return this.read(source, readThrough);
   }
 
   /**
@@ -69,7 +94,7 @@ export class Restorer {
    * knows why. Otherwise rejects as a guarded target or `copy` does.
    */
   async read<Result>(
-    source: Source,
+    source: ListedFile,
     copy: (reader: SnapshotReader) => Promise<Result>,
   ): Promise<Result> {
     const { target, service, clock } = this.#deps;
@@ -89,59 +114,84 @@ export class Restorer {
   }
 
   /**
-   * Takes the target for the group `origin`. Rejects with `busy` if it has changed since the plan was made,
-   * and otherwise as a guarded target does.
+   * Takes the target for the group `origin`, which begins from the state `from`. Rejects with `busy` if the
+   * target has changed since the plan was made, and otherwise as a guarded target does.
    */
-  async claim({ survey, damages, source }: Beginning, origin: string): Promise<void> {
-    this.#claimed = origin;
-    const { backups } = await this.#deps.claims.write(survey, { origin });
-    if ((backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
-      throw new RaftError("busy", "a newer backup has appeared in the target");
+  async claim(beginning: Beginning, origin: string, from?: SavedState): Promise<void> {
+    const { survey, damages, source } = beginning;
+    const { claims, policy } = this.#deps;
+    const voterCount = survey.claim?.lease?.voterCount ?? policy.expect;
+    const lease = { round: none, voters: [], voterCount, waits: policy.waits };
+    // An earlier attempt may have had the same number and origin, and this one may succeed.
+    this.#unused = this.#unused.filter(
+      (one) => one.origin !== origin || one.number <= lastNumberIn(survey),
+    );
+    try {
+      const { backups } = await claims.write(survey, { origin, lease, source: from });
+      if ((backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
+        throw new RaftError("busy", "a newer backup has appeared in the target");
+      }
+    } catch (error) {
+      this.giveUp(beginning, origin);
+      throw error;
     }
     const [damage] = damages;
-    if (damage === undefined || source === undefined) return;
+    if (damage === undefined || source === undefined || source.last.index !== from?.index) return;
     const reason = `the newest backup is damaged, so the group begins from ${source.name}: ${damage}`;
     this.#deps.warn(new RaftError("corrupt", reason));
   }
 
-  #planFor(survey: Survey): Beginning | RaftError {
-    const { claim, backups, seeds } = survey;
-    const foreign = foreignIn(this.#deps.service, claim);
-    if (foreign !== undefined) return foreign;
-    const isOwn = claim !== undefined && claim.origin === this.#claimed;
-    if (survey.heldMs > 0 && !isOwn) return stillHeld(survey);
-    if (backups.length === 0 && seeds.length > 1) return tooManySeeds(seeds);
-    const sources: readonly Source[] = backups.length > 0 ? backups : seeds;
-    if (sources.length === 0 && claim?.hasBackups === true) return vanished();
-    this.#forgetUnusable(sources);
-    const damages: string[] = [];
-    for (const source of sources) {
-      const error = this.#unusable.get(source.name)?.error ?? this.#tooNew(source);
-      if (error === undefined) return { survey, source, damages };
-      // An older backup would lose writes that the right version or configuration can have.
-      if (hasCode(error, "unsupported_version")) return ofLaterVersion(error);
-      if (hasCode(error, "wrong_identity")) return error;
-      damages.push(error.reason.replace(/; use another copy.*/, ""));
-    }
-    return damages.length === 0 ? { survey, source: undefined, damages } : allDamaged(damages);
+  /** Records that no group `origin` will run under the claim that follows `beginning`. */
+  giveUp({ survey }: Beginning, origin: string): void {
+    this.#unused = [
+      ...this.#unused.slice(1 - unusedCountMax),
+      { number: lastNumberIn(survey) + 1, origin },
+    ];
   }
 
-  #tooNew({ name, format = 0 }: Source): RaftError | undefined {
+  /** Whether this instance has written `claim` in an attempt that has failed. */
+  hasGivenUp(claim: Pick<Watch, "number" | "origin">): boolean {
+    return this.#unused.some(
+      ({ number, origin }) => number === claim.number && origin === claim.origin,
+    );
+  }
+
+  /** Returns `file` with its last entry, or what is wrong with it. */
+  async #sourceOf(file: SourceFile): Promise<Source | RaftError> {
+    const { name, bytes, origin, savedAt } = file;
+    const known = this.#unusable.get(name)?.error ?? this.#tooNew(file);
+    if (known !== undefined) return known;
+    if (this.#header?.name !== name) {
+      const last = await this.read(file, async ({ stored }) => stored.snapshot).catch(expected);
+      if (last instanceof RaftError) return this.#unusable.get(name)?.error ?? Promise.reject(last);
+      this.#header = { name, last };
+    }
+    const ageMs =
+      savedAt === undefined
+        ? undefined
+        : Math.max(0, Math.floor(this.#deps.clock.wall() - savedAt));
+    return { name, bytes, origin, ageMs, last: this.#header.last };
+  }
+
+  #tooNew({ name, format = 0 }: SourceFile): RaftError | undefined {
     const newest = this.#deps.formatNewest();
     if (format <= newest) return undefined;
     const reason = `${name} has a state of format ${format}, and this version reads only ${newest}`;
     return new RaftError("unsupported_version", reason);
   }
 
-  /** A person may have repaired the files. They are read again only once none is left to try. */
-  #forgetUnusable(sources: readonly Source[]): void {
+  /** Returns `error`, which leaves no file to try. A person may repair them, so they are read again later. */
+  #stuck(error: RaftError): RaftError {
     const latestAt = Math.max(...Array.from(this.#unusable.values(), ({ foundAt }) => foundAt));
-    const isStuck = this.obstacle !== undefined;
-    if (isStuck && this.#deps.clock.now() - latestAt >= backupTimes.damaged) this.#unusable.clear();
-    for (const name of this.#unusable.keys()) {
-      if (!sources.some((source) => source.name === name)) this.#unusable.delete(name);
-    }
+    if (this.#deps.clock.now() - latestAt >= backupTimes.damaged) this.#unusable.clear();
+    return error;
   }
+}
+
+/** Reads a whole snapshot, which checks its checksums. */
+export async function readThrough(reader: SnapshotReader): Promise<void> {
+  const chunks = reader.chunks()[Symbol.asyncIterator]();
+  while ((await chunks.next()).done !== true);
 }
 
 /** Whether `error` is about the bytes of a snapshot, and not about the target or the instance's own disk. */

@@ -28,28 +28,12 @@ function keptOf(saved: readonly BackupFile[]): BackupFile[] {
   return kept;
 }
 
-const usual = { origin: younger, formerOrigins: [""], replaced: [""], owner: holder, heldMs: 0 };
+const usual = { origin: younger, replaced: [""], owner: holder, heldMs: 0 };
 
 test.each<[string, Partial<typeof usual>, string | undefined]>([
   ["the holder", { origin: holder, heldMs: 1 }, undefined],
   ["a younger group", {}, "wrong_identity"],
   ["an older group", { origin: older }, "wrong_identity"],
-  [
-    "an older group that the holder has joined",
-    { origin: older, formerOrigins: [holder], heldMs: 1 },
-    undefined,
-  ],
-  [
-    "a younger group that a member of the holder has joined",
-    { formerOrigins: [holder], heldMs: 1 },
-    "unavailable",
-  ],
-  ["that group, once the holder has ended", { formerOrigins: [holder] }, undefined],
-  [
-    "a continuation that was ordered, while the holder runs",
-    { origin: continued, formerOrigins: [holder], heldMs: 1 },
-    "unavailable",
-  ],
   ["a relative, while the holder runs", { origin: continued, heldMs: 1 }, "unavailable"],
   ["a relative, once the holder has ended", { origin: continued }, undefined],
   ["a relative that was replaced", { origin: continued, replaced: [continued] }, "wrong_identity"],
@@ -60,7 +44,7 @@ test.each<[string, Partial<typeof usual>, string | undefined]>([
   ],
   ["any other group, after a founder has died", { owner: older }, "wrong_identity"],
 ])("the right to a target: %s", (_, given, code) => {
-  const { origin, formerOrigins, replaced, owner, heldMs } = { ...usual, ...given };
+  const { origin, replaced, owner, heldMs } = { ...usual, ...given };
   const times = { writtenAt: 0, holdMs: 1 };
   const claim: Claim = {
     ...service,
@@ -70,8 +54,17 @@ test.each<[string, Partial<typeof usual>, string | undefined]>([
     index: 1,
     hasBackups: true,
   };
-  const survey = { claim, heldMs, claims: [], seeds: [], backups: [backupOf(owner)] };
-  expect(refusalOf({ ...service, origin, formerOrigins }, survey)?.code).toBe(code);
+  const survey = {
+    claim,
+    heldMs,
+    seenMs: 0,
+    isDamaged: false,
+    abandoned: [],
+    claims: [],
+    seeds: [],
+    backups: [backupOf(owner)],
+  };
+  expect(refusalOf(service, origin, survey)?.code).toBe(code);
 });
 
 test("the three newest backups stay, and the first of the last two hours and days", () => {

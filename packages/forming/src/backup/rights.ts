@@ -1,7 +1,7 @@
 // Who may use a target, and which of its backups are kept, as pure functions.
 import { RaftError, shown } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
-import { isContinuationOf, isOlder } from "../rules/origin.ts";
+import { isContinuationOf, isSuccessorOf } from "../rules/origin.ts";
 import { isOneService } from "../rules/service.ts";
 import type { BackupFile, Claim, TargetFiles } from "./layout.ts";
 
@@ -9,19 +9,19 @@ import type { BackupFile, Claim, TargetFiles } from "./layout.ts";
 export interface Survey extends TargetFiles {
   /** The newest claim that can be read. */
   readonly claim: Claim | undefined;
-  /** For how many more milliseconds the group that has the target is taken to be running. */
+  /** Whether the newest claim cannot be read, so that `claim` is an earlier one. */
+  readonly isDamaged: boolean;
+  /** How long ago this instance first saw the newest claim, in milliseconds. */
+  readonly seenMs: number;
+  /**
+   * For how many more milliseconds a running group leaves the target to another. This goes by the time of day
+   * too, so it never decides whether a new group may begin.
+   */
   readonly heldMs: number;
 }
 
 /** The service to which an instance belongs. */
 export type Service = Pick<Claim, "clusterId" | "names">;
-
-/** A group that wants to write to a target. */
-export interface Claimant extends Service {
-  readonly origin: string;
-  /** The groups that the instance has left for this one, or has continued as this one. */
-  readonly formerOrigins: readonly string[];
-}
 
 /**
  * How many of the newest backups are kept, and how many of the newest distinct ones, besides the first of the
@@ -47,21 +47,26 @@ export function foreignIn(own: Service, other: Service | undefined): RaftError |
   );
 }
 
-/** Returns why `claimant` may not write to the target, or undefined if it may. */
-export function refusalOf(claimant: Claimant, survey: Survey): RaftError | undefined {
-  const { origin, formerOrigins } = claimant;
+/** Whether the newest claim shows that another group has taken the place of the group `origin`. */
+export function showsSuccessor({ claim }: Survey, origin: string): boolean {
+  // Version 0.4.0 could take the target from a group that was running well.
+  if (claim?.lease === undefined || claim.origin === origin) return false;
+  return claim.replaced.includes(origin) || isSuccessorOf(claim.origin, origin);
+}
+
+/** Returns why the running group `origin` may not write to the target, or undefined if it may. */
+export function refusalOf(service: Service, origin: string, survey: Survey): RaftError | undefined {
   const { claim, heldMs } = survey;
+  // A claim that seems damaged may be a successor's that is still being copied.
+  if (survey.isDamaged && heldMs > 0) return stillHeld(undefined);
   if (claim?.origin === origin) return undefined;
-  const foreign = foreignIn(claimant, claim);
+  const foreign = foreignIn(service, claim);
   if (foreign !== undefined) return foreign;
   const holder = claim?.origin ?? "";
-  // A continuation that was ordered is the younger group, and its parent may only be cut off.
-  if (formerOrigins.includes(holder) && isOlder(origin, holder)) return undefined;
-  if (heldMs > 0) return stillHeld(survey);
+  if (heldMs > 0) return stillHeld(claim);
   const owner = survey.backups[0]?.origin;
   const isReplaced = claim?.replaced.includes(origin) === true;
-  const succeeds = (other: string): boolean =>
-    formerOrigins.includes(other) || (!isReplaced && isContinuationOf(origin, other));
+  const succeeds = (other: string): boolean => !isReplaced && isContinuationOf(origin, other);
   // A group that has ended before its first backup has left nothing to protect.
   if (owner === undefined || owner === origin || succeeds(owner) || succeeds(holder)) {
     return undefined;
@@ -75,7 +80,7 @@ export function refusalOf(claimant: Claimant, survey: Survey): RaftError | undef
 }
 
 /** Returns the error for a target whose group may still be running. */
-export function stillHeld({ claim }: Survey): RaftError {
+function stillHeld(claim: Claim | undefined): RaftError {
   const group = claim === undefined ? "another group" : `the group ${shortOrigin(claim.origin)}`;
   return new RaftError(
     "unavailable",
@@ -84,9 +89,20 @@ export function stillHeld({ claim }: Survey): RaftError {
   );
 }
 
-/** Returns the backups that can go. `backups` has the newest first. */
-export function surplusOf(backups: readonly BackupFile[]): BackupFile[] {
+/** Returns the backups that the field `kept` of a claim means. `backups` has the newest first. */
+export function keptIn(backups: readonly BackupFile[], numbers: readonly number[]): BackupFile[] {
+  return [
+    ...new Set(numbers.flatMap((upTo) => backups.find(({ number }) => number <= upTo) ?? [])),
+  ];
+}
+
+/** Returns the backups that can go. `backups` has the newest first, and `numbers` is the claim's `kept`. */
+export function surplusOf(
+  backups: readonly BackupFile[],
+  numbers: readonly number[] = [],
+): BackupFile[] {
   const kept = new Set([
+    ...keptIn(backups, numbers),
     ...backups.slice(0, newestCount),
     ...distinctIn(backups).slice(-newestCount),
   ]);

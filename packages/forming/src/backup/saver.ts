@@ -1,11 +1,16 @@
 import { expected, type LogIndex, RaftError } from "@quorate/core";
 import { Alerts, backoffMs, type Clock, Scope } from "@quorate/runtime";
 import { backupTimes } from "./limits.ts";
-import type { BackupWriter, SavedGroup } from "./writer.ts";
+import type { BackupWriter, Claimant, SavedGroup } from "./writer.ts";
 
 /** What deciding on backups needs to know of the instance's member. */
 export interface SavingMember extends SavedGroup {
+  /** Whether the member leads, and may write claims. */
   readonly isLeader: boolean;
+  /** Whether the leader has a claim to write that must not wait for the next renewal. */
+  readonly owesClaim: boolean;
+  /** Whether the leader is about to add entries that name its voters, which its first backup may as well have. */
+  isNaming(): boolean;
   /** Returns how far the member has applied its log, and whether it has applied all that it has. */
   progress(): { readonly appliedIndex: LogIndex; readonly isComplete: boolean };
 }
@@ -28,6 +33,8 @@ export interface SaverDeps {
   readonly intervalMs: number;
   readonly renewalMs: number;
   warn(error: RaftError): void;
+  /** Called when an attempt has ended, so that the next may be due. */
+  onDone(): void;
   /** Called if work in the background fails with an unexpected error. */
   onBroken(error: unknown): void;
 }
@@ -82,17 +89,17 @@ export class Saver {
     const { writer, renewalMs, intervalMs } = this.#deps;
     const [renewal, backup] = [this.#renewal, this.#backup];
     if (!member.isLeader) this.#isInformed = false;
-    if (this.#isDue(renewal)) {
-      if (member.isLeader || backup.attempt !== undefined) {
-        void this.#run(renewal, renewalMs, () => this.#renew());
-      } else if (writer.formerOrigins.length > 0) {
-        void this.#run(renewal, renewalMs, () => writer.handOver(this.origin));
-      }
+    const isHurried =
+      member.owesClaim && renewal.attempt === undefined && renewal.failure === undefined;
+    if (isHurried || (this.#isDue(renewal) && (member.isLeader || backup.attempt !== undefined))) {
+      void this.#run(renewal, renewalMs, () => this.#renew(member.claimant));
     }
     if (!this.#isInformed || renewal.failure !== undefined || !this.#isDue(backup)) return;
     if (member.progress().appliedIndex === writer.newestOf(this.origin)?.index) {
       this.#onOutcome(backup, undefined, 0);
-    } else void this.#run(backup, intervalMs, () => writer.save(member));
+    } else if (backup.dueAt > -Infinity || !member.isNaming()) {
+      void this.#run(backup, intervalMs, () => writer.save(member));
+    }
   }
 
   /**
@@ -142,11 +149,11 @@ export class Saver {
     return attempt === undefined && this.#deps.clock.now() >= dueAt;
   }
 
-  async #renew(): Promise<void> {
+  async #renew(claimant: Claimant): Promise<void> {
     const { writer, clock } = this.#deps;
     const before = writer.survey;
     try {
-      await writer.renew(this.origin);
+      await writer.renew(claimant);
       if (this.#renewal.failure !== undefined) this.#backup.dueAt = clock.now();
     } finally {
       this.#isInformed ||= writer.survey !== before;
@@ -158,7 +165,7 @@ export class Saver {
     const { clock, scope, writer } = this.#deps;
     const waiting = new Scope(clock, undefined, backupTimes.lastAttempts);
     for (let count = 1; ; count++) {
-      const { claim } = await writer.check(this.origin);
+      const { claim } = await writer.check(member.claimant);
       if ((writer.newestOf(this.origin)?.index ?? 0) >= index) return;
       const announced = claim?.origin === this.origin ? claim.index : 0;
       const isOwnFailure =
@@ -179,6 +186,7 @@ export class Saver {
       const pauseMs = backoffMs(task.failureCount, { firstMs: 500, longestMs: everyMs });
       task.dueAt = failure === undefined ? beganAt + everyMs : clock.now() + pauseMs;
       task.attempt = undefined;
+      this.#deps.onDone();
       return failure;
     };
     return (task.attempt = attempt().catch((error: unknown) => {
@@ -194,7 +202,7 @@ export class Saver {
     const lasting = this.#failure;
     if (lasting === undefined) this.#alerts.clear("failing");
     else if (this.#deps.scope.isRunning && !this.#isEnding && this.#alerts.note("failing")) {
-      const reason = `the group keeps working, but saves no backups, because ${lasting.reason}`;
+      const reason = `the group saves no backups, because ${lasting.reason}`;
       this.#deps.warn(new RaftError(lasting.code, reason, { cause: lasting.cause }));
     }
   }

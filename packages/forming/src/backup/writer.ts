@@ -8,9 +8,17 @@ import {
   SerialQueue,
 } from "@quorate/wal";
 import { decodeMembers } from "@quorate/wire";
-import type { Claims } from "./claims.ts";
-import { type BackupFile, backupNameOf, filesIn, lastNumberIn } from "./layout.ts";
-import { refusalOf, type Service, surplusOf, type Survey } from "./rights.ts";
+import type { Claims, Wish } from "./claims.ts";
+import {
+  abandonedNameOf,
+  type BackupFile,
+  backupNameOf,
+  filesIn,
+  lastNumberIn,
+  type SavedState,
+} from "./layout.ts";
+import { readThrough } from "./restorer.ts";
+import { foreignIn, refusalOf, type Service, surplusOf, type Survey } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
 /** What writing to a target needs. */
@@ -25,17 +33,26 @@ export interface WriterDeps {
   formatUsed(): number;
 }
 
+/** The member of a running group, which says what its claims contain. */
+export interface Claimant {
+  readonly origin: string;
+  /** Called whenever the target has been read. */
+  onSurvey(survey: Survey): void;
+  /** Returns the claim that is to follow `survey`. Throws a `RaftError` if none may. */
+  wish(survey: Survey): Wish;
+  /** Returns the claim by which the member says that it has ended, if it may write one. Throws likewise. */
+  ending(survey: Survey): Wish | undefined;
+}
+
 /** The group whose state is saved. */
 export interface SavedGroup {
-  readonly origin: string;
+  readonly claimant: Claimant;
   /** Takes a snapshot of all that this member has applied. */
   takeSnapshot(): Promise<unknown>;
 }
 
 /** How much of a file is read and handed to the target at once, in bytes. */
 const pieceBytes = 256 * 1024;
-/** How many former groups of the instance are remembered. */
-const formerCountMax = 8;
 
 /**
  * Writes the claims and backups of a running group to its target. Every write begins by finding out whether
@@ -44,8 +61,6 @@ const formerCountMax = 8;
 export class BackupWriter {
   /** What the target held when this instance last read it. */
   survey: Survey | undefined;
-  /** The groups that this instance has given up, and that may still have the target. */
-  formerOrigins: readonly string[] = [];
   readonly #deps: WriterDeps;
   /** A renewal must not overtake the claim of a backup. At most one of each kind waits here. */
   readonly #turns = new SerialQueue();
@@ -54,89 +69,118 @@ export class BackupWriter {
     this.#deps = deps;
   }
 
-  /** Records that the instance has left the group `origin` for another, or has continued it. */
-  onGivenUp(origin: string): void {
-    this.formerOrigins = [...this.formerOrigins.slice(1 - formerCountMax), origin];
-  }
-
   /** Returns the newest backup as of the last survey, if the group `origin` has saved it. */
   newestOf(origin: string): BackupFile | undefined {
     const [newest] = this.survey?.backups ?? [];
-    return newest?.origin === origin ? newest : undefined;
+    // A backup that is kept is of a history that the group has given up.
+    const isGivenUp = this.survey?.claim?.kept?.some((number) => number >= (newest?.number ?? 0));
+    return newest?.origin === origin && isGivenUp !== true ? newest : undefined;
   }
 
-  /** Reads the target, and rejects if the group `origin` may not write there. */
-  check(origin: string): Promise<Survey> {
-    return this.#turns.take(() => this.#check(origin));
+  /** Reads the target, and rejects if the group may not write there. */
+  check(claimant: Claimant): Promise<Survey> {
+    return this.#turns.take(async () => this.#checked(claimant, await this.#deps.claims.survey()));
   }
 
-  /** Shows that the group `origin` runs, and takes the target over if that is its right. */
-  renew(origin: string): Promise<void> {
-    return this.#turns.take(async () => {
-      this.survey = await this.#deps.claims.write(await this.#check(origin), { origin });
-      this.formerOrigins = [];
-    });
+  /** Shows that the group runs, and takes the target over if that is its right. */
+  async renew(claimant: Claimant): Promise<void> {
+    await this.#claim(claimant, (survey) => claimant.wish(survey));
   }
 
-  /** Passes the target on to the group `origin`, if a group that this instance has given up has it. */
-  async handOver(origin: string): Promise<void> {
-    const { claim } = await this.#deps.claims.survey();
-    if (this.formerOrigins.includes(claim?.origin ?? "")) await this.renew(origin);
-    else this.formerOrigins = [];
-  }
-
-  /** Shows that the group `origin` has ended, unless another of its members is still saving. */
-  release(origin: string): Promise<void> {
-    return this.#turns.take(async () => {
-      const survey = await this.#check(origin);
-      const { claim } = survey;
-      if (claim?.origin !== origin || claim.index > (this.newestOf(origin)?.index ?? 0)) return;
-      this.survey = await this.#deps.claims.write(survey, { origin, isEnding: true });
+  /**
+   * Says that one of the last voters has ended, whose state reaches `index`. Rejects with `busy` until the target
+   * has that state.
+   */
+  async end(claimant: Claimant, index: LogIndex): Promise<void> {
+    await this.#claim(claimant, (survey) => {
+      if ((this.newestOf(claimant.origin)?.index ?? 0) >= index) return claimant.ending(survey);
+      throw new RaftError("busy", "another instance is still saving the last backup");
     });
   }
 
   /** Saves the group's state as it is now, and removes the backups that are no longer needed. */
-  async save(group: SavedGroup): Promise<void> {
-    const { clock, disk, target } = this.#deps;
-    const { origin } = group;
-    const savedAt = Math.max(0, Math.floor(clock.wall()));
+  save(group: SavedGroup): Promise<void> {
+    const savedAt = Math.max(0, Math.floor(this.#deps.clock.wall()));
+    return this.#withSnapshot(group, async (state, upload) => {
+      const format = this.#deps.formatUsed();
+      const number = await this.#announce(group.claimant, state.index);
+      const name = backupNameOf({ number, savedAt, format, ...state });
+      const bytes = await upload(name);
+      await this.#turns.take(() => this.#settle(name, bytes));
+    });
+  }
+
+  /** Whether `state` is safe without this instance: the next group has begun from it, or it was put aside. */
+  async has({ origin, index }: SavedState): Promise<boolean> {
+    const { claim, abandoned } = await this.#deps.claims.survey();
+    const foreign = foreignIn(this.#deps.service, claim);
+    if (foreign !== undefined) throw foreign;
+    return [claim?.source, ...abandoned].some(
+      (one) => one?.origin === origin && one.index >= index,
+    );
+  }
+
+  /** Saves the state of a group that gives way, which needs no claim. Resolves with the file's name. */
+  putAside(group: SavedGroup): Promise<string> {
+    return this.#withSnapshot(group, async (state, upload) => {
+      const name = abandonedNameOf(state);
+      await upload(name);
+      return name;
+    });
+  }
+
+  /** Takes a snapshot and verifies it. `use` gets a function that uploads it, and resolves with its length. */
+  async #withSnapshot<Result>(
+    group: SavedGroup,
+    use: (state: SavedState, upload: (name: string) => Promise<number>) => Promise<Result>,
+  ): Promise<Result> {
+    const { disk, target } = this.#deps;
+    const { origin } = group.claimant;
     await group.takeSnapshot();
-    const format = this.#deps.formatUsed();
     // A later snapshot may take the place of this one just before it is opened.
     const { local, file } = await openLatest(disk).catch(() => openLatest(disk));
     try {
       const index = await verifiedIndexOf(file, local, origin);
-      const number = await this.#turns.take(() => this.#announce(origin, index));
-      const name = backupNameOf({ number, savedAt, origin, index, format });
-      const bytes = await file.size();
-      await target.create(name, piecesOf(file, bytes), bytes);
-      await this.#turns.take(() => this.#settle(name, bytes));
+      return await use({ origin, index }, async (name) => {
+        const bytes = await file.size();
+        await target.create(name, piecesOf(file, bytes), bytes);
+        return bytes;
+      });
     } finally {
       await file.close();
     }
   }
 
-  async #check(origin: string): Promise<Survey> {
-    const { claims, service } = this.#deps;
-    const survey = (this.survey = await claims.survey());
-    const refusal = refusalOf({ origin, formerOrigins: this.formerOrigins, ...service }, survey);
+  /** Reads the target, and writes the claim that `decide` returns, if any. */
+  #claim(claimant: Claimant, decide: (survey: Survey) => Wish | undefined): Promise<Survey> {
+    return this.#turns.take(async () => {
+      const survey = await this.#deps.claims.survey();
+      // The claimant must not change between seeing the survey and deciding, so nothing is awaited here.
+      const wish = decide(this.#checked(claimant, survey));
+      return wish === undefined
+        ? survey
+        : (this.survey = await this.#deps.claims.write(survey, wish));
+    });
+  }
+
+  #checked(claimant: Claimant, survey: Survey): Survey {
+    this.survey = survey;
+    claimant.onSurvey(survey);
+    const refusal = refusalOf(this.#deps.service, claimant.origin, survey);
     if (refusal !== undefined) throw refusal;
     return survey;
   }
 
   /** Writes the claim whose number puts the backup at `index` in order with all others. */
-  async #announce(origin: string, index: LogIndex): Promise<number> {
-    const survey = await this.#check(origin);
-    const { claim } = survey;
-    if (claim?.origin === origin && claim.index > index) {
-      throw new RaftError(
-        "log_lost",
-        `the group has saved its state at index ${claim.index}, and this instance is at ${index}. If the ` +
-          "group was started from old copies of its directories, move all files out of the backup target",
-      );
-    }
-    this.survey = await this.#deps.claims.write(survey, { origin, index });
-    return lastNumberIn(this.survey);
+  async #announce(claimant: Claimant, index: LogIndex): Promise<number> {
+    const written = await this.#claim(claimant, (survey) => {
+      const { claim } = survey;
+      if (claim?.origin !== claimant.origin || claim.index <= index)
+        return { index, ...claimant.wish(survey) };
+      const reason = `the group has saved its state at index ${claim.index}, and this instance is at ${index}`;
+      throw new RaftError("log_lost", reason);
+    });
+    return lastNumberIn(written);
   }
 
   /** Makes sure that the backup `name` has arrived, and only then removes older ones. */
@@ -155,7 +199,7 @@ export class BackupWriter {
     this.survey &&= { ...this.survey, backups };
     // Backups with higher numbers may be a successor's, and are not this group's to count or to remove.
     const upToOwn = backups.filter(({ number }) => number <= stored.number);
-    for (const file of surplusOf(upToOwn)) await target.remove(file.name);
+    for (const file of surplusOf(upToOwn, this.survey?.claim?.kept)) await target.remove(file.name);
   }
 }
 
@@ -177,8 +221,7 @@ async function verifiedIndexOf(file: DiskFile, name: string, origin: string): Pr
   if (recorded === undefined || hexOf(recorded.id) !== origin) {
     throw new RaftError("unavailable", "this instance has joined another group meanwhile");
   }
-  const chunks = reader.chunks()[Symbol.asyncIterator]();
-  while ((await chunks.next()).done !== true);
+  await readThrough(reader);
   return snapshot.index;
 }
 

@@ -29,8 +29,21 @@ export const times = {
   lasting: 20_000,
   /** How long an instance must have been a member before a single voter is made to depend on it. */
   seasoned: 60_000,
-  /** The least time for which a majority must be gone before the group continues by itself. */
-  lossMin: 20_000,
+  /** How long a voter's confirmation lets its leader acknowledge. No lease is shorter. */
+  confirmation: 6000,
+  /** How long a voter may be silent before it is left out of the claims. */
+  unnamed: 3000,
+  /** How long a leader may owe a claim before the target counts as failing. */
+  target: 5000,
+  /** How often the leader renews its claim at most and at least. */
+  renewalMin: 2000,
+  renewalMax: 10_000,
+  /** How often the leader saves a state that has changed, unless an option says otherwise. */
+  backup: 60_000,
+  /** How long an instance seeks the others before fewer than `expect` may take a claim that was released. */
+  fewer: 3000,
+  /** How long a person's order to continue is in force. */
+  order: 90_000,
   /** How long a voter may be silent before it is demoted. */
   dead: 10_000,
   /** How long a learner may be silent before it is removed. */
@@ -53,3 +66,9 @@ export const times = {
   lastWork: 500,
   lastWrite: 200,
 } as const;
+
+/** For how many periods of renewal a claim holds. */
+export const renewalCount = 3;
+
+/** How many times as long an instance waits for a time that another clock measures. */
+export const driftFactor = 1.5;

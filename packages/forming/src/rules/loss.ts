@@ -1,11 +1,24 @@
-// What the survivors do when a majority of the voters is gone. docs/internals/forming.md has the argument for
-// why a group that continues by itself never acknowledges beside the one that it replaces.
+// What instances do when a group has lost its majority, or all of its instances. Continuing and restoring are
+// one procedure: wait, take the claim, and begin from the newest data. See docs/internals/arbiter.md.
+import { type EntryId, none } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
-import { times } from "./limits.ts";
-import { isOlder } from "./origin.ts";
 import {
+  lapsesInMs,
+  names,
+  type NewestBackup,
+  type Right,
+  rightTo,
+  type TargetView,
+  type WatchedClaim,
+} from "./claim.ts";
+import { times } from "./limits.ts";
+import { isOlder, isSuccessorOf } from "./origin.ts";
+import type { Policy } from "./policy.ts";
+import {
+  type Announcement,
   announcementsIn,
   electionOf,
+  foundingOf,
   hasMajority,
   isOneGroup,
   type Join,
@@ -15,147 +28,270 @@ import {
   otherIn,
   refusalIn,
   silentIn,
+  strangerIn,
+  unseenIn,
   type View,
   type Wait,
   waitFor,
 } from "./view.ts";
 
-/** The durations of a continuation that nobody has asked for, in milliseconds. */
-export interface LossTimes {
-  /** How long the voters must have been gone. */
-  readonly goneMs: number;
-  /** How stale an answer of discovery may be. */
-  readonly staleMs: number;
-  /** How long a group may go on acknowledging after its last assurance. */
-  readonly holdMs: number;
+/** What an instance without a leader knows, apart from what the others announce. */
+export interface Loss {
+  readonly policy: Policy;
+  readonly target: TargetView;
+  /** Whether the instance has kept its right to the newest claim, in case that names it. */
+  readonly mayPromise: boolean;
+  readonly isLeaving: boolean;
 }
 
-/**
- * The step of starting a new group from the instance's own log. If `isProven`, the former group cannot be
- * acknowledging anything, and so must give way should it ever return.
- */
-export interface Continue {
-  readonly kind: "continue";
+/** The step of beginning a new group from the instance's own log, or from the newest backup. */
+export interface TakeOver {
+  readonly kind: "take-over";
+  readonly from: "log" | "backup";
+  /** Whether the new group must win the next claim, should only try to, or has no use for the target. */
+  readonly claim: "needed" | "wanted" | "none";
+  /** Whether the former group cannot be acknowledging anything. */
   readonly isProven: boolean;
 }
 
-/**
- * Divides the wait for a lost majority. The last quarter is left for the leases of the former group to run
- * out.
- */
-export function lossTimesOf(lossWaitMs: number): LossTimes {
-  const goneMs = Math.max(lossWaitMs, times.lossMin);
-  return { goneMs, staleMs: goneMs / 2, holdMs: goneMs / 4 };
+/** What an instance does about a group that has no leader. With `promise`, it confirms no leader any more. */
+export type LossStep =
+  | Wait
+  | Join
+  | TakeOver
+  | { readonly kind: "promise"; readonly round: number };
+
+/** The wait of an instance whose options forbid it to found a group. */
+export const forbidden: Wait = waitFor(
+  "forbidden",
+  5000,
+  "no group is in sight, and this instance may not found one, because QUORATE_MAY_FOUND or the " +
+    "option mayFound forbids it. If no group exists any more, start the instances once without that " +
+    "setting",
+);
+
+/** Adds the command that ends `wait`, unless an address refuses this instance, and so may have the group. */
+export function withCommand(wait: Wait): Wait {
+  if (wait.cause === "refusing") return wait;
+  const command =
+    'If the other instances are gone for good, run "npx quorate continue" in any instance, which shows ' +
+    "what may be lost";
+  return { ...wait, reason: `${wait.reason}. ${command}` };
 }
 
-/** Decides the next step of a member that has a log worth keeping, and no leader of its group in sight. */
-export function stepWithoutLeader(
-  own: MemberAnnouncement,
-  lossWaitMs: number,
+/** Whether a person has given the command to this instance, or to one in sight. */
+export function isOrderedIn(own: Announcement, view: View): boolean {
+  return [own, ...announcementsIn(view)].some(({ isOrdered }) => isOrdered === true);
+}
+
+/** Returns the instances, this one included, that have a log with something in it, and no leader. */
+export function logsIn(own: Announcement, view: View): MemberAnnouncement[] {
+  return membersIn(withOwn(own, view)).filter(
+    ({ member }) =>
+      member.confState !== undefined && member.leader === undefined && member.last.index !== none,
+  );
+}
+
+/** Finds a member that may soon have a leader, unless it has been without one for `leaderlessMsMax`. */
+export function electorIn(
+  own: Announcement,
   view: View,
-): Wait | Join | Continue {
-  const { origin, leaderlessMs, mayContinue = false } = own.member;
-  const isOrdered = [own, ...announcementsIn(view)].some(({ continues }) => continues);
-  if (isOrdered && leaderlessMs >= lossWaitMs) {
-    const step = deferralOf(own, lossWaitMs, view) ?? silenceIn(view, lossWaitMs);
-    return step ?? { kind: "continue", isProven: false };
-  }
-  const fellows = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
-  const everybody = { ...view, probes: [...view.probes, probeOf(own)] };
-  if ([own, ...fellows].some(({ member }) => hasMajority(member, everybody))) {
-    return electionOf(origin);
-  }
-  const { goneMs } = lossTimesOf(lossWaitMs);
-  const obstacle = obstacleToProof(view, goneMs);
-  // A group that discovery no longer names holds back, so a refusal there does not stop the proof.
-  const refusal = mayContinue && obstacle === undefined ? undefined : refusalIn(view);
-  if (refusal !== undefined) return refusal;
-  const lost = `the group ${shortOrigin(origin)} has no leader: a majority of its voters is gone or cut off`;
-  if (isOrdered) {
-    const next =
-      `Unless the majority is back within ${lossWaitMs / 1000} s, the remaining instances continue ` +
-      "without it";
-    return waitFor("no-majority", 5000, `${lost}. ${next}`);
-  }
-  if (!mayContinue) return helplessIn(view, origin, lost);
-  const proof = obstacle ?? countdownOf(view, goneMs, leaderlessMs);
-  if (proof !== undefined) return waitFor("no-majority", 5000, `${lost}. ${proof}`);
-  return deferralOf(own, goneMs, view) ?? { kind: "continue", isProven: true };
+  leaderlessMsMax: number,
+): MemberAnnouncement | undefined {
+  return logsIn(own, view).find(
+    ({ member }) =>
+      member.isReplaced !== true &&
+      member.leaderlessMs < leaderlessMsMax &&
+      hasMajority(member, withOwn(own, view)),
+  );
 }
 
-/**
- * Says what prevents the proof that no part of the group runs elsewhere, or returns undefined if that only
- * takes time. Every address that discovery has named in the last `goneMs` must answer, whether or not it was
- * a voter's: the group may have replaced all its voters since this member lost touch.
- */
-function obstacleToProof(view: View, goneMs: number): string | undefined {
-  const remedy =
-    "or, if you accept that the last writes may be lost, start an instance with " +
-    "QUORATE_ON_LOSS=continue";
-  const listed = view.unreached.find(({ isListed }) => isListed);
-  if (listed !== undefined) {
-    return (
-      `The group continues by itself ${goneMs / 1000} s after discovery has stopped naming ` +
-      `${listed.address}, which does not answer. If that instance runs, let the others reach it. If it is ` +
-      `gone, take its address out of discovery, or start a new instance at that address; ${remedy}`
+/** The data from which a new group would begin. */
+export interface Newest {
+  /** The instance with the newest log. Among instances that all see one another, it is the same for all. */
+  readonly log: MemberAnnouncement | undefined;
+  /** The newest backup, if it is newer than that log. */
+  readonly backup: NewestBackup | undefined;
+  /** The newest claim, unless a log in sight is of a group that has never had the target. */
+  readonly claim: WatchedClaim | undefined;
+}
+
+/** Compares the logs in sight and the newest backup. */
+export function newestIn(own: Announcement, target: TargetView, view: View): Newest {
+  const logs = logsIn(own, view);
+  const { claim: found, backup } = target.kind === "read" ? target : {};
+  const holders = found === undefined ? [] : [...found.replaced, found.origin];
+  const isRelated = logs.every(
+    ({ member: { origin } }) =>
+      holders.includes(origin) || isSuccessorOf(found?.origin ?? "", origin),
+  );
+  const claim = isRelated ? found : undefined;
+  type Data = { readonly origin: string | undefined; readonly last: EntryId };
+  const aheadOf = (
+    { origin: one = "", last }: Data,
+    { origin: other = "", last: its }: Data,
+  ): number => {
+    if (isOneGroup(one, other)) return last.term - its.term || last.index - its.index;
+    const later = isRelated ? holders.indexOf(one) - holders.indexOf(other) : 0;
+    return later || (isOlder(other, one) ? 1 : -1);
+  };
+  const [log] = logs.toSorted(
+    (a, b) => aheadOf(b.member, a.member) || (a.token < b.token ? -1 : 1),
+  );
+  const isNewer =
+    log === undefined ||
+    (isRelated && backup?.origin !== undefined && aheadOf(backup, log.member) > 0);
+  return { log, backup: isNewer ? backup : undefined, claim };
+}
+
+/** Decides the next step of an instance that sees no leader to join, but a log or a backup. */
+export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossStep {
+  const { log, backup, claim } = newestIn(own, loss.target, view);
+  if (log === undefined) return stepWithoutLogs(own, loss, claim, view);
+  const { policy } = loss;
+  const { origin, leaderlessMs } = log.member;
+  const isOrdered = leaderlessMs >= orderDueMs(own, policy, view);
+  const elector = electorIn(own, view, isOrdered ? policy.lossWaitMs : Infinity);
+  if (elector !== undefined) return electionOf(elector.member.origin);
+  const round = claim && promiseOf(own, loss, claim);
+  if (round !== undefined) return { kind: "promise", round };
+  const right = rightAfterLoss(own, loss, { claim, isOrdered }, view);
+  if (right.kind === "wait") return refusalIn(view) ?? explained(right, own, log, view);
+
+  const running = joinsIn(view).find((join) => !isOneGroup(join.origin, origin));
+  if (running !== undefined) return running;
+  const opening = membersIn(view).find(({ member }) => member.confState === undefined);
+  if (opening !== undefined || log.token !== own.token) return deferralTo(opening ?? log);
+  // Members that were stopped together may be starting again, and then need no new group.
+  const mayReturn = claim?.holdMs === 0 && leaderlessMs < times.unfinished;
+  if (!isOrdered && (mayReturn || loss.isLeaving)) return foundingOf(origin);
+  const silence = isOrdered && !isOrderedIn(own, view) ? silenceIn(view, policy) : undefined;
+  const need = isOrdered && backup === undefined ? "wanted" : "needed";
+  return (
+    silence ?? {
+      kind: "take-over",
+      from: backup === undefined ? "log" : "backup",
+      claim: claim === undefined ? "none" : need,
+      isProven: right.isProven,
+    }
+  );
+}
+
+/** Decides the next step if only a backup is left. The instance with the lowest token restores it. */
+function stepWithoutLogs(
+  own: Announcement,
+  { policy }: Loss,
+  claim: WatchedClaim | undefined,
+  view: View,
+): LossStep {
+  const isOrdered = isOrderedIn(own, view);
+  const others = announcementsIn(view);
+  const right = claim && rightTo(claim, { own, policy, isOrdered }, view);
+  if (!isOrdered) {
+    const stranger = strangerIn(view, "No group is founded while discovery names that address");
+    if (stranger !== undefined) return stranger;
+    const unseen = claim === undefined ? unseenIn(view, "no new group is founded") : undefined;
+    const obstacle = policy.mayFound ? (unseen ?? lastingIn(view, policy)) : forbidden;
+    if (obstacle !== undefined) return withCommand(obstacle);
+  }
+  if (right?.kind === "wait") return withCommand(right);
+  // Instances that keep coming and going must not hold up a claim that has been watched for long.
+  const stillMs = Math.max(view.stillMs, claim?.forMs ?? 0);
+  if (stillMs < (others.length + 1 < policy.expect ? times.fewer : times.still)) {
+    return waitFor(
+      "unsettled",
+      30_000,
+      "it is looking for other instances before it restores a backup",
     );
   }
-  if (view.undiscovered !== undefined || !view.isOwnListed) {
-    const fault = view.undiscovered ?? "it does not name this instance";
-    return `Only discovery can show that they are gone, and ${fault}. Fix discovery; ${remedy}`;
-  }
-  return undefined;
+  const first = others.find(({ token }) => token < own.token);
+  if (first !== undefined) return deferralTo(first);
+  return { kind: "take-over", from: "backup", claim: "needed", isProven: right?.isProven === true };
 }
 
-/** Says how long the proof still takes, or returns undefined if it is complete. */
-function countdownOf(view: View, goneMs: number, leaderlessMs: number): string | undefined {
-  const absences = view.unreached.map(({ absentMs }) => absentMs);
-  // A listed instance may have assured the former group until it answered. That lasts for half of the time.
-  const answeredMs = view.leaderlessMs + goneMs / 2;
-  const provenMs = Math.min(leaderlessMs, view.watchedMs, answeredMs, ...absences);
-  if (provenMs >= goneMs) return undefined;
-  const leftMs = goneMs - (provenMs > 0 ? provenMs : Math.min(leaderlessMs, goneMs / 4));
-  return (
-    "Unless the majority comes back, the group continues by itself in about " +
-    `${Math.ceil(leftMs / 1000)} s, perhaps without its last writes`
+/** Returns for how long the best log must have been without a leader until an order takes effect. */
+function orderDueMs(own: Announcement, { lossWaitMs }: Policy, view: View): number {
+  if (isOrderedIn(own, view)) return times.step;
+  return [own, ...announcementsIn(view)].some(({ continues }) => continues) ? lossWaitMs : Infinity;
+}
+
+/** Returns the round for which this instance should make its promise now, if any. */
+function promiseOf(own: Announcement, loss: Loss, claim: WatchedClaim): number | undefined {
+  const { policy, mayPromise, isLeaving } = loss;
+  const isEntitled = policy.kind === "target" && mayPromise && !isLeaving && names(claim, own);
+  const isDue = claim.promisedMs === undefined && lapsesInMs(claim, policy) === 0;
+  return isEntitled && isDue ? claim.lease?.round : undefined;
+}
+
+/** Returns the right to go on from a log in sight, or why there is none. */
+function rightAfterLoss(
+  own: Announcement,
+  { policy, target }: Loss,
+  { claim, isOrdered }: { readonly claim: WatchedClaim | undefined; readonly isOrdered: boolean },
+  view: View,
+): Right | Wait {
+  const wait = (reason: string): Wait => waitFor("no-majority", 5000, reason);
+  if (target.kind === "unread") return wait("this instance is reading the backup target");
+  const right = claim && rightTo(claim, { own, policy, isOrdered }, view);
+  if (isOrdered) return right ?? { kind: "right", isProven: false };
+  if (orderDueMs(own, policy, view) < Infinity) {
+    return wait(
+      `unless the majority is back within ${policy.lossWaitMs / 1000} s, the remaining instances ` +
+        "continue without it",
+    );
+  }
+  if (right !== undefined && claim?.holdMs === 0) return lastingIn(view, policy) ?? right;
+  if (right !== undefined && claim?.lease?.isTested === true) return right;
+  const fault =
+    target.kind === "failing" ? target.error.reason : "its backup target is no arbiter for it";
+  return wait(
+    `it does not continue by itself, because ${policy.noArbiter ?? fault}. If you can, start the missing ` +
+      "voters again with their data directories",
   );
 }
 
-/** Returns the step of a member that leaves the continuation to another, or undefined if it is its own. */
-function deferralOf(own: MemberAnnouncement, waitMs: number, view: View): Wait | Join | undefined {
-  const [younger] = joinsIn(view);
-  if (younger !== undefined) return younger;
-  const better = membersIn(view).find((announcement) => goesFirst(announcement, own, waitMs));
-  return (
-    better &&
-    waitFor(
-      "better",
-      10_000,
-      `the majority is lost, and this instance waits for ${better.address} to continue the group`,
-    )
-  );
+/** Waits for `expect` instances if their directories last, since those are about to return. */
+function lastingIn(view: View, { dataDirLasts, expect }: Policy): Wait | undefined {
+  const count = announcementsIn(view).length + 1;
+  if (!dataDirLasts || count >= expect) return undefined;
+  const reason = `only ${count} of ${expect} instances are running, and their data directories are said to last`;
+  return waitFor("claim", 5000, `${reason}. Start the others`);
 }
 
-/**
- * Whether `other` rather than `own` should continue the group. Among survivors that all see one another,
- * exactly one defers to nobody.
- */
-function goesFirst(
-  other: MemberAnnouncement,
-  own: MemberAnnouncement,
-  lossWaitMs: number,
-): boolean {
-  const [theirs, ours] = [other.member, own.member];
-  if (!isOneGroup(theirs.origin, ours.origin)) {
-    // The other instance may have continued the group a moment ago, and be about to lead it.
-    return theirs.leaderlessMs < lossWaitMs || isOlder(ours.origin, theirs.origin);
+/** Puts in front of `wait` what has happened to the group of `log`. */
+function explained(wait: Wait, own: Announcement, log: MemberAnnouncement, view: View): Wait {
+  const { origin, isReplaced = false } = own.member ?? log.member;
+  const group = `the group ${shortOrigin(origin)}`;
+  const lost = isReplaced
+    ? `${group} has been replaced by another, which this instance does not reach`
+    : `${group} has no leader: a majority of its voters is gone or cut off`;
+  const other = own.member && otherIn(view, origin);
+  if (other?.member.leader !== undefined) {
+    return waitFor(
+      "beside",
+      5000,
+      `${lost}. ${other.address} belongs to the group ${shortOrigin(other.member.origin)}: to join that ` +
+        "one and give up the data here, start this instance with an empty data directory",
+    );
   }
-  const ahead = theirs.last.term - ours.last.term || theirs.last.index - ours.last.index;
-  return ahead > 0 || (ahead === 0 && other.token < own.token);
+  const reason = `${lost}. ${wait.reason.charAt(0).toUpperCase()}${wait.reason.slice(1)}`;
+  const usual = own.member === undefined ? "leaderless" : "no-majority";
+  // A wait that outlasts the claim is news, and gets a warning of its own.
+  const isUsual = wait.cause === "held" || wait.cause === "no-majority";
+  return withCommand(waitFor(isUsual ? usual : "claim", 5000, reason));
+}
+
+function deferralTo({ address }: Announcement): Wait {
+  return waitFor(
+    "better",
+    15_000,
+    `the majority is lost, and this instance waits for ${address} to continue the group. The warnings of ` +
+      "that instance say what it waits for",
+  );
 }
 
 /** Waits for a candidate that has only just fallen silent, since it may be a survivor with a better log. */
-function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
+function silenceIn(view: View, { lossWaitMs }: Policy): Wait | undefined {
   const waitMs = Math.min(times.silentCandidate, lossWaitMs / 2);
   const silent = silentIn(view, waitMs);
   if (silent === undefined) return undefined;
@@ -167,18 +303,7 @@ function silenceIn(view: View, lossWaitMs: number): Wait | undefined {
   );
 }
 
-/** Returns the wait of a member that can do nothing without a person. */
-function helplessIn(view: View, origin: string, lost: string): Wait {
-  const other = otherIn(view, origin);
-  const remedy =
-    other === undefined
-      ? "Start those voters again with their data directories; or, if you accept that the last writes " +
-        "may be lost, start an instance with QUORATE_ON_LOSS=continue"
-      : `${other.address} belongs to the group ${shortOrigin(other.member.origin)}: to join that one and ` +
-        "give up the data here, start this instance with an empty data directory";
-  return waitFor(other === undefined ? "no-majority" : "beside", 5000, `${lost}. ${remedy}`);
-}
-
-function probeOf(announcement: MemberAnnouncement): View["probes"][number] {
-  return { kind: "answered", announcement, address: announcement.address, forMs: 0 };
+function withOwn(announcement: Announcement, view: View): View {
+  const own = { kind: "answered", announcement, address: announcement.address, forMs: 0 } as const;
+  return { ...view, probes: [own, ...view.probes] };
 }

@@ -1,14 +1,13 @@
 import { none } from "@quorate/core";
 import { times } from "./limits.ts";
-import { type Continue, stepWithoutLeader } from "./loss.ts";
-import { isContinuationOf, isOlder } from "./origin.ts";
+import { type Loss, type LossStep, stepAfterLoss } from "./loss.ts";
+import { isContinuationOf, prevails } from "./origin.ts";
 import {
   awaitsFounder,
   foundingOf,
   hasMajority,
   type InstanceMembership,
   isOneGroup,
-  type Join,
   joinsIn,
   type MemberAnnouncement,
   silentIn,
@@ -16,31 +15,25 @@ import {
   strangerIn,
   twinsIn,
   type View,
-  type Wait,
 } from "./view.ts";
 
 /** What an instance with a log does next. */
 export type MemberStep =
-  | Wait
-  | Join
   | { readonly kind: "stay" }
   /** The log is empty and the group is gone, so the instance deletes the log and starts over. */
   | { readonly kind: "discard" }
   /** Another instance runs under the same id, so this one sets its log aside and starts over. */
   | { readonly kind: "resign" }
-  | Continue;
+  | LossStep;
 
-/**
- * Decides the next step of a running member, which stays with its group if it can. `lossWaitMs` is how long
- * it must be leaderless before it may continue without the majority.
- */
-export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: View): MemberStep {
-  const { origin, leader, leaderlessMs, last } = own.member;
+/** Decides the next step of a running member, which stays with its group if it can. */
+export function stepOfMember(own: MemberAnnouncement, loss: Loss, view: View): MemberStep {
+  const { origin, leader, leaderlessMs, last, isReplaced = false } = own.member;
   const joins = joinsIn(view);
-  const older = joins.find(
-    (join) => !isOneGroup(join.origin, origin) && isOlder(join.origin, origin),
+  const prevailing = joins.find(
+    (join) => !isOneGroup(join.origin, origin) && (isReplaced || prevails(join.origin, origin)),
   );
-  if (older !== undefined) return older;
+  if (prevailing !== undefined) return prevailing;
   const twins = twinsIn(view, own).filter(({ member }) => member.confState !== undefined);
   if (twins.some((twin) => outranks(twin, own))) return { kind: "resign" };
   // Only a leader keeps probing. A follower's results may be stale: before it was connected, it may have
@@ -51,13 +44,13 @@ export function stepOfMember(own: MemberAnnouncement, lossWaitMs: number, view: 
 
   // By asking a leader of its own group, the instance learns whether it is still a member.
   const same = joins.find((join) => isOneGroup(join.origin, origin));
-  if (same !== undefined) return same;
+  if (same !== undefined && !isReplaced) return same;
   const successor = joins.find((join) => isContinuationOf(join.origin, origin));
   if (successor !== undefined && leaderlessMs >= times.leaderless) return successor;
   if (last.index === none) {
     return isDeserted(own.member, view) ? { kind: "discard" } : foundingOf(origin);
   }
-  return stepWithoutLeader(own, lossWaitMs, view);
+  return stepAfterLoss(own, loss, view);
 }
 
 /**

@@ -5,10 +5,16 @@ import type { Random } from "@quorate/runtime";
 // different origins. When instances found a group, its origin consists of 12 random hexadecimal digits, 12
 // digits of wall-clock time, and a mark. A group that continues another has a different mark, and inherits
 // the last 4 of the random digits.
-// A group that replaces one which is known to have stopped is dated just before that, and so wins if the two
-// ever meet. Its time may be negative, in two's complement. Earlier versions do not know its mark, and take
-// it for the oldest of all.
-const marks = { founded: "51da7ed0", continued: "51da7ed1", replacing: "51da7ed2" } as const;
+// A group that has begun by winning a claim has the mark `claimed`. Earlier versions do not know that mark,
+// and take such a group for the oldest of all, so they give way to it too.
+// Only 0.4.0 has made origins with the mark `replacing`. Each is dated just before its parent, and its time
+// may be negative, in two's complement.
+const marks = {
+  founded: "51da7ed0",
+  continued: "51da7ed1",
+  replacing: "51da7ed2",
+  claimed: "51da7ed3",
+} as const;
 const timeDigits = 12;
 /** How many replacements in a row can be told from a continuation that was ordered. */
 const replacementCountMax = 1000;
@@ -34,40 +40,27 @@ export function newOriginId(random: Random, wallMs: number): string {
  * behind.
  */
 export function continuedOriginId(random: Random, wallMs: number, parent: string): string {
-  const time = Math.max(wallMs, timeOf(parent) + 1);
-  return randomHex(random, 4) + lineageOf(parent) + digitsOf(time) + marks.continued;
+  return childOf(random, wallMs, parent) + marks.continued;
 }
 
-/** Returns the origin for a group that continues `parent`, and counts as the older of the two. */
-export function replacingOriginId(random: Random, parent: string): string {
-  return randomHex(random, 4) + replacementOf(parent);
-}
-
-/**
- * Returns the origin of the group that the founding of `accepted` leads to if it begins from a backup of the
- * group `parent`, which it replaces. Since the two differ, the other founders write no empty logs, which
- * could elect a leader without the state. They withdraw and join instead.
- */
-export function restoredOriginId(accepted: string, parent?: string): string {
-  const rest = parent === undefined ? accepted.slice(8) : replacementOf(parent);
-  return (Number.parseInt(accepted.charAt(0), 16) ^ 1).toString(16) + accepted.slice(1, 8) + rest;
-}
-
-/** Whether the founding that instances have accepted under the origin `accepted` can lead to `origin`. */
-export function isFoundingOf(accepted: string, origin: string): boolean {
-  return (
-    origin === accepted ||
-    (accepted !== "" && origin.startsWith(restoredOriginId(accepted).slice(0, 8)))
-  );
+/** Returns the origin for a group that takes the claim of `holder`, and so prevails over that group. */
+export function claimedOriginId(random: Random, wallMs: number, holder: string): string {
+  return childOf(random, wallMs, holder) + marks.claimed;
 }
 
 /**
- * Whether origin `one` was founded before `other`. All instances agree on this, whatever their clocks say. A
- * group that began with fixed members is older than any that formed itself.
+ * Whether the group `other` must give way to `one` if the two meet. All instances agree on this, whatever
+ * their clocks say. The group that has won the later claim prevails, and without claims the older one. A group
+ * that began with fixed members is older than any that formed itself.
  */
-export function isOlder(one: string, other: string): boolean {
-  const aheadMs = timeOf(other) - timeOf(one);
-  return aheadMs > 0 || (aheadMs === 0 && one < other);
+export function prevails(one: string, other: string): boolean {
+  if (isClaimed(one) !== isClaimed(other)) return isClaimed(one);
+  return isClaimed(one) ? isOlder(other, one) : isOlder(one, other);
+}
+
+/** Whether `later` has won a claim that `earlier`, or a group after it, has had. */
+export function isSuccessorOf(later: string, earlier: string): boolean {
+  return isClaimed(later) && isContinuationOf(later, earlier);
 }
 
 /** Whether `later` continues `earlier`, or another group of the same lineage. */
@@ -76,13 +69,22 @@ export function isContinuationOf(later: string, earlier: string): boolean {
   // A replacement is a little older than its parent, which may itself be a much younger continuation.
   const youngerMs = timeOf(later) - timeOf(earlier);
   if (later.endsWith(marks.replacing)) return youngerMs < 0 || youngerMs > replacementCountMax;
-  return later.endsWith(marks.continued) && isOlder(earlier, later);
+  return (later.endsWith(marks.continued) || isClaimed(later)) && isOlder(earlier, later);
 }
 
-/** Returns all but the first 8 digits of an origin that replaces `parent`. */
-function replacementOf(parent: string): string {
-  const time = (timeOf(parent) - 1 + timeRange) % timeRange;
-  return lineageOf(parent) + time.toString(16).padStart(timeDigits, "0") + marks.replacing;
+/** Returns all but the mark of an origin that descends from `parent`. */
+function childOf(random: Random, wallMs: number, parent: string): string {
+  return randomHex(random, 4) + lineageOf(parent) + digitsOf(Math.max(wallMs, timeOf(parent) + 1));
+}
+
+function isClaimed(origin: string): boolean {
+  return origin.endsWith(marks.claimed);
+}
+
+/** Whether the group `one` began before `other`. */
+export function isOlder(one: string, other: string): boolean {
+  const aheadMs = timeOf(other) - timeOf(one);
+  return aheadMs > 0 || (aheadMs === 0 && one < other);
 }
 
 function lineageOf(origin: string): string {

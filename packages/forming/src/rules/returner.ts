@@ -2,7 +2,8 @@
 // a copy. So an instance that starts with a log asks the others before it opens that.
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
-import { isContinuationOf, isOlder } from "./origin.ts";
+import { isOrderedIn, withCommand } from "./loss.ts";
+import { isContinuationOf, prevails } from "./origin.ts";
 import {
   isOneGroup,
   type Join,
@@ -54,7 +55,7 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
     return mustAsk ? { ...same, mayBeCopy: hasMoved && !lasts } : stay;
   }
   const successor = joins.find(
-    (join) => isContinuationOf(join.origin, origin) || isOlder(join.origin, origin),
+    (join) => isContinuationOf(join.origin, origin) || prevails(join.origin, origin),
   );
   if (successor !== undefined) return successor;
   // Beside a running group, a directory that has moved is no witness, since it may be a copy too.
@@ -92,8 +93,9 @@ function stepOfLoner({ own, waitedMs, lasts }: Returner, view: View): Wait | Joi
         `members of its group, or stop the running one. ${copyRemedy}`,
     );
   }
+  if (isOrderedIn(own, view)) return undefined;
   const unseen = unseenIn(view, "the data directory, which has moved, is not opened");
-  if (unseen !== undefined) return unseen;
+  if (unseen !== undefined) return withCommand(unseen);
   // Of two instances that both wait until they are listed, the later one finds the earlier.
   return view.isOwnListed || waitedMs >= times.unlisted ? undefined : asking();
 }

@@ -1,6 +1,7 @@
 import { at, none } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { instanceCountMax, times } from "./limits.ts";
+import { forbidden, type Loss, type LossStep, logsIn, stepAfterLoss } from "./loss.ts";
 import {
   type Announcement,
   announcementsIn,
@@ -8,10 +9,8 @@ import {
   type Founding,
   foundingOf,
   hasMajority,
-  type Join,
   joinsIn,
   membersIn,
-  refusalIn,
   strangerIn,
   unseenIn,
   type View,
@@ -20,17 +19,14 @@ import {
 } from "./view.ts";
 
 /** An instance that has no log, and therefore seeks a group to join or to found. */
-export interface Seeker {
-  readonly own: Pick<Announcement, "token" | "address">;
+export interface Seeker extends Loss {
+  readonly own: Announcement;
   readonly accepted: Founding | undefined;
-  readonly expect: number;
-  readonly mayFound: boolean;
 }
 
 /** What an instance without a log does next. */
 export type SeekerStep =
-  | Wait
-  | Join
+  | LossStep
   /** The instance asks `founders` to accept a founding, and starts the group if all of them do. */
   | { readonly kind: "propose"; readonly founders: Founding["founders"] }
   /** The founding that the instance has accepted has taken place, so it writes its own log. */
@@ -39,14 +35,21 @@ export type SeekerStep =
   | { readonly kind: "withdraw" };
 
 /**
- * Decides the next step of an instance without a log. It joins a group if there is one, and otherwise
- * founds one as soon as nothing suggests that a group exists.
+ * Decides the next step of an instance without a log. It joins a group if there is one, takes over from a
+ * group that has left a log or a backup, and otherwise founds one as soon as nothing suggests that a group exists.
  */
 export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
-  const { own, accepted, expect } = seeker;
-  if (accepted !== undefined) return stepOfFounder(own.token, accepted, view);
+  const { own, accepted, policy, target } = seeker;
+  const { expect } = policy;
+  const hasBackup = target.kind === "read" && target.backup !== undefined;
+  const isRestoring = hasBackup && membersIn(view).length === 0;
+  // An instance that restores a backup is bound to a founding of its own only in order to keep its origin.
+  if (accepted !== undefined && !(isRestoring && accepted.founders.length === 1)) {
+    return stepOfFounder(own.token, accepted, view);
+  }
   const [join] = joinsIn(view);
   if (join !== undefined) return join;
+  if (isRestoring || logsIn(own, view).length > 0) return stepAfterLoss(own, seeker, view);
   const obstacle = obstacleOf(seeker, view);
   if (obstacle !== undefined) return obstacle;
   const founders = [own, ...announcementsIn(view)]
@@ -108,47 +111,27 @@ function stepOfFounder(token: string, founding: Founding, view: View): SeekerSte
 }
 
 /** Returns the reason, if any, that forbids a founding however many instances would take part. */
-function obstacleOf({ mayFound }: Seeker, view: View): Wait | undefined {
+function obstacleOf({ policy }: Seeker, view: View): Wait | undefined {
   const group = leaderlessIn(view);
   if (group !== undefined) return group;
   const stranger = strangerIn(view, "No group is founded while discovery names that address");
   if (stranger !== undefined) return stranger;
-  if (mayFound || view.undiscovered !== undefined) return unseenIn(view, "no new group is founded");
-  return waitFor(
-    "forbidden",
-    5000,
-    "no group is in sight, and this instance may not found one, because QUORATE_MAY_FOUND or the " +
-      "option mayFound forbids it. If no group exists any more, start the instances once without that " +
-      "setting",
-  );
+  const mayFound = policy.mayFound || view.undiscovered !== undefined;
+  return mayFound ? unseenIn(view, "no new group is founded") : forbidden;
 }
 
-/**
- * Returns the wait for a group that is in sight but has no leader. The user is asked to intervene only if
- * the group has lost its majority.
- */
+/** Returns the wait for a group that is in sight but has no leader. */
 function leaderlessIn(view: View): Wait | undefined {
   const members = membersIn(view);
   const [first] = members;
   if (first === undefined) return undefined;
   const able = members.find(({ member }) => hasMajority(member, view));
   if (able !== undefined) return electionOf(able.member.origin);
-  const leaderless = members.find(({ member }) => member.confState && member.last.index !== none);
-  if (leaderless === undefined) return foundingOf(first.member.origin);
-  const refusal = refusalIn(view);
-  if (refusal !== undefined) return refusal;
-  const remedy =
-    leaderless.member.mayContinue === true
-      ? "The group continues by itself once discovery shows that the majority is gone, and that " +
-        "instance says when. Or"
-      : "Bring back a majority of its voters; or";
-  return waitFor(
-    "leaderless",
-    5000,
-    `${leaderless.address} belongs to the group ${shortOrigin(leaderless.member.origin)}, which has ` +
-      `no leader, so this instance can neither join nor found one. ${remedy}, if you accept that the ` +
-      "last writes may be lost, start an instance with QUORATE_ON_LOSS=continue",
-  );
+  if (first.member.confState === undefined || first.member.last.index === none) {
+    return foundingOf(first.member.origin);
+  }
+  const group = shortOrigin(first.member.origin);
+  return waitFor("leaderless", 5000, `${first.address} belongs to the group ${group}`);
 }
 
 function tooFew(count: number, expect: number, { probes }: View): Wait {

@@ -2,15 +2,19 @@ import { at, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import type { NewestBackup, WatchedClaim } from "./claim.ts";
 import { times } from "./limits.ts";
+import type { Loss } from "./loss.ts";
 import { type MemberStep, stepOfMember } from "./member.ts";
 import {
+  claimedOriginId,
   continuedOriginId,
   isContinuationOf,
   isOlder,
   newOriginId,
-  replacingOriginId,
+  prevails,
 } from "./origin.ts";
+import { policyOf, type PolicyOptions } from "./policy.ts";
 import { type Returner, stepOfReturner } from "./returner.ts";
 import { objectionTo, type Seeker, type SeekerStep, stepOfSeeker } from "./seeker.ts";
 import type {
@@ -18,7 +22,6 @@ import type {
   MemberAnnouncement,
   ProbeResult,
   InstanceMembership,
-  Unreached,
   View,
 } from "./view.ts";
 
@@ -62,29 +65,43 @@ function viewOf(
       ? one
       : { kind: "answered", announcement: one, address: one.address, forMs: 0 };
   });
-  const listing = {
-    unreached: [],
-    isOwnListed: true,
-    leaderlessMs: lossWaitMs,
-    watchedMs: lossWaitMs,
-  };
-  return { probes, undiscovered: undefined, stillMs, ...listing };
+  return { probes, undiscovered: undefined, stillMs, unreached: [], isOwnListed: true };
 }
 
 /** A view in which discovery has named the address `x`, where nobody answers. */
-function missing(how: Partial<Unreached>, seen: readonly Announcement[] = []): View {
-  const unreached = [{ address: "x", isListed: false, isVacant: false, absentMs: 0, ...how }];
-  return { ...viewOf(seen), unreached };
+function missing(seen: readonly Announcement[] = []): View {
+  return { ...viewOf(seen), unreached: ["x"] };
+}
+
+/** What an instance without a backup target knows. */
+function lossOf(chosen: Partial<PolicyOptions> = {}): Loss {
+  const usual = {
+    hasPool: false,
+    hasTarget: false,
+    dataDirLasts: false,
+    expect: 3,
+    mayFound: true,
+  };
+  const policy = policyOf({
+    ...usual,
+    onLoss: "auto",
+    lossWaitMs,
+    backupIntervalMs: 60_000,
+    ...chosen,
+  });
+  return { policy, target: { kind: "none" }, mayPromise: true, isLeaving: false };
 }
 
 function textOf(step: SeekerStep | MemberStep): string {
   if (step.kind === "wait") return `wait: ${step.cause}`;
-  if (step.kind === "continue" && step.isProven) return "continue with proof";
+  if (step.kind === "take-over") {
+    return `${step.from === "log" ? "continue" : "restore"}${step.isProven ? " with proof" : ""}`;
+  }
   return step.kind === "join" ? `join ${step.address}` : step.kind;
 }
 
 function seeker(name: string, rest: Partial<Seeker> = {}): Seeker {
-  return { own: empty(name), accepted: undefined, expect: 3, mayFound: true, ...rest };
+  return { own: empty(name), accepted: undefined, ...lossOf(), ...rest };
 }
 
 const [a, b, c] = [empty("a"), empty("b"), empty("c")];
@@ -105,9 +122,7 @@ test.each<[string, Seeker, View]>([
   ["wait: too-few", seeker("b"), viewOf([refused, c])],
   ["wait: unsettled", seeker("a"), viewOf([b, c], times.still - 1)],
   ["wait: silent", seeker("a"), viewOf([b, c, silent("x", times.silentCandidate - 1)])],
-  ["wait: silent", seeker("a"), missing({ isListed: true }, [b, c])],
-  ["propose", seeker("a"), missing({ isListed: true, isVacant: true }, [b, c])],
-  ["propose", seeker("a"), missing({ isListed: false }, [b, c])],
+  ["wait: silent", seeker("a"), missing([b, c])],
   ["wait: leaderless", seeker("a"), viewOf([b, c, member("x")])],
   ["wait: electing", seeker("a"), viewOf([b, c, member("x"), member("y", { id: 2 })])],
   ["wait: unfinished", seeker("a"), viewOf([b, c, member("x", { last: nothing })])],
@@ -116,7 +131,7 @@ test.each<[string, Seeker, View]>([
   ["wait: refusing", seeker("a"), viewOf([member("y"), stranger])],
   ["wait: leaderless", seeker("a"), viewOf([member("y"), otherService])],
   ["wait: undiscovered", seeker("a"), { ...viewOf([b, c]), undiscovered: "no such name" }],
-  ["wait: forbidden", seeker("a", { mayFound: false }), viewOf([b, c])],
+  ["wait: forbidden", seeker("a", lossOf({ mayFound: false })), viewOf([b, c])],
   ["join y", seeker("a"), viewOf([b, c, led("x", younger), led("y", older)])],
 ])("an instance without a log (%#): %s", (expected, own, view) => {
   expect(textOf(stepOfSeeker(own, view))).toBe(expected);
@@ -183,45 +198,112 @@ test.each<[string, MemberAnnouncement, (Announcement | ProbeResult)[]]>([
   ["resign", { ...led("m", ours), startedAt: 2 }, [{ ...led("x", ours), startedAt: 1 }]],
   ["stay", { ...led("m", ours), startedAt: 1 }, [{ ...led("a", ours), startedAt: 2 }]],
   ["stay", led("m", ours), [member("a", { confState: undefined })]],
-  ["join x", led("m", ours), [led("x", replacingOriginId(random, ours))]],
+  ["join x", led("m", ours), [led("x", claimedOriginId(random, 0, ours))]],
 ])("a member (%#): %s", (expected, own, seen) => {
-  expect(textOf(stepOfMember(own, lossWaitMs, viewOf(seen)))).toBe(expected);
+  expect(textOf(stepOfMember(own, lossOf(), viewOf(seen)))).toBe(expected);
 });
 
-const able = member("m", { mayContinue: true });
-const goneMs = lossWaitMs;
+const named = ["m", "x", "y"].map((address, place) => ({ id: place + 1, address }));
+const lease = { round: 5, voters: named, voterCount: 3, waits: false, isTested: true };
+const saved = { name: "b", origin: ours, ageMs: 0, last: { term: 2, index: 9 } };
 
-test.each<[string, MemberAnnouncement, View]>([
-  ["continue with proof", able, missing({ absentMs: goneMs }, [a])],
-  ["wait: no-majority", member("m"), missing({ absentMs: goneMs })],
-  ["wait: no-majority", able, missing({ absentMs: goneMs - 1 })],
-  // A firewall may refuse connections for an instance that runs.
-  ["wait: no-majority", able, missing({ isListed: true, isVacant: true })],
-  ["wait: no-majority", able, { ...viewOf([]), watchedMs: goneMs - 1 }],
-  ["wait: no-majority", able, { ...viewOf([a]), leaderlessMs: goneMs / 2 - 1 }],
-  ["wait: no-majority", able, { ...viewOf([]), isOwnListed: false }],
-  ["wait: no-majority", able, { ...viewOf([]), undiscovered: "no such name" }],
-  ["wait: no-majority", member("m", { mayContinue: true, leaderlessMs: goneMs - 1 }), viewOf([])],
+/** What an instance knows whose target has a lapsed claim that names `m`, `x` and `y`. */
+function lapsed(
+  chosen: Partial<WatchedClaim> = {},
+  backup: Partial<NewestBackup> = {},
+  options: Partial<PolicyOptions> = {},
+): Loss {
+  const claim = {
+    number: 7,
+    origin: ours,
+    replaced: [],
+    holdMs: 30_000,
+    forMs: lossWaitMs,
+    lease,
+    ...chosen,
+  };
+  const target = {
+    kind: "read",
+    claim,
+    backup: { ...saved, ...backup },
+    damage: undefined,
+  } as const;
+  return { ...lossOf({ hasTarget: true, ...options }), target };
+}
+
+const survivor = member("m");
+const ordered = { ...survivor, isOrdered: true };
+const [promised, released] = [{ promisedMs: 9000 }, { holdMs: 0, forMs: 0 }];
+const successor = claimedOriginId(random, 0, ours);
+const replaced = { origin: successor, replaced: [ours] };
+
+test.each<[string, MemberAnnouncement, Loss, View]>([
+  ["wait: no-majority", survivor, lossOf(), viewOf([a, b])],
+  ["wait: no-majority", survivor, lapsed({ forMs: lossWaitMs - 1 }), viewOf([])],
+  ["wait: no-majority", survivor, lapsed({ forMs: 44_999 }, {}, { lossWaitMs: 5000 }), viewOf([])],
+  ["promise", survivor, lapsed(), missing()],
+  ["wait: no-majority", survivor, lapsed({ promisedMs: 8999 }), missing()],
+  ["continue with proof", survivor, lapsed(promised), missing()],
+  ["continue with proof", survivor, lapsed(promised), { ...missing(), probes: [stranger] }],
+  ["restore with proof", survivor, lapsed(promised, { last: { term: 3, index: 5 } }), missing()],
+  ["wait: better", survivor, lapsed(promised), viewOf([ahead])],
+  ["join x", survivor, lapsed(promised), viewOf([led("x", younger)])],
+  // A voter that has waived its right shows that the others may be serving without the target.
+  ["wait: claim", survivor, { ...lapsed(), mayPromise: false }, viewOf([a, b])],
+  // A copy of the voter's directory runs at another address.
+  ["wait: claim", member("copy"), lapsed(), viewOf([a])],
+  ["wait: claim", ahead, lapsed(), missing([a, b])],
+  ["continue", ahead, lapsed(), viewOf([a, b])],
+  ["wait: no-majority", ahead, lapsed({ lease: { ...lease, isTested: false } }), viewOf([a, b])],
+  ["wait: claim", survivor, lapsed({}, {}, { onLoss: "stop" }), viewOf([a, b])],
+  ["continue with proof", survivor, lapsed(released), missing()],
+  ["wait: unfinished", member("m", { leaderlessMs: 9000 }), lapsed(released), missing()],
+  // The successor has died, before or after its first backup.
+  ["continue", member("m", { isReplaced: true }), lapsed(replaced), viewOf([a, b])],
+  [
+    "restore",
+    survivor,
+    lapsed(replaced, { origin: successor, last: { term: 1, index: 1 } }),
+    viewOf([a, b]),
+  ],
+  ["continue", ordered, lossOf(), missing()],
+  ["continue", ordered, lapsed({ forMs: 30_000 }, {}, { onLoss: "stop" }), missing()],
+  ["wait: no-majority", ordered, lapsed({ forMs: 29_999 }), missing()],
   // The majority may be running behind an address that refuses this instance's secret.
-  ["wait: refusing", able, { ...missing({ isListed: true }), probes: [stranger] }],
-  ["wait: refusing", member("m"), { ...missing({ isListed: true }), probes: [stranger] }],
-  // Only the log names that address.
-  ["wait: refusing", member("m"), viewOf([stranger])],
-  ["wait: refusing", able, { ...viewOf([stranger]), undiscovered: "no such name" }],
-  ["wait: refusing", able, { ...viewOf([stranger]), isOwnListed: false }],
-  ["wait: no-majority", member("m"), viewOf([otherService])],
-  ["wait: no-majority", able, { ...missing({ absentMs: goneMs - 1 }), probes: [stranger] }],
-  ["continue with proof", able, { ...missing({ absentMs: goneMs }), probes: [stranger] }],
-  ["wait: better", able, viewOf([ahead])],
-  ["join x", able, viewOf([led("x", younger)])],
+  ["wait: refusing", survivor, lossOf(), { ...missing(), probes: [stranger] }],
+  ["wait: refusing", ahead, lapsed(), viewOf([a, b, stranger])],
+  ["wait: no-majority", survivor, lossOf(), viewOf([otherService])],
   // The other survivor knows of later voters, of which the two are a majority.
   [
     "wait: electing",
-    able,
+    survivor,
+    lapsed(),
     viewOf([member("x", { id: 4, confState: { voters: [1, 4, 5], votersOutgoing: [] } })]),
   ],
-])("a member whose majority may be gone (%#): %s", (expected, own, view) => {
-  expect(textOf(stepOfMember(own, lossWaitMs, view))).toBe(expected);
+])("a member whose majority may be gone (%#): %s", (expected, own, loss, view) => {
+  expect(textOf(stepOfMember(own, loss, view))).toBe(expected);
+});
+
+test.each<[string, Loss, View]>([
+  ["restore with proof", lapsed(released), missing([b, c])],
+  ["restore with proof", lapsed(released, {}, { onLoss: "stop" }), viewOf([], times.fewer)],
+  ["wait: held", lapsed({ forMs: lossWaitMs - 1 }), viewOf([b, c])],
+  ["restore", lapsed(), viewOf([b, c])],
+  ["wait: claim", lapsed(), viewOf([b])],
+  ["restore", lapsed({ lease: { ...lease, voterCount: 2 } }), viewOf([b])],
+  ["wait: silent", lapsed(), missing([b, c])],
+  ["restore with proof", lapsed(promised), missing()],
+  ["wait: better", lapsed(promised), missing([survivor])],
+  ["wait: claim", lapsed({}, {}, { dataDirLasts: true }), viewOf([b, c])],
+  ["wait: claim", lapsed({ lease: { ...lease, waits: true } }), viewOf([b, c])],
+  ["wait: forbidden", lapsed({}, {}, { mayFound: false }), viewOf([b, c])],
+  [
+    "restore",
+    lapsed({}, {}, { onLoss: "stop", mayFound: false }),
+    missing([{ ...b, isOrdered: true }]),
+  ],
+])("a newcomer that finds a backup (%#): %s", (expected, loss, view) => {
+  expect(textOf(stepOfSeeker(seeker("a", loss), view))).toBe(expected);
 });
 
 const moved = { hasMoved: true, waitedMs: times.returning };
@@ -239,7 +321,7 @@ test.each<[string, Partial<Returner>, View]>([
   ["stay", { ...moved, isConfirmed: true }, viewOf([leader])],
   ["join y", { ...moved, isConfirmed: true }, viewOf([leader, twin])],
   ["wait: twin", moved, viewOf([twin])],
-  ["wait: refusing", moved, { ...missing({ isListed: true }), probes: [stranger] }],
+  ["wait: refusing", moved, { ...missing(), probes: [stranger] }],
   ["wait: twin", moved, viewOf([member("a", { confState: undefined })])],
   ["stay", moved, viewOf([member("z", { confState: undefined })])],
   ["join y", moved, viewOf([led("y", younger)])],
@@ -250,10 +332,10 @@ test.each<[string, Partial<Returner>, View]>([
   [
     "join x",
     {},
-    viewOf([led("x", replacingOriginId(random, continuedOriginId(random, 9000, ours)))]),
+    viewOf([led("x", claimedOriginId(random, 0, continuedOriginId(random, 9000, ours)))]),
   ],
   ["wait: returning", { hasMoved: true }, viewOf([])],
-  ["wait: silent", moved, missing({ isListed: true })],
+  ["wait: silent", moved, missing()],
   ["wait: undiscovered", moved, { ...viewOf([]), undiscovered: "no such name" }],
   ["wait: returning", moved, { ...viewOf([]), isOwnListed: false }],
   ["stay", { ...moved, waitedMs: times.unlisted }, { ...viewOf([]), isOwnListed: false }],
@@ -271,7 +353,7 @@ test("of survivors that see one another, just one continues, and none has a bett
     );
     const chosen = all.filter((own) => {
       const view = viewOf(all.filter((other) => other !== own));
-      return stepOfMember(own, lossWaitMs, view).kind === "continue";
+      return stepOfMember(own, lossOf(), view).kind === "take-over";
     });
     const best = lasts.toSorted((one, other) => other.term - one.term || other.index - one.index);
     expect(chosen.map((one) => one.member.last)).toEqual([at(best, 0)]);
@@ -297,10 +379,10 @@ test("an origin is younger than all that it continues, whatever the clocks say",
 
 test("an origin that replaces another prevails over it, and over all that the other prevails over", () => {
   for (const origin of [ours, continued, "0123456789abcdef".repeat(2)]) {
-    const child = replacingOriginId(random, origin);
-    const grandchild = replacingOriginId(random, child);
+    const child = claimedOriginId(random, 0, origin);
+    const grandchild = claimedOriginId(random, 0, child);
     const all = [younger, child, origin, grandchild];
-    const ranked = all.toSorted((one, other) => (isOlder(one, other) ? -1 : 1));
+    const ranked = all.toSorted((one, other) => (prevails(one, other) ? -1 : 1));
     expect(ranked.slice(0, 2)).toEqual([grandchild, child]);
     expect([origin, child, older].map((each) => isContinuationOf(grandchild, each))).toEqual([
       true,

@@ -8,7 +8,7 @@ import {
 } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
-import { isOlder } from "./origin.ts";
+import { prevails } from "./origin.ts";
 
 /** What an instance says about itself in every question and answer. Only holders of the secret receive it. */
 export interface Announcement {
@@ -26,14 +26,30 @@ export interface Announcement {
   readonly hasMoved?: boolean | undefined;
   /** The newest format of the state that the instance can read, or 0 if the state has no formats. */
   readonly format: number;
-  /** Whether the instance was started with `onLoss: "continue"`. */
+  /** Whether the instance was started with `onLoss: "continue"`, or `isOrdered`. */
   readonly continues: boolean;
+  /** Whether a person has just ordered the instance to continue its group. */
+  readonly isOrdered?: boolean | undefined;
+  /** What the instance knows of the newest claim in the backup target, while it has no leader. */
+  readonly watch?: Watch | undefined;
   /** The addresses of the other instances that this one knows. They become candidates of the receiver. */
   readonly known: readonly string[];
   /** The origin of the founding that the instance has accepted, until it has written its log. */
   readonly accepted?: string | undefined;
   /** The instance's membership in a group, or undefined if it has no log. */
   readonly member?: InstanceMembership | undefined;
+}
+
+/** What is known of one claim. These facts stay true, so instances take them over from one another. */
+export interface Watch {
+  readonly number: number;
+  readonly origin: string;
+  /** For how long the claim has been the newest while the target worked, in milliseconds. */
+  readonly forMs: number;
+  /** If a voter that the claim names has promised: for how long it has confirmed nobody, in milliseconds. */
+  readonly promisedMs?: number | undefined;
+  /** Whether the instance that wrote the claim has given up, so that no group runs under it. */
+  readonly isUnused?: boolean | undefined;
 }
 
 /** Which group an instance belongs to, and what it knows of that group. */
@@ -47,8 +63,8 @@ export interface InstanceMembership {
   readonly leader?: string | undefined;
   /** For how long the member has been running without a leader, in milliseconds. */
   readonly leaderlessMs: number;
-  /** Whether the member continues its group by itself once the majority is shown to be gone. */
-  readonly mayContinue?: boolean | undefined;
+  /** Whether the member knows that another group has taken the place of its own. It then names no leader. */
+  readonly isReplaced?: boolean | undefined;
   /** The voters as far as the member knows, or undefined until it has opened its log. */
   readonly confState?: Pick<ConfState, "voters" | "votersOutgoing"> | undefined;
 }
@@ -73,17 +89,6 @@ export type ProbeOutcome =
 /** The latest outcome for one candidate. If the candidate is silent, `forMs` says for how long. */
 export type ProbeResult = ProbeOutcome & { readonly address: string; readonly forMs: number };
 
-/** An address that discovery has named, and at which neither this service nor another one answers. */
-export interface Unreached {
-  readonly address: string;
-  /** Whether discovery still names the address. */
-  readonly isListed: boolean;
-  /** Whether the address refuses connections, and nothing says that an instance exists there. */
-  readonly isVacant: boolean;
-  /** For how long discovery has been shown not to name the address, in milliseconds. */
-  readonly absentMs: number;
-}
-
 /** What an instance knows of the others. An instance is *in sight* if it has answered its latest probe. */
 export interface View {
   readonly probes: readonly ProbeResult[];
@@ -91,13 +96,10 @@ export interface View {
   readonly undiscovered: string | undefined;
   /** For how long the same instances have been answering, in milliseconds. */
   readonly stillMs: number;
-  readonly unreached: readonly Unreached[];
+  /** The listed addresses at which an instance may run, although none answers there. */
+  readonly unreached: readonly string[];
   /** Whether discovery names this instance. */
   readonly isOwnListed: boolean;
-  /** For how long every listed address has answered without a leader of this group, in milliseconds. */
-  readonly leaderlessMs: number;
-  /** For how long discovery has been naming this instance since that last had a leader, in milliseconds. */
-  readonly watchedMs: number;
 }
 
 /** The step of an instance that can do nothing for now, with an explanation for the user. */
@@ -159,8 +161,8 @@ export function outranks(one: Announcement, other: Announcement): boolean {
 }
 
 /**
- * Returns a `Join` for each member in sight that has a leader, with the oldest group first. Within a group,
- * the leader's own word comes first, since other members may know a former address of it.
+ * Returns a `Join` for each member in sight that has a leader, with the prevailing group first. Within a
+ * group, the leader's own word comes first, since other members may know a former address of it.
  */
 export function joinsIn(view: View): Join[] {
   const leads = ({ address, member }: MemberAnnouncement): number =>
@@ -170,7 +172,9 @@ export function joinsIn(view: View): Join[] {
     .flatMap(({ member: { leader: address, origin } }) =>
       address === undefined ? [] : [{ kind: "join", address, origin } as const],
     )
-    .toSorted((a, b) => Number(isOlder(b.origin, a.origin)) - Number(isOlder(a.origin, b.origin)));
+    .toSorted(
+      (a, b) => Number(prevails(b.origin, a.origin)) - Number(prevails(a.origin, b.origin)),
+    );
 }
 
 /**
@@ -211,14 +215,14 @@ export function silentIn(
  */
 export function unseenIn(view: View, consequence: string): Wait | undefined {
   if (view.undiscovered !== undefined) return waitFor("undiscovered", 3000, view.undiscovered);
-  const listed = view.unreached.find(({ isListed, isVacant }) => isListed && !isVacant);
+  const [listed] = view.unreached;
   if (listed !== undefined) {
     const wait = waitFor(
       "silent",
       5000,
-      `${listed.address} does not answer, and may belong to a group: ${consequence} while discovery names ` +
+      `${listed} does not answer, and may belong to a group: ${consequence} while discovery names ` +
         "it. If it runs, let the instances reach one another's port. If it is gone for good, take it out " +
-        `of discovery, or set QUORATE_IGNORE=${listed.address} on all instances`,
+        `of discovery, or set QUORATE_IGNORE=${listed} on all instances`,
     );
     return refusalIn(view) ?? wait;
   }

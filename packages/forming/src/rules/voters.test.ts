@@ -52,7 +52,7 @@ function membersOf(text: string): SeenMember[] {
       healthyMs: times.proven,
       isLeaving: false,
       awaitsReplacement: false,
-      holdsBack: true,
+      policy: undefined,
       lasts: false,
     }),
   );

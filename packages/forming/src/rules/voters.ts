@@ -26,8 +26,8 @@ export interface SeenMember {
   readonly isLeaving: boolean;
   /** Whether the member, which is leaving, would rather wait for an instance that has yet to start. */
   readonly awaitsReplacement: boolean;
-  /** Whether the member stops acknowledging if its group may be continued. Undefined until it reports. */
-  readonly holdsBack: boolean | undefined;
+  /** The policy that the member has reported. Versions up to 0.4.0 report none. */
+  readonly policy: string | undefined;
   /** Whether the member's data directory outlasts its process, so that it can return with its log. */
   readonly lasts: boolean;
 }
@@ -42,14 +42,17 @@ type Members = readonly SeenMember[];
 
 /**
  * Decides which members should be voters and which learners. A voter is never removed directly: it is
- * demoted first, and a later plan may remove it as a learner.
+ * demoted first, and a later plan may remove it as a learner. The members that the lease record has as
+ * `needed` stay, so that they can confirm the leader when they return.
  */
-export function planVoters(members: Members): VoterPlan {
+export function planVoters(members: Members, needed: readonly NodeId[] = []): VoterPlan {
   const voters = wantedVoters(members);
   const goneMs = members.length > instanceCountMax / 2 ? times.dead : times.gone;
   const isGone = ({ isVoter, silentMs, isLeaving, isConnected, lasts }: SeenMember): boolean =>
     !isVoter && (silentMs >= goneMs || (isLeaving && !isConnected && !lasts));
-  const learners = members.filter((member) => !voters.includes(member) && !isGone(member));
+  const learners = members.filter(
+    (member) => !voters.includes(member) && (needed.includes(member.id) || !isGone(member)),
+  );
   return { voters: idsOf(voters), learners: idsOf(learners) };
 }
 

@@ -34,8 +34,6 @@ export interface Discovery {
   readonly isDynamic: boolean;
   /** Whether a name has given `address` among several, as that of a platform's service does. */
   isExpected(address: string): boolean;
-  /** Whether `address` is from a list of addresses or hosts, which never drops an instance that runs. */
-  isFixed(address: string): boolean;
   /** Whether the machine at `address` is also found at an address of the other kind, IPv4 or IPv6. */
   isDoubled(address: string): boolean;
   /** Whether the last candidates may lack some, since one of several sources could not be looked up. */
@@ -84,7 +82,6 @@ export function discoveryOf(
     names: names.length > nameCountMax ? [] : names,
     isDynamic: names.length > 0 || typeof discover === "function",
     isExpected: (address) => provenance.isOfService(address),
-    isFixed: (address) => typeof discover !== "function" && !provenance.isOfService(address),
     isDoubled: (address) => provenance.isDoubled(address),
     isPartial: () => isPartial,
     port: ports.size === 1 ? sources[0]?.port : undefined,

@@ -123,10 +123,6 @@ export class TcpEndpoint implements Endpoint {
     return this.#options.discovery.isPartial?.() === true;
   }
 
-  isFixed(): boolean {
-    return this.#options.discovery.isFixed?.(this.address) === true;
-  }
-
   isExpected(address: string): boolean {
     return this.#options.discovery.isExpected?.(address) === true;
   }

@@ -6,7 +6,7 @@
 import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
-import { isFoundingOf, type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
+import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
 import { type AbortSignalLike, checkWanted, type Disk, Scope } from "@quorate/runtime";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
@@ -98,7 +98,7 @@ export class LocalPool implements FolderPool {
   async mayFound(origin: string): Promise<boolean> {
     return (await foldersIn(this.#root)).every(
       ({ hasLog, holder, accepted = origin }) =>
-        !hasLog && (isFoundingOf(accepted, origin) || holder === undefined),
+        !hasLog && (accepted === origin || holder === undefined),
     );
   }
 

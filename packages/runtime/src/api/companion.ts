@@ -103,6 +103,14 @@ export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly isUnfit: (id: NodeId) => boolean;
   /** On the leader: takes a snapshot, if a node without a log would then catch up sooner. Never rejects. */
   readonly prepareSnapshot: () => Promise<void>;
+  /** Returns the encoded lease record in the table of members, as far as the log is applied. */
+  readonly lease: () => Uint8Array | undefined;
+  /**
+   * On the leader: appends an entry that replaces the lease record, and perhaps the `restoredIndex`. Returns
+   * false, and appends nothing, while an earlier change of the table has yet to be applied. So the new record
+   * directly follows the one that `lease` returns.
+   */
+  readonly proposeLease: (lease: Uint8Array, restoredIndex?: LogIndex) => boolean;
 }
 
 /** The companion with which an instance of a group that forms itself takes part in its replica. */

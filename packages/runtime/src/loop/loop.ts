@@ -145,6 +145,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
         replica: this,
         reserveBytes: this.#options.reserveBytes,
         restoredIndex: () => this.#parts.members.membership.table.restoredIndex,
+        lease: () => this.#parts.members.membership.table.lease,
+        proposeLease: (lease, index) => this.#parts.members.proposeLease(lease, index),
         connected: () => this.#parts.observer.contacts.connected,
         isUnfit: (id) => this.#parts.checkVoter(id) instanceof RaftError,
         prepareSnapshot: () =>

@@ -1,5 +1,6 @@
 import {
   assert,
+  type ConfChange,
   type Entry,
   isJoint,
   isMember,
@@ -21,6 +22,7 @@ import { MemberOperation, type MemberOperationDeps } from "./operation.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { MemberRecorder } from "./recorder.ts";
 import {
+  contextOf,
   goneOf,
   incarnationOf,
   type Membership,
@@ -243,6 +245,17 @@ export class Members {
     return operation;
   }
 
+  /** Does what `InnerHost.proposeLease` describes. */
+  proposeLease(lease: Uint8Array, restoredIndex?: LogIndex): boolean {
+    const { confState, table } = this.#membership;
+    if (isJoint(confState) || this.#deps.refusal() !== undefined) return false;
+    const told = { ...table, restoredIndex: restoredIndex ?? table.restoredIndex };
+    const change = { ...retelling(confState, told), context: contextOf(told, lease) };
+    if (!this.#propose(change)) return false;
+    this.#deps.wake();
+    return true;
+  }
+
   /** Whether this leader is changing the members, or has something to record. */
   get isBusy(): boolean {
     const { table } = this.#membership;
@@ -405,10 +418,7 @@ export class Members {
     if (this.isBootstrapping && node.commitIndex === none) return;
     const table = this.#recorder.take(this.#membership, now, beginning);
     if (table === undefined) return;
-    try {
-      node.proposeChange(retelling(confState, table));
-    } catch (error) {
-      if (!(error instanceof RaftError) || !declining.has(error.code)) throw error;
+    if (!this.#propose(retelling(confState, table))) {
       // What a node said about itself can wait, but commands and removed nodes cannot.
       if (known.leaving.length === 0 && !this.isBootstrapping) this.#recorder.onTried(now);
       return;
@@ -416,5 +426,16 @@ export class Members {
     this.#recorder.onTried(now);
     this.#recordedIn = node.term;
     this.#deps.onRecorded();
+  }
+
+  /** Appends `change`, or returns false if the core refuses it for the moment. */
+  #propose(change: ConfChange): boolean {
+    try {
+      this.#deps.node.proposeChange(change);
+      return true;
+    } catch (error) {
+      if (error instanceof RaftError && declining.has(error.code)) return false;
+      throw error;
+    }
   }
 }

@@ -85,7 +85,9 @@ export function applyMembersDelta(table: MemberTable, delta: MembersDelta): Memb
     removed,
     leaving: table.leaving.filter(({ id }) => !delta.removed.includes(id)),
     origin: delta.origin ?? table.origin,
-    restoredIndex: delta.restoredIndex ?? table.restoredIndex,
+    // A change that was planned before a restore repeats the earlier index.
+    restoredIndex: Math.max(delta.restoredIndex ?? 0, table.restoredIndex ?? 0) || undefined,
+    lease: delta.lease ?? table.lease,
   };
 }
 
@@ -109,10 +111,13 @@ export function withFewRemoved({ confState, table }: Membership): Membership {
   return { confState, table: { ...table, removed: table.removed.filter(isKept) } };
 }
 
-/** The context for a change that makes the group know its members as in `table`. */
-export function contextOf(table: MemberTable): Uint8Array {
+/**
+ * The context for a change that makes the group know its members as in `table`. The table's lease record is
+ * not repeated, since a change that was planned earlier must not undo a later one. `lease` replaces it.
+ */
+export function contextOf(table: MemberTable, lease?: Uint8Array): Uint8Array {
   const { members: set, removed, origin, restoredIndex } = table;
-  return encodeMembersDelta({ set, removed, origin, restoredIndex });
+  return encodeMembersDelta({ set, removed, origin, restoredIndex, lease });
 }
 
 /**

@@ -1,0 +1,130 @@
+import { expected, RaftError } from "@quorate/core";
+import type { Clock } from "@quorate/runtime";
+import { SerialQueue } from "@quorate/wal";
+import type { TargetView, WatchedClaim } from "../rules/claim.ts";
+import type { Watch } from "../rules/view.ts";
+import { type Claims, holdMsOf } from "./claims.ts";
+import { lastNumberIn } from "./layout.ts";
+import { backupTimes } from "./limits.ts";
+import type { Beginning, Restorer } from "./restorer.ts";
+
+/** What a watcher needs. */
+export interface WatcherDeps {
+  readonly clock: Clock;
+  readonly claims: Claims;
+  readonly restorer: Restorer;
+}
+
+/** A claim, and what this instance has learned about it. */
+interface Watched extends Pick<Watch, "number" | "origin"> {
+  forMs: number;
+  /** The time up to which `forMs` counts. */
+  countedAt: number;
+  /** Since when a voter that has promised has confirmed no leader. */
+  promisedSince: number | undefined;
+  isUnused: boolean;
+}
+
+/** Watches the newest claim of the target, for an instance that has no leader. */
+export class Watcher {
+  readonly #deps: WatcherDeps;
+  readonly #turns = new SerialQueue();
+  /** The result of the last poll. */
+  #result: Beginning | RaftError | undefined;
+  #watched: Watched | undefined;
+
+  constructor(deps: WatcherDeps) {
+    this.#deps = deps;
+  }
+
+  /** What the target held at the last poll, if that has succeeded. */
+  get beginning(): Beginning | undefined {
+    return this.#result instanceof RaftError ? undefined : this.#result;
+  }
+
+  /** What this instance tells the others. */
+  get watch(): Watch | undefined {
+    if (this.#watched === undefined) return undefined;
+    const { number, origin, forMs, promisedSince } = this.#watched;
+    const { clock, restorer } = this.#deps;
+    return {
+      number,
+      origin,
+      forMs: Math.floor(forMs),
+      promisedMs: promisedSince === undefined ? undefined : Math.floor(clock.now() - promisedSince),
+      isUnused: this.#watched.isUnused || restorer.hasGivenUp(this.#watched),
+    };
+  }
+
+  get view(): TargetView {
+    const result = this.#result;
+    if (result === undefined) return { kind: "unread" };
+    if (result instanceof RaftError) return { kind: "failing", error: result };
+    const { survey, source, damage } = result;
+    const [{ watch }, lease] = [this, survey.claim?.lease];
+    const claim: WatchedClaim | undefined = watch && {
+      ...watch,
+      replaced: survey.claim?.replaced ?? [],
+      holdMs: holdMsOf(survey),
+      lease: lease && survey.isDamaged ? { ...lease, voters: [] } : lease,
+    };
+    return { kind: "read", claim, backup: source, damage };
+  }
+
+  /** Reads the target. A failure is the result, and makes the watch begin anew. */
+  poll(): Promise<Beginning | RaftError> {
+    return this.#turns.take(async () => {
+      const result = await this.#deps.restorer.plan().catch(expected);
+      const failure =
+        result instanceof RaftError ? result : await this.#count(result).catch(expected);
+      if (failure === undefined) return result;
+      if (this.#watched !== undefined) this.#watched.forMs = 0;
+      return (this.#result = failure);
+    });
+  }
+
+  /** Takes over what another instance knows, or this one has promised, if it is about the same claim. */
+  learn({ number, origin, forMs, promisedMs, isUnused = false }: Watch): void {
+    const [watched, now] = [this.#watched, this.#deps.clock.now()];
+    if (watched?.number !== number || watched.origin !== origin) return;
+    watched.isUnused ||= isUnused;
+    if (promisedMs !== undefined) watched.promisedSince ??= now - promisedMs;
+    if (this.beginning === undefined || forMs <= watched.forMs + now - watched.countedAt) return;
+    watched.forMs = forMs;
+    watched.countedAt = now;
+  }
+
+  /** Forgets what the target has shown, since the instance has a leader. */
+  forget(): void {
+    this.#result = this.#watched = undefined;
+  }
+
+  /** Takes over `result`. Rejects if the target turns out not to accept writes. */
+  async #count(result: Beginning): Promise<undefined> {
+    const { clock, claims } = this.#deps;
+    const { survey } = result;
+    const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];
+    const [watched, hasWorked] = [this.#watched, this.beginning !== undefined];
+    this.#result = result;
+    if (watched?.number !== number || watched.origin !== origin) {
+      const fresh = {
+        number,
+        origin,
+        forMs: 0,
+        countedAt: now,
+        promisedSince: undefined,
+        isUnused: false,
+      };
+      this.#watched = survey.claims.length === 0 ? undefined : fresh;
+      return undefined;
+    }
+    // In a longer step, this process was paused, and does not know whether the target has worked.
+    const forMs =
+      watched.forMs + (hasWorked ? Math.min(now - watched.countedAt, backupTimes.call) : 0);
+    watched.countedAt = now;
+    const holdMs = holdMsOf(survey);
+    if (watched.forMs < holdMs && forMs >= holdMs) await claims.probe(number);
+    watched.forMs = Math.max(watched.forMs, forMs);
+    return undefined;
+  }
+}

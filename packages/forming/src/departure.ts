@@ -1,0 +1,117 @@
+import { inSection, type NodeId, RaftError } from "@quorate/core";
+import { type Clock, type InstanceLife, Scope } from "@quorate/runtime";
+import type { Backups } from "./backups.ts";
+import type { Member } from "./member.ts";
+import { stepOfLeaver } from "./rules/leaver.ts";
+import { times } from "./rules/limits.ts";
+import type { Policy } from "./rules/policy.ts";
+
+/** What leaving needs from the instance. */
+export interface DepartureDeps<Query, Answer> {
+  readonly clock: Clock;
+  readonly policy: Policy;
+  readonly life: InstanceLife;
+  /** Ends when the instance stops. */
+  readonly scope: Scope;
+  readonly backups: Backups<Query, Answer> | undefined;
+  member(): Member<Query, Answer> | undefined;
+  warn(error: RaftError): void;
+  /** Called when the group no longer depends on the instance. */
+  onLeft(): void;
+}
+
+/** How far an instance has come in leaving. Each stage includes the one before it. */
+type Stage =
+  | { readonly kind: "staying" }
+  | { readonly kind: "leaving"; readonly left: Promise<void> }
+  | { readonly kind: "finishing"; readonly left: Promise<void>; readonly finished: Promise<void> };
+
+/** Carries out `Instance.leave` and `Instance.finish`. */
+export class Departure<Query, Answer> {
+  /** Whether the platform is ending the instance, and will start a replacement. */
+  isEvicted = false;
+  readonly #deps: DepartureDeps<Query, Answer>;
+  #stage: Stage = { kind: "staying" };
+
+  constructor(deps: DepartureDeps<Query, Answer>) {
+    this.#deps = deps;
+  }
+
+  get isLeaving(): boolean {
+    return this.#stage.kind !== "staying";
+  }
+
+  leave(): Promise<void> {
+    if (this.#stage.kind === "staying") this.#stage = { kind: "leaving", left: this.#leave() };
+    return this.#stage.left;
+  }
+
+  finish(): Promise<void> {
+    const left = this.leave();
+    if (this.#stage.kind !== "finishing") {
+      this.#stage = { kind: "finishing", left, finished: this.#finish(left) };
+    }
+    return this.#stage.finished;
+  }
+
+  async #leave(): Promise<void> {
+    const { backups, policy } = this.#deps;
+    const member = this.#deps.member();
+    if (member === undefined) return;
+    member.reporter.hurry();
+    backups?.onLeaving();
+    const isReleased = await this.#release(member, policy.desertedMs);
+    await backups?.afterLeaving();
+    if (isReleased) this.#deps.onLeft();
+  }
+
+  async #finish(left: Promise<void>): Promise<void> {
+    const { clock, life, backups } = this.#deps;
+    const leaving = Promise.all([left, this.#leaveAgain()]);
+    await Promise.all([new Scope(clock).within(times.lastWork, life.stopWork()), leaving]);
+    if (this.#deps.member()?.isInTouch === true) await life.closeSessions(times.lastWrite);
+    await backups?.finish();
+  }
+
+  /**
+   * Asks the leader again if this member was allowed to end as a voter because nobody could replace it.
+   * Another instance may have joined since.
+   */
+  async #leaveAgain(): Promise<void> {
+    const member = this.#deps.member();
+    if (member?.reporter.mayGo !== true || !member.isVoter || this.#deps.policy.dataDirLasts)
+      return;
+    member.reporter.askAgain();
+    await this.#release(member, 0);
+  }
+
+  /** Waits for the leader to let `member` go, and returns whether it did. */
+  async #release(member: Member<Query, Answer>, desertedMs: number): Promise<boolean> {
+    const { clock, scope, policy } = this.#deps;
+    for (const beganAt = clock.now(); scope.isRunning; await new Scope(clock).sleep(10)) {
+      const { reporter, isVoter, isLeaderless, reachesMajority } = member;
+      const step = stepOfLeaver({
+        waitedMs: clock.now() - beganAt,
+        mayGo: reporter.mayGo,
+        isCaughtUp: reporter.isCaughtUp,
+        isEvictedForGood: this.isEvicted && !policy.dataDirLasts && !member.isReplaced,
+        ...{ desertedMs, isVoter, isLeaderless, reachesMajority },
+      });
+      if (step === "overdue") this.#deps.warn(overdue(member.replica.id));
+      if (step !== "wait") return step === "released";
+    }
+    return false;
+  }
+}
+
+function overdue(id: NodeId): RaftError {
+  return inSection(
+    "an-instance-does-not-shut-down-gracefully",
+    new RaftError(
+      "deadline_exceeded",
+      `node ${id} has waited ${times.leave / 1000} s for another instance to replace it as a voter, ` +
+        "and now leaves without a replacement. The group may then lack a majority. Stop an instance " +
+        "only once its replacement is ready",
+    ),
+  );
+}

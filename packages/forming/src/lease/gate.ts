@@ -1,0 +1,87 @@
+import { none, type Term } from "@quorate/core";
+import { type Clock, type InstanceLife, type Timer, WaitQueue } from "@quorate/runtime";
+import { times } from "../rules/limits.ts";
+import { mayAcknowledge, type Permit } from "../rules/permit.ts";
+
+/** Holds the permit of an instance's current member. Every answer to a caller depends on `isOpen`. */
+export class Gate {
+  /** The calls that wait for the gate to open. */
+  readonly waiting: WaitQueue = new WaitQueue();
+  readonly #clock: Clock;
+  readonly #life: InstanceLife;
+  #permit: Permit = { kind: "free" };
+  #node: { readonly term: Term } = { term: none };
+  /** When the instance must give up its locks and leads, and the timer that then makes it. */
+  #abortsAt = Infinity;
+  #timer: Timer | undefined;
+  /** Whether the instance is on its way to another group, in which its locks and leads mean nothing. */
+  #isMoving = false;
+
+  constructor(clock: Clock, life: InstanceLife) {
+    this.#clock = clock;
+    this.#life = life;
+  }
+
+  get permit(): Permit {
+    return this.#permit;
+  }
+
+  /** Whether the member may acknowledge. This reads the clock each time, so a pause cannot hide anything. */
+  get isOpen(): boolean {
+    return this.#permit.kind === "free" || this.staysOpenFor(0);
+  }
+
+  get isReplaced(): boolean {
+    return this.#permit.kind === "denied" && this.#permit.cause === "replaced";
+  }
+
+  /** Whether the member could go on acknowledging for `ms` milliseconds without a new permit. */
+  staysOpenFor(ms: number): boolean {
+    return mayAcknowledge(this.#permit, this.#node.term, this.#clock.now() + ms);
+  }
+
+  /** Begins anew for the member that runs `node`. */
+  attach(node: { readonly term: Term }, permit: Permit): void {
+    this.#node = node;
+    this.#take(permit);
+  }
+
+  /** Replaces the permit, unless the one that the member has is final. */
+  set(permit: Permit): void {
+    if (!this.isReplaced && this.#permit.kind !== "ended") this.#take(permit);
+  }
+
+  /** Closes the gate for the current member, whose group the instance is about to give up. */
+  onMoving(): void {
+    this.#isMoving = true;
+    this.set({ kind: "ended" });
+  }
+
+  /** Call this when a member has caught up, and is about to serve. */
+  onArrived(): void {
+    this.#isMoving = false;
+    this.#take(this.#permit);
+  }
+
+  /** Call this when the instance has closed its last replica. */
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #take(permit: Permit): void {
+    this.#permit = permit;
+    const now = this.#clock.now();
+    // A new leader gives no permit for a moment. Locks outlast that, within the time of the earlier permit.
+    const isBrief = !this.isReplaced && (permit.kind !== "denied" || permit.cause !== "outdated");
+    const graceUntil = isBrief ? Math.min(this.#abortsAt, now + times.confirmation) : now;
+    const until = permit.kind === "timed" ? permit.until : now;
+    this.#abortsAt = permit.kind === "free" ? Infinity : Math.max(until, graceUntil);
+    const leftMs = this.#abortsAt - now;
+    this.#timer?.cancel();
+    if (leftMs > 0 && leftMs < Infinity) {
+      this.#timer = this.#clock.setTimer(leftMs, () => this.#life.setHeldBack(true));
+    }
+    this.#life.setHeldBack(leftMs <= 0 || this.#isMoving);
+    if (this.isOpen) this.waiting.notify();
+  }
+}

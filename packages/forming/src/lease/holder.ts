@@ -1,0 +1,335 @@
+import { expected, type NodeId, none, RaftError } from "@quorate/core";
+import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
+import type { Wish, Written } from "../backup/claims.ts";
+import { lastNumberIn } from "../backup/layout.ts";
+import type { Survey } from "../backup/rights.ts";
+import {
+  knows,
+  type LeaderFacts,
+  type LeaseRecord,
+  markOf,
+  nextRecord,
+  noArbiterIn,
+  type RecordedTerm,
+} from "../rules/lease.ts";
+import { times } from "../rules/limits.ts";
+import { randomHex } from "../rules/origin.ts";
+import { type Grounds, type Permit, permitOf } from "../rules/permit.ts";
+import type { Policy } from "../rules/policy.ts";
+import type { SeenMember } from "../rules/voters.ts";
+import type { Gate } from "./gate.ts";
+import { decodeConfirmation, encodeLeaseMessage, type Grant, sentPermitOf } from "./messages.ts";
+
+/** What the holder of a lease needs from the leader's replica and instance. */
+export interface HolderDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly policy: Policy;
+  readonly gate: Gate;
+  readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "restoredIndex">;
+  record(): LeaseRecord;
+  members(): readonly SeenMember[];
+  addressOf(id: NodeId): string | undefined;
+  /** Whether the instance has been ready, and is leaving. */
+  isDraining(): boolean;
+  /** Called when this leader has appended a record without the closing `id`. */
+  onReopening(id: number): void;
+  /** Called when the target lacks a claim of the current round. */
+  onClaimDue(): void;
+}
+
+/** What a leader has found in the target. */
+type Finding =
+  | { readonly kind: "unread" | "known" }
+  /** The log does not know the claim `number`. If that `hasRunOut`, the log is to be marked as restored. */
+  | { readonly kind: "unknown"; readonly number: number; readonly hasRunOut: boolean }
+  /** The record of `round` marks the log so. Its commit also shows that this leader was not just deposed. */
+  | { readonly kind: "restored"; readonly number: number; readonly round: number };
+
+/** How often the holder polls, in milliseconds: usually, and at first while it waits for the log. */
+const pollMs = 1000;
+const eagerMs = 2;
+/** How long leavers wait at most until the record lets them go, in milliseconds. */
+const leaversMs = 500;
+
+/**
+ * Keeps the lease of a group for one term of its leader. It commits the records that `nextRecord` asks for, says
+ * what each claim contains, collects confirmations and waivers, and gives out permits.
+ */
+export class LeaseHolder {
+  /** Why nobody is named, as of the last poll. */
+  noArbiter: string | undefined;
+  readonly #deps: HolderDeps;
+  readonly #scope: Scope;
+  readonly #term: RecordedTerm;
+  readonly #startedAt: number;
+  readonly #confirmedAt = new Map<NodeId, number>();
+  readonly #waived = new Map<NodeId, number>();
+  /** For each member, the last request that it was sent. */
+  readonly #asked = new Map<NodeId, { readonly at: number; readonly waives: number | undefined }>();
+  #finding: Finding;
+  #leaseUntil: number;
+  #written: { readonly round: number; readonly isTested: boolean } | undefined;
+  /** From when on this leader owes the next claim. */
+  #dueAt: number;
+  #orderedUntil = -Infinity;
+
+  constructor(deps: HolderDeps) {
+    const { term, lastIndex } = deps.link.node;
+    const { permit } = deps.gate;
+    this.#deps = deps;
+    this.#scope = new Scope(deps.clock);
+    this.#term = {
+      id: deps.policy.hasTarget ? randomHex(deps.random, 8) : "",
+      term,
+      from: lastIndex,
+    };
+    this.#startedAt = this.#dueAt = deps.clock.now();
+    this.#finding = { kind: permit.kind === "denied" ? "unread" : "known" };
+    this.#leaseUntil = permit.kind === "timed" ? permit.leaseUntil : -Infinity;
+  }
+
+  /** Whether this leader has committed a round of its own, and so may write claims. */
+  get mayClaim(): boolean {
+    return this.#deps.record().terms.at(-1)?.id === this.#term.id;
+  }
+
+  /** Whether the target lacks a claim of the current round. */
+  get owesClaim(): boolean {
+    return this.mayClaim && this.#written?.round !== this.#deps.record().round;
+  }
+
+  /** Whether voters are about to be named. Until then, the group would not survive the loss of its majority. */
+  get isNaming(): boolean {
+    if (this.#deps.policy.kind !== "target") return false;
+    const facts = this.#facts();
+    if (noArbiterIn(facts) !== undefined) return false;
+    return this.owesClaim || nextRecord(this.#deps.record(), facts) !== undefined;
+  }
+
+  /** Polls until `stop` is called, or until a leader without a target has nothing left to do. */
+  async run(): Promise<void> {
+    for (let pauseMs = 0; this.#scope.isRunning && !this.#isNeedless;) {
+      const isWaiting = this.#poll();
+      pauseMs = isWaiting ? Math.min(eagerMs + 1.25 * pauseMs, pollMs / 4) : 0;
+      await this.#scope.idle(isWaiting ? pauseMs : pollMs);
+    }
+    this.#refresh();
+  }
+
+  /** Polls at once. */
+  wake(): void {
+    this.#scope.wake();
+  }
+
+  stop(): void {
+    this.#scope.stop();
+  }
+
+  /** Records that a person has ordered a member to serve without the target. */
+  onOrder(): void {
+    this.#orderedUntil = this.#deps.clock.now() + pollMs;
+    this.wake();
+  }
+
+  /** Resolves once no leaver is needed, and the last voters may release the claim, or after a moment. */
+  async prepareLeaving(): Promise<void> {
+    const { clock } = this.#deps;
+    const waiting = new Scope(clock, undefined, leaversMs);
+    const isNeeded = ({ id, isLeaving, isResponsive }: SeenMember): boolean =>
+      isLeaving && isResponsive && this.#deps.record().needed.includes(id);
+    while (this.#scope.isRunning && !this.#isNeedless && !waiting.isOverdue()) {
+      if (!this.#poll() && !this.#deps.members().some(isNeeded)) return;
+      await waiting.sleep(2 * eagerMs);
+    }
+  }
+
+  /** Returns what the receipt of a member says about the lease. Undefined if the group is plain Raft. */
+  grant(isDraining: boolean): Grant | undefined {
+    const { clock, link } = this.#deps;
+    this.#refresh();
+    const permit = sentPermitOf(this.#permit(isDraining), clock.now());
+    const restoredIndex = link.restoredIndex?.() ?? none;
+    return permit && { permit, writtenRound: this.#written?.round ?? none, restoredIndex };
+  }
+
+  /** Compares what the target has with the log of the group `origin`. Call this only if `mayClaim`. */
+  onSurvey(survey: Survey, origin: string): void {
+    const [record, { claim, seenMs }, number] = [this.#deps.record(), survey, lastNumberIn(survey)];
+    const { round = none, mark } = claim?.lease ?? {};
+    const isUnknown =
+      claim?.origin === origin &&
+      (Math.max(claim.index, round) > this.#deps.link.node.appliedIndex ||
+        (mark !== undefined && !knows(record, mark)));
+    const before = this.#finding;
+    // The log may outgrow a claim that has no mark, but does not come to know it by that.
+    const isSame = "number" in before && before.number === number;
+    if (isSame && before.kind === "restored") return;
+    const hasRunOut = seenMs >= (claim?.holdMs ?? 0);
+    this.#finding =
+      isUnknown || isSame ? { kind: "unknown", number, hasRunOut } : { kind: "known" };
+    this.#refresh();
+    if (this.#finding.kind === "unknown") this.wake();
+  }
+
+  /** Returns the claim that is to follow the one last given to `onSurvey`. Throws `busy` if none may. */
+  wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore"> {
+    const deps = this.#deps;
+    const [record, { node }] = [deps.record(), deps.link];
+    if (this.#isOutdated) throw outdated();
+    const hasEarlier = deps.members().some((one) => one.hasReported && one.policy === undefined);
+    const [closing, before] = [record.closing, claim?.lease?.closing];
+    const lease = {
+      round: record.round,
+      voters: record.named.map((id) => ({ id, address: deps.addressOf(id) ?? "" })),
+      voterCount: node.confState.voters.length,
+      waits: deps.policy.waits,
+      mark: hasEarlier ? undefined : markOf(record, node),
+      closing: closing && (before?.id === closing.id ? before : { id: closing.id, ended: [] }),
+    };
+    return { lease, isRestore: this.#finding.kind === "restored" };
+  }
+
+  /** Records that a claim which `wish` has described is the newest in the target. */
+  onWritten({ claim: { lease }, sentAt, isTested }: Written): void {
+    const { clock, policy } = this.#deps;
+    this.#written = { round: lease?.round ?? none, isTested };
+    this.#finding = { kind: "known" };
+    this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
+    this.#dueAt = clock.now() + policy.renewalMs;
+    this.wake();
+  }
+
+  get #isCurrent(): boolean {
+    return this.#deps.link.node.appliedIndex >= this.#term.from;
+  }
+
+  get #isNeedless(): boolean {
+    const { needed, closing } = this.#deps.record();
+    const isClear = needed.length === 0 && closing === undefined;
+    return !this.#deps.policy.hasTarget && this.#isCurrent && isClear;
+  }
+
+  get #isOutdated(): boolean {
+    const finding = this.#finding;
+    if (finding.kind !== "restored") return finding.kind === "unknown";
+    return this.#deps.record().round < finding.round;
+  }
+
+  /** Whether the node still leads in this term. The member learns of a change only a moment later. */
+  get #isLeading(): boolean {
+    const { role, term } = this.#deps.link.node;
+    return this.#scope.isRunning && role === "leader" && term === this.#term.term;
+  }
+
+  /** Does what is due. Returns whether the holder waits for an entry to be applied. */
+  #poll(): boolean {
+    const deps = this.#deps;
+    if (!this.#isLeading || deps.gate.isReplaced) return false;
+    if (!this.#isCurrent) return true;
+    const [record, facts, finding] = [deps.record(), this.#facts(), this.#finding];
+    const { round } = facts;
+    this.noArbiter = noArbiterIn(facts);
+    this.#refresh();
+    this.#askNeeded(record);
+    if (this.owesClaim) {
+      this.#dueAt = Math.min(this.#dueAt, deps.clock.now());
+      deps.onClaimDue();
+    }
+    const restores = finding.kind === "unknown" && finding.hasRunOut;
+    const next = restores ? { ...record, round } : nextRecord(record, facts);
+    if (next === undefined) return finding.kind === "restored" && this.#isOutdated;
+    if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined))
+      return true;
+    if (restores) this.#finding = { kind: "restored", number: finding.number, round };
+    if (record.closing !== undefined && next.closing !== record.closing)
+      deps.onReopening(record.closing.id);
+    return true;
+  }
+
+  #facts(): LeaderFacts {
+    const deps = this.#deps;
+    const now = deps.clock.now();
+    const tried = this.#written?.isTested === true ? "working" : "unconditional";
+    const usual = this.#written === undefined ? "untried" : tried;
+    return {
+      policy: deps.policy,
+      term: this.#term,
+      round: deps.link.node.lastIndex + 1,
+      members: deps.members(),
+      target: now - this.#dueAt >= times.target ? "failing" : usual,
+      writtenRound: this.#written?.round ?? none,
+      waived: this.#waived,
+      isDraining: deps.isDraining(),
+      isOrdered: now < this.#orderedUntil,
+    };
+  }
+
+  /** Asks for the waivers that are due, and for confirmations if the lease is about to run out. */
+  #askNeeded({ round, named, needed }: LeaseRecord): void {
+    const now = this.#deps.clock.now();
+    const isShort = this.#leaseUntil - now < times.confirmation + pollMs;
+    for (const known of [this.#asked, this.#confirmedAt, this.#waived]) {
+      for (const id of known.keys()) if (!needed.includes(id)) known.delete(id);
+    }
+    for (const id of needed) {
+      const [waives, last] = [named.includes(id) ? undefined : round, this.#asked.get(id)];
+      const isRepeat = last !== undefined && last.waives === waives && now - last.at < pollMs / 2;
+      if (isRepeat || (waives === undefined && !isShort)) continue;
+      this.#asked.set(id, { at: now, waives });
+      void this.#ask(id, waives, now);
+    }
+  }
+
+  async #ask(id: NodeId, waives: number | undefined, sentAt: number): Promise<void> {
+    const answer = await this.#deps.link
+      .ask(id, encodeLeaseMessage({ kind: "confirm", waives }), times.confirmation)
+      .then(decodeConfirmation)
+      .catch(expected);
+    if (answer instanceof RaftError) return;
+    this.#confirmedAt.set(id, Math.max(sentAt, this.#confirmedAt.get(id) ?? -Infinity));
+    this.#refresh();
+    if (waives === undefined || !answer.hasWaived) return;
+    this.#waived.set(id, waives);
+    this.wake();
+  }
+
+  /** Gives the leader its own permit. */
+  #refresh(): void {
+    if (this.#isLeading) this.#deps.gate.set(this.#permit(this.#deps.isDraining()));
+  }
+
+  #permit(isDraining: boolean): Permit {
+    const deps = this.#deps;
+    const [record, now] = [deps.record(), deps.clock.now()];
+    const isOfClosing = record.closing?.voters.includes(deps.link.node.id) === true;
+    return permitOf({
+      policy: deps.policy,
+      now,
+      term: this.#term.term,
+      record,
+      isCurrent: this.#isCurrent && this.#isLeading,
+      leaseUntil: this.#leaseUntil,
+      confirmedAt: this.#confirmedAt,
+      denial: this.#denial(now),
+      mayDrain: isDraining && isOfClosing && deps.isDraining(),
+    });
+  }
+
+  #denial(now: number): Grounds["denial"] {
+    if (this.#deps.gate.isReplaced) return "replaced";
+    if (this.#isOutdated) return "outdated";
+    return this.#finding.kind === "unread" && now - this.#startedAt < times.target
+      ? "unread"
+      : undefined;
+  }
+}
+
+/** Returns the error of a member whose log does not know the newest claim of its own group. */
+export function outdated(): RaftError {
+  return new RaftError(
+    "busy",
+    "the backup target has a later state of this group than the log of this instance. If the group was " +
+      "started from old copies of its directories, this passes within a minute",
+  );
+}

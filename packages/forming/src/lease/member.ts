@@ -1,0 +1,181 @@
+import { type NodeId, none, RaftError } from "@quorate/core";
+import type { Wish } from "../backup/claims.ts";
+import { showsSuccessor, type Survey } from "../backup/rights.ts";
+import type { Claimant } from "../backup/writer.ts";
+import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
+import type { SeenMember } from "../rules/voters.ts";
+import { type HolderDeps, LeaseHolder, outdated } from "./holder.ts";
+import { decodeLeaseRecord, type Grant, receivedPermitOf } from "./messages.ts";
+import { type StoredRight, TakeoverRight } from "./right.ts";
+
+/** What a member keeps in its state file about its group's lease. */
+export interface StoredLease extends StoredRight {
+  /** Whether the member knows that another group has taken the place of its own. */
+  readonly isReplaced?: boolean | undefined;
+}
+
+/** What a member's part in the lease needs. */
+export interface MemberLeaseDeps extends Omit<HolderDeps, "record" | "members" | "onReopening"> {
+  readonly link: HolderDeps["link"] & { readonly lease: () => Uint8Array | undefined };
+  readonly stored: StoredLease;
+  readonly store: (change: StoredLease) => Promise<boolean>;
+  origin(): string;
+}
+
+/** One member's part in the lease of its group, as a follower and as the leader. */
+export class MemberLease implements Claimant {
+  readonly right: TakeoverRight;
+  /** Undefined unless the member leads. */
+  holder: LeaseHolder | undefined;
+  readonly #deps: MemberLeaseDeps;
+  #decoded: { readonly bytes?: Uint8Array | undefined; readonly record: LeaseRecord } = {
+    record: emptyRecord,
+  };
+  /** The id of the last closing that this member has tried to take back. */
+  #reopenedId: number | undefined;
+  #isStopped = false;
+
+  constructor(deps: MemberLeaseDeps) {
+    const { clock, gate, policy, link, stored, store } = deps;
+    this.#deps = deps;
+    this.right = new TakeoverRight(clock, stored, store);
+    const cause = stored.isReplaced === true ? "replaced" : "unread";
+    const isFree = !policy.obeysTarget && cause === "unread";
+    gate.attach(link.node, isFree ? { kind: "free" } : { kind: "denied", cause });
+  }
+
+  get origin(): string {
+    return this.#deps.origin();
+  }
+
+  /** The lease record, as far as the member has applied its log. */
+  get record(): LeaseRecord {
+    const bytes = this.#deps.link.lease();
+    if (bytes !== this.#decoded.bytes) {
+      this.#decoded = {
+        bytes,
+        record: bytes === undefined ? emptyRecord : decodeLeaseRecord(bytes),
+      };
+    }
+    return this.#decoded.record;
+  }
+
+  /** Whether this process is one of the last voters, which release the claim together. */
+  get isClosing(): boolean {
+    const { closing } = this.record;
+    const isListed = closing?.voters.includes(this.#id) === true;
+    return isListed && closing.id !== this.#reopenedId && this.#deps.isDraining();
+  }
+
+  /** Whether the member may make a promise for a claim of `round` that names it. */
+  mayPromise(round: number): boolean {
+    // Directories from the past use rounds again, so a waiver may be later than a claim of a higher round.
+    return (
+      this.right.covers(round) && (!this.right.hasWaived || this.record.named.includes(this.#id))
+    );
+  }
+
+  /** Begins a term of this member as the leader. The caller runs the holder. */
+  lead(members: () => readonly SeenMember[]): LeaseHolder {
+    const holder = new LeaseHolder({
+      ...this.#deps,
+      members,
+      record: () => this.record,
+      onReopening: (id) => (this.#reopenedId = id),
+    });
+    this.holder = holder;
+    if (this.#deps.gate.permit.kind === "ended") this.resign();
+    return holder;
+  }
+
+  /** Ends the term that `lead` has begun, if any. */
+  resign(): void {
+    this.holder?.stop();
+    this.holder = undefined;
+  }
+
+  /** Takes over what a leader has answered to a report that was sent at `askedAt`. */
+  onGrant(grant: Grant | undefined, askedAt: number): void {
+    const { gate, link } = this.#deps;
+    const permit = receivedPermitOf(grant?.permit, askedAt);
+    this.right.onWritten(grant?.writtenRound ?? none);
+    if (permit.kind === "denied" && permit.cause === "replaced") this.onReplaced();
+    // The leader gives itself its permits.
+    if (this.holder !== undefined) return;
+    if (link.node.appliedIndex >= (grant?.restoredIndex ?? none)) gate.set(permit);
+  }
+
+  /** Records that another group has taken the place of this one, which then never acknowledges again. */
+  onReplaced(): void {
+    const { gate, policy, store } = this.#deps;
+    if (this.#isStopped || gate.isReplaced || policy.kind === "folders") return;
+    gate.set({ kind: "denied", cause: "replaced" });
+    void store({ isReplaced: true });
+  }
+
+  /** Stops acknowledging and leading for good, before the last backup. */
+  end(): void {
+    this.#deps.gate.set({ kind: "ended" });
+    this.resign();
+  }
+
+  /** Call this when the replica has closed. What the target answers later must not concern the next member. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  onSurvey(survey: Survey): void {
+    if (showsSuccessor(survey, this.origin)) this.onReplaced();
+    else if (this.holder?.mayClaim === true) this.holder.onSurvey(survey, this.origin);
+  }
+
+  wish(survey: Survey): Wish {
+    const { holder, origin } = this;
+    if (
+      this.#deps.policy.obeysTarget &&
+      (this.#deps.gate.isReplaced || showsSuccessor(survey, origin))
+    ) {
+      throw new RaftError("wrong_identity", "another group has taken the place of this one");
+    }
+    if (holder?.mayClaim !== true) return { origin, ...this.#copyOf(survey) };
+    return { origin, onWritten: (written) => holder.onWritten(written), ...holder.wish(survey) };
+  }
+
+  ending(survey: Survey): Wish | undefined {
+    if (survey.claim?.origin !== this.origin) return undefined;
+    const { closing, round } = this.record;
+    const { lease } = this.#copyOf(survey);
+    const isSame = lease.closing?.id === closing?.id;
+    // A claim of a later round may be the one by which a leader takes the closing back.
+    if (closing === undefined || !this.isClosing || (lease.round > round && !isSame))
+      return undefined;
+    const ended = [...((isSame && lease.closing?.ended) || []), this.#id];
+    return {
+      origin: this.origin,
+      lease: { ...lease, closing: { id: closing.id, ended } },
+      isReleased: closing.voters.every((id) => ended.includes(id)),
+    };
+  }
+
+  get #id(): NodeId {
+    return this.#deps.link.node.id;
+  }
+
+  /** Returns what the newest claim says, for a member that is not the leader. Only the mark may advance. */
+  #copyOf({ claim }: Survey): Pick<Wish, "lease" | "isReleased"> {
+    const { record } = this;
+    const { policy, link } = this.#deps;
+    if (claim?.origin !== this.origin || claim.lease === undefined) {
+      const voterCount = link.node.confState.voters.length;
+      return { lease: { round: none, voters: [], voterCount, waits: policy.waits } };
+    }
+    const { lease, holdMs } = claim;
+    const [before, own] = [lease.mark, markOf(record, link.node)];
+    const isKnown = before !== undefined && knows(record, before);
+    // A voter that has ended misses the terms in which the others finish the same closing.
+    const isOwnClosing = this.isClosing && lease.closing?.id === record.closing?.id;
+    if (before !== undefined && !isKnown && !isOwnClosing) throw outdated();
+    const isAhead = isKnown && own !== undefined && own.index > before.index;
+    return { lease: { ...lease, mark: isAhead ? own : before }, isReleased: holdMs === 0 };
+  }
+}

@@ -1,0 +1,53 @@
+// What a running member makes of its probes, apart from deciding its next step.
+import { membersOf } from "@quorate/core";
+import type { Member } from "./member.ts";
+import { isSuccessorOf } from "./rules/origin.ts";
+import { pauseOf } from "./rules/permit.ts";
+import { membersIn, type ProbeResult, type View, type Wait, waitFor } from "./rules/view.ts";
+
+const behind = waitFor(
+  "behind",
+  30_000,
+  "this instance has not caught up with its leader: keep the other instances running until it has. " +
+    "If this lasts, check whether its disk, its network or its state machine is too slow for the rate " +
+    "of writes",
+);
+
+const fragile = waitFor(
+  "fragile",
+  20_000,
+  "this instance is not ready until the group could survive the loss of another instance: this one " +
+    "must be able to become a voter, and every voter that does not answer must have been replaced. If " +
+    "this lasts, check whether its version is too old for the group's data, or the instances are short " +
+    "of CPU time",
+);
+
+/** Returns what a member waits for that has a leader, or undefined if it waits for nothing. */
+export function routineWaitOf<Query, Reply>(member: Member<Query, Reply>): Wait | undefined {
+  if (!member.reporter.isCaughtUp) return behind;
+  if (!member.gate.isOpen) return pauseOf(member.gate.permit);
+  return member.reporter.mayBeReady ? undefined : fragile;
+}
+
+/** Tells `member` where its peers are, which of them have ended, and whether its group has a successor. */
+export function noteProbes<Query, Reply>(member: Member<Query, Reply>, view: View): void {
+  const { network, connected } = member;
+  for (const { address, member: fellow } of membersIn(view)) {
+    if (isSuccessorOf(fellow.origin, network.origin)) member.lease.onReplaced();
+    // An answer may be older than the connection, and from an address that the peer has left.
+    if (connected.includes(fellow.id)) continue;
+    if (fellow.origin === network.origin) network.seenAt(fellow.id, address);
+  }
+  for (const id of member.isLeader ? membersOf(member.replica.members.list().confState) : []) {
+    const address = network.addressOf(id);
+    const probe = view.probes.find((one) => one.address === address);
+    if (!connected.includes(id) && probe !== undefined && showsEnd(probe)) network.noteEnded(id);
+  }
+}
+
+/** Whether `probe` shows that the member which had its address is no longer there. */
+function showsEnd(probe: ProbeResult): boolean {
+  if (probe.kind !== "answered") return probe.kind !== "silent";
+  const { member, accepted } = probe.announcement;
+  return member === undefined && accepted === undefined;
+}

@@ -1,0 +1,139 @@
+// Who may take the newest claim of a backup target. See the table in docs/internals/arbiter.md.
+import type { EntryId, RaftError } from "@quorate/core";
+import { shortOrigin } from "@quorate/runtime";
+import type { Lease } from "./lease.ts";
+import { driftFactor, times } from "./limits.ts";
+import type { Policy } from "./policy.ts";
+import {
+  type Announcement,
+  announcementsIn,
+  refusalIn,
+  unseenIn,
+  type View,
+  type Wait,
+  waitFor,
+  type Watch,
+} from "./view.ts";
+
+/** The newest claim, as an instance without a leader has watched it. */
+export interface WatchedClaim extends Watch {
+  /** The origins of the groups that had the target before, the latest last. */
+  readonly replaced: readonly string[];
+  /** How long the claim holds, in milliseconds. It is 0 if the claim was released. */
+  readonly holdMs: number;
+  /** Undefined if 0.4.0 has written the claim. A damaged one has the lease before it, without the names. */
+  readonly lease: Lease | undefined;
+}
+
+/** The newest backup that is not known to be damaged. A person's snapshot has no origin and no age. */
+export interface NewestBackup {
+  readonly name: string;
+  readonly origin: string | undefined;
+  readonly ageMs: number | undefined;
+  readonly last: EntryId;
+}
+
+/** What an instance without a leader knows of its backup target. */
+export type TargetView =
+  | { readonly kind: "none" | "unread" }
+  | { readonly kind: "failing"; readonly error: RaftError }
+  | {
+      readonly kind: "read";
+      readonly claim: WatchedClaim | undefined;
+      readonly backup: NewestBackup | undefined;
+      /** Why there is no `backup`, if there should be one. */
+      readonly damage: RaftError | undefined;
+    };
+
+/** The right to take a claim. If `isProven`, the former group cannot be acknowledging anything. */
+export interface Right {
+  readonly kind: "right";
+  readonly isProven: boolean;
+}
+
+/** An instance that wants a claim, and whether a person has ordered it to take that. */
+export interface Contender {
+  readonly own: Announcement;
+  readonly policy: Policy;
+  readonly isOrdered: boolean;
+}
+
+/** Returns for how much longer `claim` must stay the newest until it has lapsed, in milliseconds. */
+export function lapsesInMs({ holdMs, forMs }: WatchedClaim, { lossWaitMs }: Policy): number {
+  return Math.max(0, Math.max(lossWaitMs, driftFactor * holdMs) - forMs);
+}
+
+/** Whether `claim` names the instance that announces itself so. */
+export function names({ origin, lease }: WatchedClaim, { address, member }: Announcement): boolean {
+  const isIt = (voter: Lease["voters"][number]): boolean =>
+    voter.id === member?.id && voter.address === address;
+  return member?.origin === origin && lease?.voters.some(isIt) === true;
+}
+
+/** Returns the right to take `claim`, or what the instance must wait for. */
+export function rightTo(claim: WatchedClaim, contender: Contender, view: View): Right | Wait {
+  const { policy, isOrdered } = contender;
+  if (claim.holdMs === 0) return { kind: "right", isProven: true };
+  if (claim.isUnused === true || (isOrdered && claim.forMs >= claim.holdMs)) {
+    return { kind: "right", isProven: false };
+  }
+  if (isOrdered) return held(claim, claim.holdMs - claim.forMs);
+  if (policy.waits || claim.lease?.waits === true) {
+    return claimWait(
+      `the group ${shortOrigin(claim.origin)} has not released the backup target, and ` +
+        "QUORATE_ON_LOSS=stop or QUORATE_DATA_DIR_LASTS forbids replacing it. Start its voters again " +
+        "with their data directories",
+    );
+  }
+  const leftMs = lapsesInMs(claim, policy);
+  if (leftMs > 0) return held(claim, leftMs);
+  if (claim.promisedMs === undefined) {
+    return doubtAbout(claim, contender, view) ?? { kind: "right", isProven: false };
+  }
+  const confirmedMs = driftFactor * times.confirmation - claim.promisedMs;
+  return confirmedMs > 0 ? held(claim, confirmedMs) : { kind: "right", isProven: true };
+}
+
+/** Returns why the group of a lapsed claim may still be running, although no voter has promised anything. */
+function doubtAbout(claim: WatchedClaim, { own, policy }: Contender, view: View): Wait | undefined {
+  const all = [own, ...announcementsIn(view)];
+  const named = all.find((one) => names(claim, one));
+  if (named !== undefined) {
+    return claimWait(
+      `${named.address} has given up its right to continue the group, as voters do while the backup ` +
+        "target fails, so the other voters may be serving without it",
+    );
+  }
+  const count = Math.min(policy.expect, claim.lease?.voterCount ?? Infinity);
+  if (all.length < count) {
+    return claimWait(
+      `no voter that may continue the group ${shortOrigin(claim.origin)} answers, and only ${all.length} ` +
+        `of the ${count} instances are running that may replace it. Start more instances`,
+    );
+  }
+  return refusalIn(view) ?? unseenIn(view, "the group is not replaced");
+}
+
+function held({ origin }: WatchedClaim, leftMs: number): Wait {
+  return claimWait(
+    `the group ${shortOrigin(origin)} has lately used the backup target, and may still be running. If it ` +
+      `has stopped, its claim lapses in about ${Math.ceil(leftMs / 1000)} s. Otherwise let the instances ` +
+      "reach one another's port",
+    "held",
+  );
+}
+
+function claimWait(reason: string, cause = "claim"): Wait {
+  return waitFor(cause, 5000, reason);
+}
+
+/** A lost race, or a file that has just turned out to be damaged, is usual. All else is warned of at once. */
+export function waitForTarget({ code, reason }: RaftError): Wait {
+  return {
+    kind: "wait",
+    cause: `backup ${code}`,
+    code: code === "busy" ? "unavailable" : code,
+    reason: `no group is founded, because ${reason}`,
+    usualMs: code === "busy" ? 10_000 : 0,
+  };
+}

@@ -1,0 +1,180 @@
+// The replicated record from which a group makes its claims, and how a leader changes it. See
+// docs/internals/arbiter.md.
+import { ascending, type LogIndex, type NodeId, none, quorum, type Term } from "@quorate/core";
+import { times } from "./limits.ts";
+import type { Policy } from "./policy.ts";
+import type { SeenMember } from "./voters.ts";
+
+/** One leader's term. Unlike its number, its random id is not used again by directories from the past. */
+export interface RecordedTerm {
+  readonly id: string;
+  readonly term: Term;
+  /** The index of the term's first entry. */
+  readonly from: LogIndex;
+}
+
+/** A place in the history of a group: the id of a term, and an index that was committed in it. */
+export interface Mark {
+  readonly id: string;
+  readonly index: LogIndex;
+}
+
+/**
+ * What all leaders of a group know about its claims.
+ *
+ * Invariant: if a claim is the newest in the target, or can still become that, then each voter that it names
+ * is in `needed`, or has waived the claim's round.
+ */
+export interface LeaseRecord {
+  /** The index of the entry that has set this record. */
+  readonly round: number;
+  /** The voters that claims of this round name. */
+  readonly named: readonly NodeId[];
+  /** The members that must confirm a leader which has no lease. They include `named`. */
+  readonly needed: readonly NodeId[];
+  /** If present, the claim is released once all `voters` have ended. `id` is the round that has set them. */
+  readonly closing?: { readonly id: number; readonly voters: readonly NodeId[] } | undefined;
+  /** The terms of which the target may have a claim, the latest last. */
+  readonly terms: readonly RecordedTerm[];
+}
+
+/** A voter that may take a claim over, provided that it still has this address. A copy of it would not. */
+export interface NamedVoter {
+  readonly id: NodeId;
+  readonly address: string;
+}
+
+/** What a claim says about who may take it over. */
+export interface Lease {
+  /** The round of the record from which the claim was made, or 0 for the first claim of a group. */
+  readonly round: number;
+  readonly voters: readonly NamedVoter[];
+  /** How many voters the group has, named or not. */
+  readonly voterCount: number;
+  /** Whether only a person may replace the group. */
+  readonly waits: boolean;
+  /** Whether the target has refused to create a file twice, and so can be an arbiter. */
+  readonly isTested: boolean;
+  /** How far the writer had applied its log. It is left out beside members of earlier versions. */
+  readonly mark?: Mark | undefined;
+  /** The voters of the record's `closing` that have ended. */
+  readonly closing?: { readonly id: number; readonly ended: readonly NodeId[] } | undefined;
+}
+
+/** What a leader knows when it decides on the record. */
+export interface LeaderFacts {
+  readonly policy: Policy;
+  readonly term: RecordedTerm;
+  /** The round that a new record would have. */
+  readonly round: number;
+  readonly members: readonly SeenMember[];
+  /** What this leader has found out about its target. An `unconditional` one creates a file twice. */
+  readonly target: "untried" | "working" | "unconditional" | "failing";
+  /** The round of the last claim that this leader has written. */
+  readonly writtenRound: number;
+  /** For each member that has waived its right, up to which round. */
+  readonly waived: ReadonlyMap<NodeId, number>;
+  /** Whether the leader has been ready, is leaving, and has yet to end. */
+  readonly isDraining: boolean;
+  /** Whether a person has ordered the group to serve without its target. */
+  readonly isOrdered: boolean;
+}
+
+/** The record of a group whose log has none. */
+export const emptyRecord: LeaseRecord = { round: none, named: [], needed: [], terms: [] };
+
+/** How many terms a record has at most while the target works, and how many more while it does not. */
+const fewTermCount = 4;
+const moreTermCount = 28;
+
+/** Returns the record that the leader should commit next, or undefined if `record` can stay. */
+export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord | undefined {
+  const named = namedAfter(record, facts);
+  const mayTakeOver = (id: NodeId): boolean =>
+    record.named.includes(id) ||
+    Math.max(facts.writtenRound, facts.waived.get(id) ?? none) < record.round;
+  const needed = ascending([
+    ...named,
+    ...(facts.isOrdered ? [] : record.needed.filter(mayTakeOver)),
+  ]);
+  const [closing, terms] = [closingAfter(record, facts), termsAfter(record, facts)];
+  const isSame =
+    named.join() === record.named.join() &&
+    needed.join() === record.needed.join() &&
+    closing === record.closing &&
+    terms === record.terms;
+  return isSame ? undefined : { round: facts.round, named, needed, closing, terms };
+}
+
+/** Completes the sentence "the group has no arbiter, because …", or returns undefined if it can have one. */
+export function noArbiterIn({ policy, target, members }: LeaderFacts): string | undefined {
+  if (policy.kind !== "target") return policy.noArbiter;
+  if (target === "failing") return "its backup target fails";
+  if (target === "unconditional") return "its backup target has no conditional writes";
+  const other = members.find((one) => isPresent(one) && one.policy !== "target");
+  if (other === undefined) return undefined;
+  return `node ${other.id} has ${other.policy === undefined ? "an earlier version" : "other settings"}`;
+}
+
+/** Whether `mark` is a place in the history of the log that has `record`. */
+export function knows({ terms }: LeaseRecord, mark: Mark): boolean {
+  const place = terms.findIndex(({ id }) => id === mark.id);
+  return place >= 0 && mark.index < (terms[place + 1]?.from ?? Infinity);
+}
+
+/** Returns the latest place that a member can vouch for. Entries of a term that is not recorded have none. */
+export function markOf(
+  { terms }: LeaseRecord,
+  node: { readonly term: Term; readonly appliedIndex: LogIndex },
+): Mark | undefined {
+  const last = terms.at(-1);
+  return last && { id: last.id, index: node.term === last.term ? node.appliedIndex : last.from };
+}
+
+function namedAfter({ named }: LeaseRecord, facts: LeaderFacts): readonly NodeId[] {
+  const { policy, target, members, isOrdered } = facts;
+  if (policy.kind !== "target" || isOrdered || noArbiterIn(facts) !== undefined) return [];
+  const mayAdd =
+    target === "working" &&
+    members.every(({ isResponsive, hasReported }) => hasReported || !isResponsive);
+  const fit = members.filter(
+    ({ isVoter, isLeaving, hasEnded, silentMs }) =>
+      isVoter && !isLeaving && !hasEnded && silentMs < times.unnamed,
+  );
+  const chosen = fit.filter((one) => named.includes(one.id) || (mayAdd && isPresent(one)));
+  return ascending(chosen.map(({ id }) => id));
+}
+
+function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["closing"] {
+  const { closing } = record;
+  const { policy, members, round, isDraining } = facts;
+  if (!policy.hasTarget || facts.isOrdered) return undefined;
+  if (closing === undefined) {
+    const voters = members.filter(({ isVoter }) => isVoter);
+    const ids = voters.filter(isPresent).map(({ id }) => id);
+    const nobodyStays = members.every(({ isLeaving, isResponsive }) => isLeaving || !isResponsive);
+    const canRelease = facts.target !== "failing" && ids.length >= quorum(voters.length);
+    return isDraining && nobodyStays && canRelease ? { id: round, voters: ids } : undefined;
+  }
+  // The claim cannot have been released while one of the voters has yet to end.
+  if (isDraining && members.some(({ id, isLeader }) => isLeader && closing.voters.includes(id))) {
+    return members.some((one) => isPresent(one) && !one.isLeaving) ? undefined : closing;
+  }
+  if (closing.voters.length > 0) return { id: round, voters: [] };
+  return facts.writtenRound >= closing.id ? undefined : closing;
+}
+
+/** While the target fails, the first terms stay, since the newest claim is of one of them. */
+function termsAfter({ terms }: LeaseRecord, facts: LeaderFacts): LeaseRecord["terms"] {
+  const { policy, term, writtenRound } = facts;
+  if (!policy.hasTarget) return terms;
+  if (terms.at(-1)?.id === term.id) {
+    return writtenRound !== none && terms.length >= fewTermCount ? [term] : terms;
+  }
+  const later = [...terms.slice(fewTermCount), term];
+  return [...terms.slice(0, fewTermCount), ...later.slice(-moreTermCount)];
+}
+
+function isPresent({ isResponsive, hasReported }: SeenMember): boolean {
+  return isResponsive && hasReported;
+}
