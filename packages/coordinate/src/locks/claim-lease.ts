@@ -52,8 +52,8 @@ export class ClaimLease {
       const blockedMs = this.#stalls.stop();
       const users = this.#shared.users.all();
       abortAll(reason);
-      if (users.length === 0 || reason instanceof HeldBackError || !hasCode(reason, "unavailable"))
-        return;
+      const isOverdue = hasCode(reason, "unavailable") && !(reason instanceof HeldBackError);
+      if (users.length === 0 || !isOverdue) return;
       const subjects = [...new Set(users.map(({ subject }) => subject()))];
       warnings.onLost({ ttlMs, subjects, blockedMs });
     });
