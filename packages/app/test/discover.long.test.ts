@@ -5,7 +5,7 @@ import { at } from "@quorate/core";
 import { freePorts, newSecret } from "@quorate/node";
 import { describe, test } from "vitest";
 import { Authority } from "../../node/test/certificates.ts";
-import { NameServer } from "../../node/test/name-server.ts";
+import { NameServer } from "../../../scripts/processes/name-server.ts";
 import { until } from "../../node/test/until.ts";
 import { newMachine } from "./instances.ts";
 

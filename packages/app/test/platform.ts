@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
-import { NameServer } from "../../node/test/name-server.ts";
+import { NameServer } from "../../../scripts/processes/name-server.ts";
 import { heldPort } from "./held-port.ts";
 import { type App, type Machine, newMachine } from "./instances.ts";
 

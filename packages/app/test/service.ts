@@ -8,7 +8,7 @@ import { assert } from "@quorate/core";
 import { expect, onTestFinished } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
-import { NameServer } from "../../node/test/name-server.ts";
+import { NameServer } from "../../../scripts/processes/name-server.ts";
 import { until } from "../../node/test/until.ts";
 import { heldPort } from "./held-port.ts";
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { discoveryOf } from "../src/forming/discovery.ts";
-import { NameServer } from "./name-server.ts";
+import { NameServer } from "../../../scripts/processes/name-server.ts";
 
 let names: NameServer;
 beforeEach(async () => void (names = await NameServer.start()));

@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { Client } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
-import { NameServer } from "../../../node/test/name-server.ts";
+import { NameServer } from "../../../../scripts/processes/name-server.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
