@@ -1,6 +1,6 @@
 import { expected, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime";
-import { Listing } from "./listing.ts";
+import { Listing } from "./rules/listing.ts";
 import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messages.ts";
 import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
@@ -222,8 +222,9 @@ export class Prober {
     this.#isDiscovering = true;
     try {
       this.#discovered = await endpoint.discover();
-      if (trustsDiscovery)
+      if (trustsDiscovery) {
         this.#listing.onAnswer(this.#discovered, endpoint.isPartial?.() === true);
+      }
       this.#undiscovered = undefined;
     } catch (error) {
       this.#discovered = [];

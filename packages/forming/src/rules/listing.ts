@@ -1,4 +1,4 @@
-import { instanceCountMax } from "./rules/limits.ts";
+import { instanceCountMax } from "./limits.ts";
 
 const addressCountMax = 8 * instanceCountMax;
 /** An answer of this many addresses may have been cut short, as those of Route 53 are. */
@@ -8,8 +8,8 @@ const fewCount = 3;
 const manyCount = 60;
 
 /**
- * The addresses that discovery has lately named. One answer may be cut short, so the latest are taken together.
- * A listed address can make an instance wait, and allows nothing.
+ * The addresses that discovery has lately named. One answer may be cut short, so the latest are taken
+ * together. A listed address can make an instance wait, and allows nothing.
  */
 export class Listing {
   /** For each address, the number of the last answer that has named it. The longest ago comes first. */
