@@ -76,7 +76,8 @@ const permit = { kind: "timed" as const, term: 2, forMs: 6000, leaseMs: 0, uncon
 const grant = { permit, writtenRound: 80, restoredIndex: 1 };
 
 type Name =
-  `decode${"Answer" | "BackupClaim" | "FolderState" | "Question" | "Receipt" | "MemberRequest" | "Confirmation" | "LeaseRecord"}`;
+  | `decode${"Answer" | "BackupClaim" | "FolderState" | "Question" | "Receipt"}`
+  | `decode${"MemberRequest" | "Confirmation" | "LeaseRecord"}`;
 
 /** What instances of a group that forms itself tell one another, and keep. */
 export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> = {

@@ -119,8 +119,8 @@ export class Backups<Query, Answer> {
   }
 
   /**
-   * Saves the state of `member`, whose group gives way, unless the target or the next group has it. If that fails,
-   * the state is left only in the data directory.
+   * Saves the state of `member`, whose group gives way, unless the target or the next group has it. If that
+   * fails, the state is left only in the data directory.
    */
   async putAside(member: Member<Query, Answer>): Promise<void> {
     const { writer, scope } = this.#saving;
@@ -168,14 +168,16 @@ export class Backups<Query, Answer> {
     if (isSaved && member.lease.isClosing) await this.#end(member);
   }
 
-  /** Adds `member` to the voters that have ended. Without that, the next group waits for the claim to lapse. */
+  /**
+   * Adds `member` to the voters that have ended. Without that, the next group waits for the claim to lapse.
+   */
   async #end(member: Member<Query, Answer>): Promise<void> {
     const { clock, writer } = this.#saving;
     // The member may have learned of the closing only while it saved.
     if (!member.network.isCut) return this.finish();
     const scope = new Scope(clock, this.#deps.signal, backupTimes.lastAttempts);
-    const { appliedIndex } = member.replica.status();
-    const ending = scope.retry(() => writer.end(member.lease, appliedIndex), {
+    const { commitIndex } = member.replica.status();
+    const ending = scope.retry(() => writer.end(member.lease, commitIndex), {
       firstMs: 5,
       longestMs: 100,
     });
@@ -185,8 +187,9 @@ export class Backups<Query, Answer> {
   async #watch(member: Member<Query, Answer> | undefined): Promise<void> {
     const result = await this.watcher.poll();
     this.#deps.onWatched();
-    if (result instanceof RaftError || member === undefined || member !== this.#deps.member())
+    if (result instanceof RaftError || member === undefined || member !== this.#deps.member()) {
       return;
+    }
     if (showsSuccessor(result.survey, member.network.origin)) member.lease.onReplaced();
     if (member.isReplaced) await this.putAside(member);
   }

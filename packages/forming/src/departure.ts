@@ -79,8 +79,9 @@ export class Departure<Query, Answer> {
    */
   async #leaveAgain(): Promise<void> {
     const member = this.#deps.member();
-    if (member?.reporter.mayGo !== true || !member.isVoter || this.#deps.policy.dataDirLasts)
+    if (member?.reporter.mayGo !== true || !member.isVoter || this.#deps.policy.dataDirLasts) {
       return;
+    }
     member.reporter.askAgain();
     await this.#release(member, 0);
   }

@@ -134,14 +134,15 @@ export class Folder {
   }
 
   /**
-   * Stores `change` and the present surroundings for the member `owner`, if they are new. Resolves with false if
-   * the folder is no longer that member's, or if the disk is full, with which a member goes on.
+   * Stores `change` and the present surroundings for the member `owner`, if they are new. Resolves with
+   * false if the folder is no longer that member's, or if the disk is full, with which a member goes on.
    */
   amend(owner: LogOwner, change: StoredLease = {}): Promise<boolean> {
     return this.#writes.take(async () => {
       const state = this.#state;
-      if (state.kind !== "member" || state.id !== owner.id || state.origin !== owner.origin)
+      if (state.kind !== "member" || state.id !== owner.id || state.origin !== owner.origin) {
         return false;
+      }
       const next = { ...state, ...this.#surroundings(), ...change };
       try {
         if (JSON.stringify(next) !== JSON.stringify(state)) await this.#write(next);

@@ -103,8 +103,9 @@ export async function refusalOfHook<Query, Reply>(
 ): Promise<Wait | undefined> {
   const verdict = await verdictOn(parts, origin);
   if (verdict === true) return undefined;
-  if (verdict !== false)
+  if (verdict !== false) {
     return waitFor("hook", 0, `no group is founded until mayFound answers: ${verdict}`);
+  }
   await parts.folder.set({ kind: "empty" });
   return waitFor("forbidden", 0, "mayFound does not allow a new group, and no other is in sight");
 }

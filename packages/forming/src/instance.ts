@@ -129,7 +129,9 @@ export class Instance<Query, Answer> {
       otherOrigin: () => this.#working?.reconciler.otherOrigin,
       backup: (before) => backups?.report(before),
       onClaimDue: () => backups?.wake(),
-      onReceipt: () => void (this.#newlyJoined && scope.wake()),
+      onReceipt: () => {
+        if (this.#newlyJoined !== undefined) scope.wake();
+      },
     });
     let running = Promise.resolve();
     this.joined = new Promise((resolve, reject) => {
@@ -145,8 +147,9 @@ export class Instance<Query, Answer> {
     const hasJoined = this.#state.kind === "ready" && this.#state.member === member;
     let phase: FormingStatus["phase"] = hasJoined || this.#newlyJoined ? "joined" : "joining";
     if (member === undefined) phase = "seeking";
-    else if (member.isLeaderless || (this.#facade.life.isHeldBack && member.reporter.isCaughtUp))
+    else if (member.isLeaderless || (this.#facade.life.isHeldBack && member.reporter.isCaughtUp)) {
       phase = "stranded";
+    }
     return {
       phase,
       waitsFor: phase === "joined" ? undefined : (this.#notices.waitsFor ?? usualWaits[phase]),
@@ -166,9 +169,10 @@ export class Instance<Query, Answer> {
   }
 
   /**
-   * Orders a group that waits to go on, at the risks that `planContinuation` names. Resolves once this instance
-   * serves, or at once if there is nothing to order. Rejects with `unavailable` if an order would not help, with
-   * `busy` while another is in force, and with `deadline_exceeded` or `stopped` if it has not succeeded.
+   * Orders a group that waits to go on, at the risks that `planContinuation` names. Resolves once this
+   * instance serves, or at once if there is nothing to order. Rejects with `unavailable` if an order would
+   * not help, with `busy` while another is in force, and with `deadline_exceeded` or `stopped` if it has
+   * not succeeded.
    */
   continue(): Promise<void> {
     return carryOutOrder(this.#working?.parts, () => this.status());

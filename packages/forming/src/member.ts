@@ -88,6 +88,7 @@ export class Member<Query, Answer> {
       if (event.kind === "role-changed") this.#pilot();
       else if (event.kind === "members-changed") this.lease.holder?.wake();
       const isLeader = event.kind === "peer-connected" && event.peer === node.leader;
+      if (isLeader) this.lease.onReconnected();
       if (isLeader || event.kind === "leader-changed") this.reporter.hurry();
       else if (event.kind === "members-changed" || event.kind === "peer-disconnected") {
         this.reporter.expectNews();

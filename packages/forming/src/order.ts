@@ -1,5 +1,5 @@
-// A person's order to continue a group that waits. The instance only announces the order, or reports it to its
-// leader. The usual rules then carry it out.
+// A person's order to continue a group that waits. The instance only announces the order, or reports it to
+// its leader. The usual rules then carry it out.
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { type ContinuationPlan, type FormingStatus, Scope } from "@quorate/runtime";
 import { lossOf } from "./founding.ts";
@@ -7,7 +7,9 @@ import type { InstanceParts } from "./parts.ts";
 import { times } from "./rules/limits.ts";
 import { inaction, planOfLoss, planOfPause } from "./rules/order.ts";
 
-/** Says what an order would do. `parts` is undefined while the instance opens its folder, and after its end. */
+/**
+ * Says what an order would do. `parts` is undefined while the instance opens its folder, and after its end.
+ */
 export function planOf<Query, Reply>(
   parts: InstanceParts<Query, Reply> | undefined,
 ): ContinuationPlan {
@@ -41,8 +43,9 @@ export async function carryOutOrder<Query, Reply>(
   if (action === "none") return;
   if (action === "impossible" || parts === undefined) throw new RaftError("unavailable", summary);
   const { own, prober, replicas, options } = parts;
-  if (own.order !== undefined)
+  if (own.order !== undefined) {
     throw new RaftError("busy", "this instance is already carrying out an order");
+  }
   const scope = new Scope(options.clock, undefined, times.order);
   own.order = action;
   prober.hurry();
@@ -51,8 +54,11 @@ export async function carryOutOrder<Query, Reply>(
     while (status().phase !== "joined" || replicas.member?.gate.isOpen !== true) {
       if (!parts.isRunning()) throw new RaftError("stopped", "the instance has ended meanwhile");
       if (scope.isOverdue()) {
-        const reason = `this instance does not serve after ${times.order / 1000} s, so the order is withdrawn`;
-        throw new RaftError("deadline_exceeded", `${reason}: ${status().waitsFor}`);
+        const reason = `the order has not succeeded in ${times.order / 1000} s, and is withdrawn`;
+        throw new RaftError(
+          "deadline_exceeded",
+          `${reason}: ${status().waitsFor ?? "it has no leader"}`,
+        );
       }
       await scope.sleep(50);
     }

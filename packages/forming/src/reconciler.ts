@@ -226,8 +226,9 @@ export class Reconciler<Query, Reply> {
     // An answer may have begun to change the folder meanwhile.
     if (this.#work !== undefined) return undefined;
     if (step.kind === "wait") return step;
-    if (step.kind === "stay")
+    if (step.kind === "stay") {
       return this.#exclusively(() => resume(this.#parts)).then(() => undefined);
+    }
     const wait = await this.#join(step);
     if (wait === undefined && !returning.isConfirmed) {
       returning.isConfirmed = true;

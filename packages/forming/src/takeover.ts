@@ -1,7 +1,7 @@
-// Carries out the step by which an instance begins a new group from its own log, or from a backup. The new log
-// becomes valid only once the claim is won. See docs/internals/arbiter.md.
+// Carries out the step by which an instance begins a new group from its own log, or from a backup. The new
+// log becomes valid only once the claim is won. See docs/internals/arbiter.md.
 import { assert, expected, RaftError } from "@quorate/core";
-import type { Beginning, Restorer, Source } from "./backup/restorer.ts";
+import type { Beginning, Restorer } from "./backup/restorer.ts";
 import { originAfter, refusalOfHook } from "./founding.ts";
 import { giveUp } from "./joining.ts";
 import { writeContinuedLog, writeRestoredLog } from "./logs.ts";
@@ -49,8 +49,8 @@ export async function takeOver<Query, Reply>(
 }
 
 /**
- * Starts a replica from the log in the folder, or from a continuation of the log that was set aside. `choice` is
- * what the pool has said of the log, if there is a pool.
+ * Starts a replica from the log in the folder, or from a continuation of the log that was set aside.
+ * `choice` is what the pool has said of the log, if there is a pool.
  */
 export async function resume<Query, Reply>(
   { options, folder, replicas, notices }: InstanceParts<Query, Reply>,
@@ -83,9 +83,9 @@ async function claimAndContinue<Query, Reply>(
   step: TakeOver,
   { restorer, beginning, origin }: TargetUse,
 ): Promise<undefined> {
-  const { member } = parts.own.announcement;
+  const { member } = parts.replicas;
   assert(member !== undefined, "only a member continues its log");
-  const source = { origin: member.origin, index: member.last.index };
+  const source = { origin: member.network.origin, index: member.replica.status().commitIndex };
   const failure = await restorer.claim(beginning, origin, source).catch(expected);
   if (failure === undefined) return continueLog(parts, step, origin);
   if (step.claim === "needed" || failure.code !== "unavailable") throw failure;
@@ -111,10 +111,9 @@ async function continueLog<Query, Reply>(
 
 async function restore<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
-  use: TargetUse,
+  { restorer, beginning, origin }: TargetUse,
 ): Promise<Wait | undefined> {
   const { options, folder, replicas, prober, notices, own } = parts;
-  const { restorer, beginning, origin } = use;
   const { source } = beginning;
   assert(source !== undefined, "the rules have seen a backup");
   const { name, ageMs } = source;
@@ -133,7 +132,7 @@ async function restore<Query, Reply>(
   if (member !== undefined) {
     // The older log is given up only for a backup that is sound, and for a claim that is won.
     await restorer.verify(source);
-    await claimFor(source, use);
+    await restorer.claim(beginning, origin);
     await giveUp(parts, member, origin, "yielded");
   }
   const { id } = await folder.becomeMember(async () => {
@@ -148,20 +147,11 @@ async function restore<Query, Reply>(
     if (membersIn(prober.view()).length > 0) {
       throw new RaftError("busy", "an instance with a log has come in sight");
     }
-    await claimFor(source, use);
+    await restorer.claim(beginning, origin);
     return written;
   });
   await replicas.open(folder);
   notices.emit({ kind: "founded", origin, id, backup: { name, ageMs } });
   prober.hurry();
   return undefined;
-}
-
-function claimFor(source: Source, { restorer, beginning, origin }: TargetUse): Promise<void> {
-  const { origin: from, last } = source;
-  return restorer.claim(
-    beginning,
-    origin,
-    from === undefined ? undefined : { origin: from, index: last.index },
-  );
 }

@@ -1,4 +1,4 @@
-import { at, type RaftError } from "@quorate/core";
+import { at, expected } from "@quorate/core";
 import { lifeOf } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
@@ -40,7 +40,7 @@ async function group(chosen: Options = {}) {
         .propose("x", { timeoutMs: 300 })
         .then(
           () => "ok",
-          (error: RaftError) => error.code,
+          (error: unknown) => expected(error).code,
         ),
     );
   const [leader, second, third] = [at(all, 0), at(all, 1), at(all, 2)];
@@ -208,7 +208,7 @@ describe("a start from the directories", () => {
     expect(await world.read(next)).toBe("ab");
   });
 
-  test("directories from the past count as a restore, even after they have outgrown the backups", async () => {
+  test("directories from the past count as a restore, even if they outgrow the backups", async () => {
     const { world, target, add, wayOf, ready, all, leader } = await group({ dataDirLasts: true });
     await world.run(500);
     const copies = await world.done(Promise.all(all.map(({ disk }) => contentOf(disk))));

@@ -60,8 +60,11 @@ describe("founding", () => {
     target.files.set(claimNameOf(1), claim ?? expect.unreachable());
     await world.run(60_000);
     const [next] = await world.joined(1, alone);
-    expect(reasonsOf(next)).toEqual([expect.stringContaining("before it saved its first backup")]);
-    expect(next?.warnings.map(presentationOf)).toEqual([undefined]);
+    expect(reasonsOf(next)).toEqual([
+      expect.stringContaining("may still be running"),
+      expect.stringContaining("before it saved its first backup"),
+    ]);
+    expect(next?.warnings.slice(1).map(presentationOf)).toEqual([undefined]);
   });
 
   test("an instance that finds its group a moment late says nothing of the group's claim", async () => {

@@ -235,7 +235,7 @@ describe("two groups", () => {
     return { world, target, far, options, old, successor };
   }
 
-  test("a group that was replaced serves no more, and takes over the data of a successor that ends", async () => {
+  test("a group that was replaced serves no more, and restores a successor that has ended", async () => {
     const { world, target, far, old, successor } = await replaced();
     far.repair();
     await world.run(6000);

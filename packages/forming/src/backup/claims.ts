@@ -37,8 +37,10 @@ export interface Wish {
   readonly isReleased?: boolean;
   /** Whether the group goes on from an earlier state than the target has of it. */
   readonly isRestore?: boolean;
-  /** The state from which a new group begins. */
+  /** The committed state from which a new group begins. */
   readonly source?: SavedState | undefined;
+  /** Whether that state is a backup. A log may be from the past, however high its index is. */
+  readonly isFromBackup?: boolean;
   /** Called once the claim is known to be the newest. */
   onWritten?(written: Written): void;
 }
@@ -90,7 +92,9 @@ export class Claims {
     return this.#surveyOf(files, undefined, files.claims.length > 0);
   }
 
-  /** Tests whether the target accepts writes while the claim `number` is the newest. Rejects if it does not. */
+  /**
+   * Tests whether the target accepts writes while the claim `number` is the newest. Rejects if it does not.
+   */
   async probe(number: number): Promise<void> {
     const { target } = this.#deps;
     await target.create(`probe-${number}`, only(Uint8Array.of(10)), 1);
@@ -166,8 +170,8 @@ export class Claims {
         last === undefined ? "" : `. The target keeps its backups, up to ${last.name}. ${toRead}`;
       this.#deps.warn(new RaftError("log_lost", reason + kept));
     } else if (last !== undefined && source === undefined && this.#deps.policy.obeysTarget) {
-      const reason = `this group has taken the backup target from another, whose last backup stays there as ${last.name}`;
-      this.#deps.warn(new RaftError("log_lost", `${reason}. ${toRead}`));
+      const reason = "this group has taken the backup target from another, whose last backup stays";
+      this.#deps.warn(new RaftError("log_lost", `${reason} there as ${last.name}. ${toRead}`));
     }
   }
 
@@ -202,8 +206,11 @@ export const toRead: string =
   "To read that file, copy it into an empty directory under a name that ends in .snap, and start a " +
   "script with QUORATE_DISCOVER=local, a new QUORATE_DATA_DIR, and that directory as QUORATE_BACKUP";
 
-/** Returns the numbers that a claim adds to `kept`. The last one also covers a backup that is still on its way. */
-function givenUpBy({ origin, source, isRestore }: Wish, survey: Survey): number[] {
+/**
+ * Returns the numbers that a claim adds to `kept`. The last one also covers a backup that is still on its
+ * way.
+ */
+function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): number[] {
   const { claim, backups } = survey;
   const last = lastNumberIn(survey);
   if (isRestore === true) {
@@ -211,9 +218,7 @@ function givenUpBy({ origin, source, isRestore }: Wish, survey: Survey): number[
     return [...own.map(({ number }) => number).toReversed(), last];
   }
   if (claim === undefined || claim.origin === origin) return [];
-  const isHandedOver =
-    claim.holdMs === 0 && source?.origin === claim.origin && source.index >= claim.index;
-  return isHandedOver ? [] : [last];
+  return claim.holdMs === 0 && isFromBackup === true ? [] : [last];
 }
 
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
@@ -239,6 +244,7 @@ function unconditional(): RaftError {
   return new RaftError(
     "invalid_options",
     "the backup target has stored a file under a name that was taken, so it cannot decide between two " +
-      "groups, and a group that loses its majority does not continue by itself. Use one that has conditional writes",
+      "groups, and a group that loses its majority does not continue by itself. " +
+      "Use one that has conditional writes",
   );
 }

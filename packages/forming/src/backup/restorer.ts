@@ -49,7 +49,10 @@ export class Restorer {
   readonly #unusable = new Map<string, { readonly error: RaftError; readonly foundAt: number }>();
   /** The last entry of the file whose header was read last. */
   #header: { readonly name: string; readonly last: EntryId } | undefined;
-  /** The claims of the last attempts that have failed. Each may be in the target all the same, or arrive there. */
+  /**
+   * The claims of the last attempts that have failed. Each may be in the target all the same, or arrive
+   * there.
+   */
   #unused: readonly Pick<Watch, "number" | "origin">[] = [];
 
   constructor(deps: RestorerDeps) {
@@ -64,8 +67,9 @@ export class Restorer {
     if (foreign !== undefined) throw foreign;
     const damages: string[] = [];
     const nothing = { survey, source: undefined, damages };
-    if (backups.length === 0 && seeds.length > 1)
+    if (backups.length === 0 && seeds.length > 1) {
       return { damage: tooManySeeds(seeds), ...nothing };
+    }
     const files: readonly SourceFile[] = backups.length > 0 ? backups : seeds;
     if (files.length === 0 && claim?.hasBackups === true) return { damage: vanished(), ...nothing };
     for (const name of this.#unusable.keys()) {
@@ -114,10 +118,10 @@ export class Restorer {
   }
 
   /**
-   * Takes the target for the group `origin`, which begins from the state `from`. Rejects with `busy` if the
-   * target has changed since the plan was made, and otherwise as a guarded target does.
+   * Takes the target for the group `origin`, which begins from `log`, or else as the plan says. Rejects
+   * with `busy` if the target has changed since the plan was made, and otherwise as a guarded target does.
    */
-  async claim(beginning: Beginning, origin: string, from?: SavedState): Promise<void> {
+  async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<void> {
     const { survey, damages, source } = beginning;
     const { claims, policy } = this.#deps;
     const voterCount = survey.claim?.lease?.voterCount ?? policy.expect;
@@ -126,8 +130,13 @@ export class Restorer {
     this.#unused = this.#unused.filter(
       (one) => one.origin !== origin || one.number <= lastNumberIn(survey),
     );
+    const backup =
+      source?.origin === undefined
+        ? undefined
+        : { origin: source.origin, index: source.last.index };
+    const wish = { origin, lease, source: log ?? backup, isFromBackup: log === undefined };
     try {
-      const { backups } = await claims.write(survey, { origin, lease, source: from });
+      const { backups } = await claims.write(survey, wish);
       if ((backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
         throw new RaftError("busy", "a newer backup has appeared in the target");
       }
@@ -136,7 +145,7 @@ export class Restorer {
       throw error;
     }
     const [damage] = damages;
-    if (damage === undefined || source === undefined || source.last.index !== from?.index) return;
+    if (damage === undefined || source === undefined || log !== undefined) return;
     const reason = `the newest backup is damaged, so the group begins from ${source.name}: ${damage}`;
     this.#deps.warn(new RaftError("corrupt", reason));
   }

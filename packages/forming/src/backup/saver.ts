@@ -9,7 +9,10 @@ export interface SavingMember extends SavedGroup {
   readonly isLeader: boolean;
   /** Whether the leader has a claim to write that must not wait for the next renewal. */
   readonly owesClaim: boolean;
-  /** Whether the leader is about to add entries that name its voters, which its first backup may as well have. */
+  /**
+   * Whether the leader is about to add entries that name its voters, which its first backup may as well
+   * have.
+   */
   isNaming(): boolean;
   /** Returns how far the member has applied its log, and whether it has applied all that it has. */
   progress(): { readonly appliedIndex: LogIndex; readonly isComplete: boolean };

@@ -88,8 +88,8 @@ export class BackupWriter {
   }
 
   /**
-   * Says that one of the last voters has ended, whose state reaches `index`. Rejects with `busy` until the target
-   * has that state.
+   * Says that one of the last voters has ended, whose state reaches `index`. Rejects with `busy` until the
+   * target has that state.
    */
   async end(claimant: Claimant, index: LogIndex): Promise<void> {
     await this.#claim(claimant, (survey) => {
@@ -129,7 +129,9 @@ export class BackupWriter {
     });
   }
 
-  /** Takes a snapshot and verifies it. `use` gets a function that uploads it, and resolves with its length. */
+  /**
+   * Takes a snapshot and verifies it. `use` gets a function that uploads it, and resolves with its length.
+   */
   async #withSnapshot<Result>(
     group: SavedGroup,
     use: (state: SavedState, upload: (name: string) => Promise<number>) => Promise<Result>,
@@ -175,9 +177,10 @@ export class BackupWriter {
   async #announce(claimant: Claimant, index: LogIndex): Promise<number> {
     const written = await this.#claim(claimant, (survey) => {
       const { claim } = survey;
-      if (claim?.origin !== claimant.origin || claim.index <= index)
+      if (claim?.origin !== claimant.origin || claim.index <= index) {
         return { index, ...claimant.wish(survey) };
-      const reason = `the group has saved its state at index ${claim.index}, and this instance is at ${index}`;
+      }
+      const reason = `the group has saved its state at index ${claim.index}, and this member is at ${index}`;
       throw new RaftError("log_lost", reason);
     });
     return lastNumberIn(written);

@@ -53,8 +53,8 @@ const eagerMs = 2;
 const leaversMs = 500;
 
 /**
- * Keeps the lease of a group for one term of its leader. It commits the records that `nextRecord` asks for, says
- * what each claim contains, collects confirmations and waivers, and gives out permits.
+ * Keeps the lease of a group for one term of its leader. It commits the records that `nextRecord` asks for,
+ * says what each claim contains, collects confirmations and waivers, and gives out permits.
  */
 export class LeaseHolder {
   /** Why nobody is named, as of the last poll. */
@@ -99,7 +99,9 @@ export class LeaseHolder {
     return this.mayClaim && this.#written?.round !== this.#deps.record().round;
   }
 
-  /** Whether voters are about to be named. Until then, the group would not survive the loss of its majority. */
+  /**
+   * Whether voters are about to be named. Until then, the group would not survive the loss of its majority.
+   */
   get isNaming(): boolean {
     if (this.#deps.policy.kind !== "target") return false;
     const facts = this.#facts();
@@ -239,11 +241,13 @@ export class LeaseHolder {
     const restores = finding.kind === "unknown" && finding.hasRunOut;
     const next = restores ? { ...record, round } : nextRecord(record, facts);
     if (next === undefined) return finding.kind === "restored" && this.#isOutdated;
-    if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined))
+    if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined)) {
       return true;
+    }
     if (restores) this.#finding = { kind: "restored", number: finding.number, round };
-    if (record.closing !== undefined && next.closing !== record.closing)
+    if (record.closing !== undefined && next.closing !== record.closing) {
       deps.onReopening(record.closing.id);
+    }
     return true;
   }
 

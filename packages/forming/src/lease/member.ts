@@ -69,7 +69,9 @@ export class MemberLease implements Claimant {
 
   /** Whether the member may make a promise for a claim of `round` that names it. */
   mayPromise(round: number): boolean {
-    // Directories from the past use rounds again, so a waiver may be later than a claim of a higher round.
+    // Directories from the past use rounds again. So a claim may be of a round that this log has yet to
+    // reach, and a waiver may be later than a claim of a higher round.
+    if (round > this.#deps.link.node.lastIndex) return false;
     return (
       this.right.covers(round) && (!this.right.hasWaived || this.record.named.includes(this.#id))
     );
@@ -96,13 +98,27 @@ export class MemberLease implements Claimant {
 
   /** Takes over what a leader has answered to a report that was sent at `askedAt`. */
   onGrant(grant: Grant | undefined, askedAt: number): void {
-    const { gate, link } = this.#deps;
-    const permit = receivedPermitOf(grant?.permit, askedAt);
+    const { gate, link, policy } = this.#deps;
+    // A leader without a target speaks only for its own term, since the next one may name voters.
+    const forTerm = { kind: "timed", term: link.node.term, leaseMs: 0, unconfirmed: [] } as const;
+    const permit = receivedPermitOf(
+      grant?.permit ?? (policy.obeysTarget ? forTerm : undefined),
+      askedAt,
+    );
     this.right.onWritten(grant?.writtenRound ?? none);
     if (permit.kind === "denied" && permit.cause === "replaced") this.onReplaced();
     // The leader gives itself its permits.
     if (this.holder !== undefined) return;
     if (link.node.appliedIndex >= (grant?.restoredIndex ?? none)) gate.set(permit);
+  }
+
+  /**
+   * Ends the permit when the connection to the leader is new. That leader may have restarted, and may
+   * answer a forwarded command in a later term before this member learns of that term.
+   */
+  onReconnected(): void {
+    const { gate } = this.#deps;
+    if (gate.permit.kind === "timed") gate.set({ ...gate.permit, term: none });
   }
 
   /** Records that another group has taken the place of this one, which then never acknowledges again. */
@@ -119,7 +135,9 @@ export class MemberLease implements Claimant {
     this.resign();
   }
 
-  /** Call this when the replica has closed. What the target answers later must not concern the next member. */
+  /**
+   * Call this when the replica has closed. What the target answers later must not concern the next member.
+   */
   stop(): void {
     this.#isStopped = true;
   }
@@ -147,8 +165,9 @@ export class MemberLease implements Claimant {
     const { lease } = this.#copyOf(survey);
     const isSame = lease.closing?.id === closing?.id;
     // A claim of a later round may be the one by which a leader takes the closing back.
-    if (closing === undefined || !this.isClosing || (lease.round > round && !isSame))
+    if (closing === undefined || !this.isClosing || (lease.round > round && !isSame)) {
       return undefined;
+    }
     const ended = [...((isSame && lease.closing?.ended) || []), this.#id];
     return {
       origin: this.origin,

@@ -14,8 +14,8 @@ export interface StoredRight {
 export type StoreRight = (change: StoredRight) => Promise<boolean>;
 
 /**
- * One member's right to take over a claim that names it. A promise and a waiver exclude each other: each takes
- * effect in memory before it is stored, and nobody learns of it until it has been stored.
+ * One member's right to take over a claim that names it. A promise and a waiver exclude each other: each
+ * takes effect in memory before it is stored, and nobody learns of it until it has been stored.
  */
 export class TakeoverRight {
   readonly #clock: Clock;
@@ -63,7 +63,9 @@ export class TakeoverRight {
       : undefined;
   }
 
-  /** Ends the promise if a claim of `round` makes it useless, since no earlier claim can be taken any more. */
+  /**
+   * Ends the promise if a claim of `round` makes it useless, since no earlier claim can be taken any more.
+   */
   onWritten(round: number): void {
     if (round <= (this.#promisedRound ?? Infinity)) return;
     this.#promisedRound = undefined;

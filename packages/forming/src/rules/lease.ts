@@ -151,7 +151,7 @@ function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["clo
   if (!policy.hasTarget || facts.isOrdered) return undefined;
   if (closing === undefined) {
     const voters = members.filter(({ isVoter }) => isVoter);
-    const ids = voters.filter(isPresent).map(({ id }) => id);
+    const ids = voters.filter((one) => one.isLeader || isPresent(one)).map(({ id }) => id);
     const nobodyStays = members.every(({ isLeaving, isResponsive }) => isLeaving || !isResponsive);
     const canRelease = facts.target !== "failing" && ids.length >= quorum(voters.length);
     return isDraining && nobodyStays && canRelease ? { id: round, voters: ids } : undefined;

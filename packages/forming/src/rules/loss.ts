@@ -1,6 +1,6 @@
 // What instances do when a group has lost its majority, or all of its instances. Continuing and restoring are
 // one procedure: wait, take the claim, and begin from the newest data. See docs/internals/arbiter.md.
-import { type EntryId, none } from "@quorate/core";
+import { none } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import {
   lapsesInMs,
@@ -116,6 +116,9 @@ export interface Newest {
   readonly claim: WatchedClaim | undefined;
 }
 
+/** A log or a backup. */
+type Data = Pick<NewestBackup, "origin" | "last">;
+
 /** Compares the logs in sight and the newest backup. */
 export function newestIn(own: Announcement, target: TargetView, view: View): Newest {
   const logs = logsIn(own, view);
@@ -126,7 +129,6 @@ export function newestIn(own: Announcement, target: TargetView, view: View): New
       holders.includes(origin) || isSuccessorOf(found?.origin ?? "", origin),
   );
   const claim = isRelated ? found : undefined;
-  type Data = { readonly origin: string | undefined; readonly last: EntryId };
   const aheadOf = (
     { origin: one = "", last }: Data,
     { origin: other = "", last: its }: Data,
@@ -254,7 +256,7 @@ function rightAfterLoss(
 function lastingIn(view: View, { dataDirLasts, expect }: Policy): Wait | undefined {
   const count = announcementsIn(view).length + 1;
   if (!dataDirLasts || count >= expect) return undefined;
-  const reason = `only ${count} of ${expect} instances are running, and their data directories are said to last`;
+  const reason = `only ${count} of ${expect} instances are running, and their directories last`;
   return waitFor("claim", 5000, `${reason}. Start the others`);
 }
 

@@ -119,8 +119,9 @@ function missingIn(
   addressOf: AddressOf,
 ): ContinuationPlan["missing"] {
   const named = claim?.lease?.voters ?? [];
-  if (log === undefined || (claim !== undefined && claim.origin !== log.member.origin))
+  if (log === undefined || (claim !== undefined && claim.origin !== log.member.origin)) {
     return named;
+  }
   const { origin, confState } = log.member;
   const present = logsIn(own, view).filter(({ member }) => member.origin === origin);
   return (confState?.voters ?? [])

@@ -50,8 +50,8 @@ export function claimedOriginId(random: Random, wallMs: number, holder: string):
 
 /**
  * Whether the group `other` must give way to `one` if the two meet. All instances agree on this, whatever
- * their clocks say. The group that has won the later claim prevails, and without claims the older one. A group
- * that began with fixed members is older than any that formed itself.
+ * their clocks say. The group that has won the later claim prevails, and without claims the older one. A
+ * group that began with fixed members is older than any that formed itself.
  */
 export function prevails(one: string, other: string): boolean {
   if (isClaimed(one) !== isClaimed(other)) return isClaimed(one);

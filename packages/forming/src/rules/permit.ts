@@ -1,5 +1,5 @@
 // Whether a member may acknowledge. docs/internals/arbiter.md says why two groups then never both do.
-import type { NodeId, Term } from "@quorate/core";
+import { type NodeId, none, type Term } from "@quorate/core";
 import { nodes } from "@quorate/runtime";
 import type { LeaseRecord } from "./lease.ts";
 import { times } from "./limits.ts";
@@ -64,17 +64,19 @@ export interface Grounds {
 /** Returns the permit that a leader gives to a member, or to itself. */
 export function permitOf(grounds: Grounds): Permit {
   const { policy, now, term, leaseUntil, confirmedAt, denial } = grounds;
-  const { needed, closing } = grounds.record;
+  const { round, needed, closing } = grounds.record;
   if (denial === "replaced") return { kind: "denied", cause: denial };
-  if (!policy.obeysTarget && needed.length === 0) return { kind: "free" };
+  const needsNobody = needed.length === 0 && (grounds.isCurrent || round === none);
+  if (policy.kind === "folders" || (!policy.hasTarget && needsNobody)) return { kind: "free" };
   if (denial !== undefined) return { kind: "denied", cause: denial };
   if (closing !== undefined && !grounds.mayDrain) return { kind: "denied", cause: "released" };
   const endOf = (id: NodeId): number => (confirmedAt.get(id) ?? -Infinity) + times.confirmation;
   // If this leader may name more voters, the permit must end before a claim that names them can lapse.
   const latest = policy.kind === "target" ? now + policy.holdMs : Infinity;
   const confirmedUntil = Math.min(latest, ...needed.map(endOf));
-  if (!grounds.isCurrent)
+  if (!grounds.isCurrent) {
     return { kind: "timed", term, until: -Infinity, leaseUntil, unconfirmed: [] };
+  }
   const unconfirmed = leaseUntil > now ? [] : needed.filter((id) => endOf(id) <= now);
   return {
     kind: "timed",

@@ -36,7 +36,8 @@ export type SeekerStep =
 
 /**
  * Decides the next step of an instance without a log. It joins a group if there is one, takes over from a
- * group that has left a log or a backup, and otherwise founds one as soon as nothing suggests that a group exists.
+ * group that has left a log or a backup, and otherwise founds one as soon as nothing suggests that a group
+ * exists.
  */
 export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
   const { own, accepted, policy, target } = seeker;
