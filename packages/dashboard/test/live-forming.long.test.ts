@@ -19,6 +19,7 @@ test("a learner's page shows who votes, who comes and goes, and what the next lo
   let page = await openPage(first.url);
   const loss = (): Locator => page.getByRole("region", { name: "The next loss" });
   await sees(loss(), "The loss of any one of nodes 1, 2 would stop the group");
+  await sees(loss(), "Arbiter: the locks in the data directory.");
   await sees(page.locator(".findings"), "Run three instances or more.");
 
   await start("b", "three");

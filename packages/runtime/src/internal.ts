@@ -20,6 +20,7 @@ export {
 } from "./explain/loss.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
+export { arbiterInWords, continueCommand } from "./explain/arbiter.ts";
 export { backupInWords } from "./explain/backup.ts";
 export { nodes, overdueMs, shortOrigin, span, spareVoters } from "./explain/words.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";

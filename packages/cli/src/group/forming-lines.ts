@@ -1,5 +1,11 @@
 import type { NodeStatus } from "@quorate/client";
-import { backupInWords, instancesOf, nextLoss, type InstanceWithRole } from "@quorate/runtime";
+import {
+  arbiterInWords,
+  backupInWords,
+  instancesOf,
+  nextLoss,
+  type InstanceWithRole,
+} from "@quorate/runtime";
 import Table from "cli-table3";
 import colors from "picocolors";
 import { printable } from "../shell/printable.ts";
@@ -38,7 +44,20 @@ export function formingLines(statuses: readonly Said[]): string[] {
     const places = [zone, host].map((name) => shown(name) || "-");
     table.push([id, isLeaving ? `${role}, leaving` : role, healthText[health](), ...places]);
   }
-  return [table.toString(), `next loss: ${loss.sentences.join(" ")}`, ...backupLines(best)];
+  return [
+    table.toString(),
+    `next loss: ${loss.sentences.join(" ")}`,
+    ...arbiterLines([best, ...statuses]),
+    ...backupLines(best),
+  ];
+}
+
+/** The arbiter, according to the first of `statuses` that has a leader and whose version reports it. */
+function arbiterLines(statuses: readonly Said[]): string[] {
+  const [words] = statuses.flatMap(({ forming }) =>
+    forming?.phase === "joined" ? (arbiterInWords(forming) ?? []) : [],
+  );
+  return words === undefined ? [] : [`arbiter: ${shown(words)}.`];
 }
 
 /** A lack of backups is pointed out only where the data directories may vanish with their instances. */

@@ -55,7 +55,7 @@ function discoverFlags(): Option[] {
     option(
       "--on-loss <choice>",
       "when a majority is gone: stop, continue and accept a loss of writes, or continue only if " +
-        "discovery shows that it is gone (default: auto)",
+        "the backup target shows that it has stopped (default: auto)",
     ).choices(["auto", "stop", "continue"]),
     option(
       "--loss-wait-ms <ms>",

@@ -8,6 +8,7 @@ import {
 import type { KvReplica } from "@quorate/server";
 import { version } from "@quorate/server/internal";
 import type { KvAnswer, KvQuery } from "@quorate/store";
+import { logArbiter } from "../logging/arbiter.ts";
 import { formingLogger } from "../logging/forming.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { stoppedEarly } from "./node.ts";
@@ -56,7 +57,8 @@ export class InstanceNode {
       if (isEviction()) instance.evict();
       return instance.leave();
     };
-    return parts.run({ leave: leaves ? leave : undefined });
+    const stopLogging = logArbiter(() => instance.status(), self.log);
+    return parts.run({ leave: leaves ? leave : undefined }).finally(stopLogging);
   }
 
   #start(

@@ -29,7 +29,7 @@ export function FormingCards(props: Props): VNode {
   );
 }
 
-function Loss({ loss, backup }: FormingGroup): VNode {
+function Loss({ loss, arbiter, backup }: FormingGroup): VNode {
   return (
     <section class="card loss" aria-label="The next loss">
       <h2>The next loss</h2>
@@ -54,6 +54,7 @@ function Loss({ loss, backup }: FormingGroup): VNode {
           ))}
         </>
       )}
+      {arbiter !== undefined && <p>Arbiter: {arbiter}.</p>}
       {backup !== undefined && <p class="backup">Last backup: {backup}.</p>}
     </section>
   );

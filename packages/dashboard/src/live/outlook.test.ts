@@ -23,8 +23,19 @@ const recovery = {
   ...{ isLocal: false, dataDirLasts: false, lossWaitMs: 60_000 },
   ...{ mayFound: true, hasBackupTarget: false },
 };
+/** The default settings, as 0.4.0 reports them. */
 const auto = () => ({ recovery, continuesAfterMs: 60_000 });
 const local = () => ({ recovery: { ...recovery, isLocal: true } });
+const withArbiter = (): Partial<FormingStatus> => ({
+  onLoss: "continue",
+  continuesAfterMs: 60_000,
+  arbiter: { kind: "target", voters: [1, 2] },
+  recovery: { ...recovery, hasBackupTarget: true, onLoss: "auto" },
+});
+const withoutArbiter = (): Partial<FormingStatus> => ({
+  arbiter: { kind: "none", reason: "it has no backup target" },
+  recovery: { ...recovery, onLoss: "auto" },
+});
 
 function updateOf(sketch: Sketch): GroupUpdate {
   const { voters, learners = 0, down = [], hasLeader = true, forming, findings = [] } = sketch;
@@ -106,6 +117,21 @@ test.for<[string, Sketch, RegExp]>([
     "no majority, in a group that waits",
     { voters: 3, down: [2, 3], hasLeader: false, forming: () => ({ recovery }) },
     /Only if the missing voters are gone for good, .*QUORATE_ON_LOSS=continue.* a second group\.$/,
+  ],
+  [
+    "an arbiter, which is not the setting continue",
+    { voters: 2, forming: withArbiter },
+    /1 min or longer, [^.]*\. The backup target is the arbiter.* node 1 or node 2 survives/,
+  ],
+  [
+    "no arbiter, while all is well",
+    { voters: 3, forming: withoutArbiter },
+    /^good: .* no arbiter .* because it has no backup target\. .*"npx quorate continue"/,
+  ],
+  [
+    "no arbiter, beside a leader of 0.4.0",
+    { voters: 2, forming: (id) => (id === 1 ? auto() : withoutArbiter()) },
+    /until a majority is back with its data\. The group has no arbiter/,
   ],
   ["no leader", { voters: 3, hasLeader: false }, /^muted: .* until the group has a leader\.$/],
   ["a full disk", { voters: 3, full: [2] }, /^warning: If one more voter .* Node 2 does not count/],

@@ -1,5 +1,5 @@
 // What a loss would cost, for an application's author. docs/reference/dashboard.md lists the cases.
-import type { FormingStatus, GroupUpdate } from "@quorate/runtime";
+import { continueCommand, type FormingStatus, type GroupUpdate } from "@quorate/runtime";
 import { duration } from "./calls/words.ts";
 import { nounOf, reporterOf, type VoterCounts, voterCountsOf } from "./health.ts";
 import { presentStatuses } from "./history.ts";
@@ -36,7 +36,11 @@ export type Backups =
 interface Outage {
   readonly clause: string;
   readonly notes: readonly string[];
+  /** Whether the group has an arbiter. Unlike the notes, this is also shown while all is well. */
+  readonly ofArbiter?: readonly string[];
 }
+
+const untilBack = "the store is unavailable until a majority is back with its data";
 
 /** Derives both costs from what the members report. Whatever an older version leaves out is not claimed. */
 export function outlookOf(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): Outlook {
@@ -59,13 +63,17 @@ function nextCost(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): C
     const text = `There is only one ${noun}, so the store is unavailable whenever it is down.`;
     return { tone: "warning", text, notes: [`With three ${noun}s, any one of them could fail.`] };
   }
-  const { clause, notes } = outageOf(update, verdict, noun);
+  const { clause, notes, ofArbiter = [] } = outageOf(update, verdict, noun);
   if (!voters.hasMajority) {
     const who = reporterOf(update, verdict, isOfClient).toLowerCase();
     return {
       tone: "error",
       text: `If every voter that ${who} cannot reach is down, ${clause}.`,
-      notes: [`If ${who} is only cut off, the rest of the group may still be working.`, ...notes],
+      notes: [
+        `If ${who} is only cut off, the rest of the group may still be working.`,
+        ...ofArbiter,
+        ...notes,
+      ],
     };
   }
   const disks = voters.withBadDisk.map(
@@ -80,7 +88,7 @@ function nextCost(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): C
     return {
       tone: "warning",
       text,
-      notes: [...disks, ...notes, ...adviceOf(update, voters, noun)],
+      notes: [...disks, ...ofArbiter, ...notes, ...adviceOf(update, voters, noun)],
     };
   }
   if (verdict.leader === undefined) {
@@ -96,6 +104,7 @@ function nextCost(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): C
     notes: [
       ...disks,
       `If ${voters.spare + 1} voters are lost at once, ${clause}.`,
+      ...ofArbiter,
       ...fatalZones.map((name) => `A majority depends on the zone ${JSON.stringify(name)}.`),
       ...fatalHosts.map((name) => `A majority depends on the machine ${JSON.stringify(name)}.`),
     ],
@@ -118,7 +127,6 @@ function formingStatuses(update: GroupUpdate): (FormingStatus & { readonly id: n
 
 /** The order is that in which an instance applies the rules. */
 function outageOf(update: GroupUpdate, { forming }: Verdict, noun: string): Outage {
-  const untilBack = "the store is unavailable until a majority is back with its data";
   if (forming === undefined) return { clause: untilBack, notes: [] };
   const statuses = formingStatuses(update);
   if (statuses.some(({ recovery }) => recovery?.isLocal)) {
@@ -130,7 +138,10 @@ function outageOf(update: GroupUpdate, { forming }: Verdict, noun: string): Outa
       ],
     };
   }
-  const ordered = statuses.filter(({ onLoss }) => onLoss === "continue");
+  // Before 0.5.0, `onLoss` was the option itself.
+  const ordered = statuses.filter(
+    ({ onLoss, recovery }) => (recovery?.onLoss ?? onLoss) === "continue",
+  );
   if (ordered.length > 0) {
     const waitMs = Math.max(...ordered.map(({ recovery }) => recovery?.lossWaitMs ?? Infinity));
     const who = ordered.length < statuses.length ? ordered.map(({ id }) => `node ${id}`) : [];
@@ -146,11 +157,47 @@ function outageOf(update: GroupUpdate, { forming }: Verdict, noun: string): Outa
       ],
     };
   }
+  const current = [forming.speaker.forming, ...statuses].find(
+    (each) => each?.arbiter !== undefined,
+  );
+  return (current && outageByArbiter(current, noun)) ?? outageOfEarlierVersions(statuses, noun);
+}
+
+function outageByArbiter(
+  { arbiter, continuesAfterMs = 0 }: FormingStatus,
+  noun: string,
+): Outage | undefined {
+  const command = `run ${continueCommand} in any ${noun}`;
+  if (arbiter?.kind === "none") {
+    return {
+      clause: untilBack,
+      ofArbiter: [
+        `The group has no arbiter to let it continue by itself, because ${arbiter.reason}. ` +
+          `If a majority is gone for good, ${command}.`,
+      ],
+      notes: ["That command shows what may be lost, and asks before it acts."],
+    };
+  }
+  if (arbiter?.kind !== "target") return undefined;
+  const who = arbiter.voters.map((id) => `node ${id}`).join(" or ");
+  return {
+    clause: continuedAfter(`${duration(continuesAfterMs)} or longer`),
+    ofArbiter: ["The backup target is the arbiter, which lets the group continue by itself."],
+    notes: [
+      `That is certain only if ${who} survives and reaches the target. Otherwise, ${command}.`,
+    ],
+  };
+}
+
+/** Versions before 0.5.0 have neither an arbiter nor the command. */
+function outageOfEarlierVersions(statuses: readonly FormingStatus[], noun: string): Outage {
   const waits = statuses.flatMap(({ continuesAfterMs }) => continuesAfterMs ?? []);
   if (waits.length > 0) {
     return {
       clause: continuedAfter(`${duration(Math.max(...waits))} or longer`),
-      notes: [`The wait begins once the lost ${noun}s are replaced, or gone from discovery.`],
+      notes: [
+        `These ${noun}s run version 0.4.0, whose wait begins once the lost ones are gone from discovery.`,
+      ],
     };
   }
   if (statuses.every(({ recovery }) => recovery === undefined)) {

@@ -44,7 +44,7 @@ export interface DiscoverOptions extends FormingOptions {
 
   /**
    * Addresses that discovery names although no instance will ever answer there, each as `IP:PORT`. Such an
-   * address otherwise keeps a group from being founded, or from continuing by itself.
+   * address otherwise keeps a group from being founded, or from being restored after all its instances were killed.
    *
    * @default none
    */
@@ -97,6 +97,9 @@ export interface DiscoverOptions extends FormingOptions {
    * The leader saves the state there every `backupIntervalMs` if it has changed, and the last
    * instance does when it leaves. If all instances are gone, the next ones begin from the newest
    * backup. While the target cannot be read and written, no group is founded.
+   *
+   * The target is also the group's arbiter: it lets the survivors of a lost majority continue by
+   * themselves. Without a target, they wait for that majority or for `quorate continue`.
    *
    * @default none, so the data ends with the last instance
    */

@@ -75,6 +75,7 @@ export const findingCodes = [
   "job_unscheduled",
   "job_stuck",
   "backup_failing",
+  "no_arbiter",
   "job_overdue",
   "job_failing",
   "job_lost",

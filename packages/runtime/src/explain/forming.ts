@@ -3,6 +3,7 @@ import { isMember, type NodeId, none } from "@quorate/core";
 import type { Finding, FindingCode } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { explainArbiter } from "./arbiter.ts";
 import { explainBackup } from "./backup.ts";
 import { explainLeader } from "./leader.ts";
 import { instancesOf, type NextLoss, nextLoss, type InstanceWithRole, stoppedBy } from "./loss.ts";
@@ -18,6 +19,7 @@ export const rosterCodes: ReadonlySet<FindingCode> = new Set([
   "instance_silent",
   "instance_leaving",
   "backup_failing",
+  "no_arbiter",
 ]);
 
 /** How many election timeouts a change of leader may take. */
@@ -29,9 +31,9 @@ const restartMs = 120_000;
 
 /** What to do about two such groups of one name. */
 export const meetRemedy: string =
-  "Once both groups have a leader, the younger joins the older by itself, and loses what only it has " +
-  "stored. If they are meant to be separate, give each its own QUORATE_CLUSTER_ID and its own name " +
-  "in QUORATE_DISCOVER.";
+  "Once both groups have a leader, one joins the other by itself, and gives up what only it has stored. " +
+  "The group that last took over the backup target prevails, or else the older one. If they are meant " +
+  "to be separate, give each its own QUORATE_CLUSTER_ID and its own name in QUORATE_DISCOVER.";
 
 /** Stands in for the findings about origins, the leader and peers. An ordinary deploy is mere information. */
 export function explainForming(status: InstanceStatus): readonly Finding[] {
@@ -47,6 +49,7 @@ export function explainForming(status: InstanceStatus): readonly Finding[] {
       ? []
       : [
           ...noSpare(status, instances, loss),
+          ...arbiter(status),
           ...notSpread(instances, loss),
           ...silent(instances),
           ...leaving(instances, loss),
@@ -142,6 +145,11 @@ function noSpare(
       peers: [],
     },
   ];
+}
+
+/** A group that is being founded, or is ending, has no arbiter for a moment. */
+function arbiter({ forming, runningMs }: InstanceStatus): readonly Finding[] {
+  return runningMs > lastingMs && !forming.isLeaving ? explainArbiter(forming) : [];
 }
 
 /** Who runs all instances on one host, or in one zone, knows that. */

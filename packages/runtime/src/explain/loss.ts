@@ -1,6 +1,7 @@
 import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { FormingStatus, InstanceView } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { continueCommand } from "./arbiter.ts";
 import { counted, nodes, spareVoters, votersIn } from "./words.ts";
 
 /** The part of a status that says whose disk it is, and whether that disk can be written to. */
@@ -13,7 +14,10 @@ interface DiskStatus extends Partial<Pick<ReplicaStatus, "id" | "state">> {
 export interface StatusWithInstances extends DiskStatus {
   readonly confState: ConfState;
   readonly forming?:
-    | Pick<FormingStatus, "phase" | "onLoss" | "continuesAfterMs" | "recovery" | "instances">
+    | Pick<
+        FormingStatus,
+        "phase" | "onLoss" | "continuesAfterMs" | "arbiter" | "recovery" | "instances"
+      >
     | undefined;
 }
 
@@ -139,16 +143,22 @@ function ofDisks({ withBadDisk }: Figures): readonly string[] {
 
 /** For how long a group stops without its majority. Only one with a survivor can continue. */
 function outageOf(
-  { recovery, onLoss, continuesAfterMs }: NonNullable<StatusWithInstances["forming"]>,
+  { recovery, arbiter, onLoss, continuesAfterMs }: NonNullable<StatusWithInstances["forming"]>,
   hasOthers: boolean,
 ): string {
   if (recovery?.isLocal === true) {
     const time = hasOthers ? "for several seconds" : "until a process starts again";
     return `${time}, but no data would be lost`;
   }
-  return hasOthers && (onLoss === "continue" || continuesAfterMs !== undefined)
-    ? "until that node is back, or until the others continue without it, which may lose the last writes"
-    : "until that node is back with its data";
+  const untilBack = "until that node is back with its data";
+  if (!hasOthers) return untilBack;
+  // Version 0.4.0 reports `stop` and a time for a group that continues by itself, and has no command.
+  const continues = onLoss === "continue" || continuesAfterMs !== undefined;
+  // Of the voters that an arbiter names, one has to survive.
+  if (continues && (arbiter?.kind !== "target" || arbiter.voters.length > 1)) {
+    return "until that node is back, or until the others continue without it, which may lose the last writes";
+  }
+  return arbiter === undefined ? untilBack : `${untilBack}, or until you run ${continueCommand}`;
 }
 
 function ofLearners({ ready, catchingUp }: Figures, areAllLeaving: boolean): string {

@@ -58,7 +58,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
   ["one-more-failure-would-stop-the-group", "no_spare_voter", "voters_not_spread"],
   ["a-job-did-not-run", "job_damaged", "job_unscheduled", "job_overdue", "job_paused"],
   ["a-job-fails-or-hangs", "job_stuck", "job_failing", "job_lost"],
-  ["backups-fail", "backup_failing"],
+  ["backups-fail", "backup_failing", "no_arbiter"],
   ["an-instance-does-not-shut-down-gracefully", "instance_leaving"],
   [
     "a-change-of-members-does-not-finish",

@@ -10,6 +10,7 @@ import type { FigureMetric } from "./figures.ts";
 type Samples = ReturnType<FigureMetric["read"]>;
 
 const phases = ["seeking", "joining", "joined", "stranded"] as const;
+const arbiters = ["target", "folders", "none"] as const;
 const healths = ["healthy", "behind", "silent"] as const;
 
 /** The metrics of a group that forms itself. They have no values in any other. */
@@ -46,6 +47,12 @@ export const formingMetrics: readonly FigureMetric[] = [
     "Whether another group of the same name is in sight.",
     [],
     ({ otherOrigin }) => [[Number(otherOrigin !== undefined)]],
+  ),
+  ofInstance(
+    "quorate_arbiter",
+    "What lets the group continue by itself if it loses its majority: 1 for the current kind.",
+    ["kind"],
+    ({ arbiter }) => arbiters.map((kind) => [Number(kind === arbiter?.kind), kind]),
   ),
   ofInstance(
     "quorate_backup_age_seconds",
