@@ -84,6 +84,7 @@ export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
 export { hostName, networkInterfaces } from "./system/machine.ts";
+export { shellWord } from "./system/shell-word.ts";
 export { systemCode } from "./system/system-code.ts";
 export { unlessRefused } from "./system/unless-refused.ts";
 export { openFileCountMax } from "./system/open-files.ts";

@@ -1,17 +1,10 @@
 import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
-import { defaultDataDir } from "@quorate/node";
+import { defaultDataDir, shellWord } from "@quorate/node";
 
 /** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */
 export function statusCommand(dataDir: string): string {
   const path = resolve(dataDir);
   if (path === resolve(defaultDataDir)) return "npx quorate status";
-  return `npx quorate status --endpoints ${quoted(endpointIn(path))}`;
-}
-
-function quoted(word: string): string {
-  if (/^[\w%+./:@-]+$/.test(word)) return word;
-  // A path on Windows cannot contain a quotation mark.
-  const mark = process.platform === "win32" ? '"' : "'";
-  return mark + word.replaceAll(mark, "'\\''") + mark;
+  return `npx quorate status --endpoints ${shellWord(endpointIn(path))}`;
 }

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { type LogIndex, type NodeId, shown } from "@quorate/core";
 import {
   planRecovery,
@@ -12,6 +11,7 @@ import {
 import { instanceFileName } from "@quorate/forming";
 import { type Command, Option } from "commander";
 import { parseNodeId, parsePeerAddress } from "../shell/addresses.ts";
+import { ask } from "../shell/ask.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { recoverHelp } from "../shell/help.ts";
@@ -132,19 +132,6 @@ async function recover(settings: RecoverSettings): Promise<number> {
   const steps = isOfInstance ? instanceSteps(plan.clusterId, into) : renderNextSteps(plan, into);
   print(`\nCreated ${into}, with entries up to ${term}/${index}.\n${steps}`);
   return exitStatus.ok;
-}
-
-/** Asks `question`, and returns the line that the user types; empty if there is none. */
-async function ask(question: string): Promise<string> {
-  process.stdout.write(question);
-  const lines = createInterface({ input: process.stdin });
-  return new Promise((done) => {
-    lines.once("line", (line) => {
-      done(line.trim());
-      lines.close();
-    });
-    lines.once("close", () => done(""));
-  });
 }
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
