@@ -48,6 +48,10 @@ export const commandGroups: readonly CommandGroup[] = [
     load: async () => [(await import("./storage/snapshot-commands.ts")).addSnapshot],
   },
   {
+    names: ["continue"],
+    load: async () => [(await import("./group/continue-command.ts")).addContinue],
+  },
+  {
     names: ["recover"],
     load: async () => [(await import("./storage/recover-command.ts")).addRecover],
   },

@@ -106,7 +106,7 @@ export {
   decodeStatus,
   decodeWritten,
 } from "./calls/decode.ts";
-export { endpointIn } from "./calls/dir.ts";
+export { directoryOf, endpointIn } from "./calls/dir.ts";
 export { parseEndpoint } from "./calls/endpoint-choice.ts";
 export {
   decodeLease,

@@ -7,6 +7,6 @@ export type NodeReport =
       readonly endpoint: string;
       readonly kind: "unreachable";
       readonly reason: string;
-      /** If it is an instance that has no group yet, and so no status: what it waits for. */
+      /** If it is an instance that is not ready, and gives no status: what it waits for. */
       readonly waitsFor?: string | undefined;
     };

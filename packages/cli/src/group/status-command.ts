@@ -12,6 +12,7 @@ import { formingLines, waitLines } from "./forming-lines.ts";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
+import { withOwnWaits } from "./own-waits.ts";
 import { storeLines, typedStateLines } from "./store-lines.ts";
 
 /** The settings of `status`. */
@@ -38,19 +39,24 @@ export function addStatus(program: Command, done: Done): void {
       "say what became of this entry, and what holds it up",
       integer(1, Number.MAX_SAFE_INTEGER),
     )
-    .action(async (settings: StatusSettings) => done(await statusCommand(settings)));
+    .action(async (settings: StatusSettings, command: Command) =>
+      done(await statusCommand(settings, command.getOptionValueSource("endpoints") === "default")),
+    );
 }
 
 /**
  * Prints the status of every node, once or repeatedly. The exit status is "unavailable" if no node answers.
  */
-async function statusCommand(settings: StatusSettings): Promise<number> {
+async function statusCommand(settings: StatusSettings, looksNearby: boolean): Promise<number> {
   const { endpoints, timeoutMs } = settings;
   const client = new Client({ ...readCredentials(settings), endpoints, timeoutMs });
   const interrupted = settings.watch ? onceInterrupted() : undefined;
   try {
     for (;;) {
-      const reports = await fetchReports(client, settings);
+      const reports = await withOwnWaits(await fetchReports(client, settings), {
+        looksNearby,
+        timeoutMs: Math.min(timeoutMs, statusTimeoutMs),
+      });
       const text = settings.json ? `${JSON.stringify(reports)}\n` : renderReports(reports);
       const isScreen = settings.watch && process.stdout.isTTY && !settings.json;
       process.stdout.write(isScreen ? `\u001B[2J\u001B[H${text}` : text);
@@ -101,7 +107,7 @@ export function renderReports(reports: readonly NodeReport[]): string {
       const content =
         report.waitsFor === undefined
           ? colors.red(`unreachable: ${report.reason}`)
-          : colors.yellow("has no group yet");
+          : colors.yellow("is not ready");
       table.push(["?", report.endpoint, { content, colSpan: 8 }]);
       continue;
     }

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 
-/** Asks `question`, and returns the line that the user types; empty if there is none. */
+/** Asks `question`, and returns the line that the user types; empty if there is none. Closes the input. */
 export async function ask(question: string): Promise<string> {
   process.stdout.write(question);
   const lines = createInterface({ input: process.stdin });
@@ -9,6 +9,10 @@ export async function ask(question: string): Promise<string> {
       done(line.trim());
       lines.close();
     });
-    lines.once("close", () => done(""));
+    lines.once("close", () => {
+      // A pipe that stays open, as with `kubectl exec -i`, would keep the process alive.
+      process.stdin.destroy();
+      done("");
+    });
   });
 }

@@ -102,6 +102,21 @@ from before end with an error.
 Exit status:
   0 done    1 the snapshot is damaged, or has no state    2 wrong usage, or the directory is not empty`;
 
+/** The text after the options of `continue`. */
+export const continueHelp = `
+Examples:
+  $ quorate continue
+  $ quorate continue --data-dir /var/lib/quorate --dry-run
+  $ kubectl exec -it POD -- npx quorate continue
+
+Use this if a group that forms itself waits for voters that are gone for good. Run it once, inside any
+running instance, as the user who owns the data directory. The instance need not be ready. The command shows
+who is missing and what may be lost, and asks. If the missing voters are only cut off, two groups may serve.
+
+Exit status:
+  0 done, or not needed    1 not possible, or not confirmed    2 wrong usage
+  3 no instance answers, nothing was done    4 unknown: the order was sent, and the group does not serve yet`;
+
 /** The text after the options of `recover`. */
 export const recoverHelp = `
 Examples:
@@ -114,7 +129,7 @@ Use this only if a majority of the voters is lost for good. Stop the surviving n
 continues from the one whose log reaches furthest. If they are on different machines, run --report on each
 to see how far it reaches, and pass the results with --other. Before anything is done, the command shows what
 will be kept and what may be lost, and asks for the name of the group. The directories that it reads are not
-changed. A group that forms itself does not need this command: start an instance with --on-loss continue.
+changed. A group that forms itself does not need this command: run quorate continue in an instance.
 
 Exit status:
   0 done    1 damaged, or not confirmed    2 wrong usage, in use, a majority is there, or --force is needed`;

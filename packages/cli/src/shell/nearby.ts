@@ -44,14 +44,18 @@ export async function nearbyEndpoints(usualPorts: readonly number[]): Promise<st
   return found.map(endpointIn);
 }
 
-/** The directory itself, the temporary one that may stand for it, and the folders of fixed members. */
-async function directoriesOfApplication(): Promise<string[]> {
+/** The data directory that an application would have here, or the temporary one that stands for it. */
+export async function nearbyDirectory(): Promise<string> {
   const given = variable("DATA_DIR");
   const root = resolve(given ?? defaultDataDir);
-  const folders = await numberedFoldersIn(root);
-  if (folders !== undefined) return [root, ...folders];
-  const temporary = given === undefined ? await temporaryFor(root) : undefined;
-  return [temporary ?? root];
+  if (given !== undefined || (await numberedFoldersIn(root)) !== undefined) return root;
+  return (await temporaryFor(root)) ?? root;
+}
+
+/** That directory, and the folders of fixed members in it. */
+async function directoriesOfApplication(): Promise<string[]> {
+  const root = await nearbyDirectory();
+  return [root, ...((await numberedFoldersIn(root)) ?? [])];
 }
 
 function variable(name: string): string | undefined {

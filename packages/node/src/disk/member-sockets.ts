@@ -1,5 +1,6 @@
 // Each running member of an application has a socket in the folder `.sockets` of its data directory, for
 // scripts and commands. Only the folder's owner can enter it, so a socket is private from its first moment.
+// Each instance of a group that forms itself also has a control socket there: see forming/control.ts.
 //
 // As with the lock, no name is used twice, so it is always safe to remove a socket that refuses. On Windows,
 // the file is empty, and only tells the name of a pipe.
@@ -18,8 +19,11 @@ import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
 /** The name of that folder. */
 export const socketsFolderName = ".sockets";
 
+/** The label of a control socket. It is not hexadecimal, so versions before 0.5.0 pass over such a socket. */
+export const controlLabel = "control";
+
 /** The time at which it was made, by which names are sorted; a process id; a label; and a random part. */
-const socketName = /^[0-9a-z]{9}-(\d{1,10})-([0-9a-f]{0,24})-[0-9a-f]{8}$/;
+const socketName = /^[0-9a-z]{9}-(\d{1,10})-([0-9a-f]{0,24}|control)-[0-9a-f]{8}$/;
 const nameBytesMax = 54;
 const isWindows = (): boolean => process.platform === "win32";
 
@@ -33,8 +37,8 @@ export interface MemberSocket {
 
 /**
  * Listens at a new socket in `directory`, and removes those of processes that are gone. `label` has up to 24
- * hexadecimal digits. The socket keeps no process alive. Resolves with the function that removes it, which
- * never rejects. Rejects if the directory cannot hold a socket, or cannot keep it from other users.
+ * hexadecimal digits, or is `controlLabel`. The socket keeps no process alive. Resolves with the function that
+ * removes it, which never rejects. Rejects if the directory cannot hold a socket, or keep it from other users.
  */
 export async function listenInDirectory(
   directory: string,
@@ -70,13 +74,17 @@ export async function listenInDirectory(
  * Connects to the member in `directory` that has been running longest. Rejects with `unavailable` if there is
  * none, `unauthenticated` if it is another user's, and `storage_failed` if the directory cannot be read.
  */
-export async function connectInDirectory(directory: string): Promise<MemberSocket> {
+export async function connectInDirectory(
+  directory: string,
+  kind: "http" | "control" = "http",
+): Promise<MemberSocket> {
   const folder = join(directory, socketsFolderName);
   let reason = "no running instance has a socket in this data directory";
   let nearby: Addresses | undefined;
   try {
     for (const name of await namesIn(folder)) {
       const [, pid, label = ""] = socketName.exec(name) ?? [];
+      if ((label === controlLabel) !== (kind === "control")) continue;
       if (nearby === undefined && !(await isPrivate(folder))) {
         reason = `${folder} is not a directory of this user alone, so its sockets are not trusted`;
         break;

@@ -26,6 +26,8 @@ import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
 import { tlsOfSecrets } from "../tls/secret.ts";
+import { withCommandHint } from "./command-hint.ts";
+import { ControlSocket } from "./control.ts";
 import { type Discover, type Discovery, discoveryOf } from "./discovery.ts";
 import { folderWithLog } from "./earlier-folder.ts";
 import { TcpEndpoint } from "./endpoint.ts";
@@ -159,12 +161,14 @@ export async function startInstance<Query, Answer>(
           throw withRemedy(error, true);
         })
       : homeIn(claimed ?? (await claimFolder(dataDir, signal)));
+  const control = new ControlSocket(dataDir);
   try {
     const endpoint = await endpointOf(options, { discovery, tls, home });
+    await control.listen();
     return {
       instance: newInstance(
         { ...options, backupTarget },
-        { home, endpoint, discovery, warnsOfFindings, statusCommand },
+        { home, endpoint, control, discovery, warnsOfFindings, statusCommand },
       ),
       get dataDir() {
         return home.path;
@@ -172,6 +176,7 @@ export async function startInstance<Query, Answer>(
     };
   } catch (error) {
     discovery?.close();
+    await control.close();
     await home.release();
     throw error;
   }
@@ -243,10 +248,12 @@ function newInstance<Query, Answer>(
   {
     home,
     endpoint,
+    control,
     discovery,
     warnsOfFindings,
     statusCommand,
-  }: Omit<Prepared, "tls"> & InstanceSetting & { endpoint: TcpEndpoint; warnsOfFindings: boolean },
+  }: Omit<Prepared, "tls"> &
+    InstanceSetting & { endpoint: TcpEndpoint; control: ControlSocket; warnsOfFindings: boolean },
 ): Instance<Query, Answer> {
   const { clusterId = "default", onFlightRecord = () => {} } = options;
   const warn = warnThrough(options.onError);
@@ -267,13 +274,15 @@ function newInstance<Query, Answer>(
     clock: new NodeClock(),
     random: new NodeRandom(),
     endpoint,
-    warn: (error) => warn(withWhereabouts(error, options, statusCommand)),
+    warn: (error) =>
+      warn(withCommandHint(withWhereabouts(error, options, statusCommand), control.directory)),
     onEnded: async () => {
       unlisten?.();
-      await recorded();
+      await Promise.all([recorded(), control.close()]);
       await home.release();
     },
   });
+  control.attach(instance);
   const leaver = {
     evict: () => instance.evict(),
     leave: () => instance.leave(),

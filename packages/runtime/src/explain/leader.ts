@@ -176,8 +176,8 @@ function inDoubt(status: ReplicaStatus): Finding {
     remedy:
       away.length === 0
         ? "All voters are connected, so this ends by itself within a few election timeouts."
-        : `Start ${nodes(away)}, or fix the connection. If that is impossible, use quorate recover, ` +
-          "which may lose that write.",
+        : `Start ${nodes(away)}, or fix the connection. If that is impossible, use quorate ` +
+          `${status.forming === undefined ? "recover" : "continue"}, which may lose that write.`,
     peers: away,
   };
 }

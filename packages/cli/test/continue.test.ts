@@ -1,0 +1,114 @@
+// The command against a real control socket, behind which the test plays the instance.
+import { once } from "node:events";
+import { chmod } from "node:fs/promises";
+import { join } from "node:path";
+import { RaftError } from "@quorate/core";
+import { askInDirectory, connectInDirectory } from "@quorate/node";
+import type { ContinuationPlan, FormingStatus } from "@quorate/runtime";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { ControlSocket } from "../../node/src/forming/control.ts";
+import { startCommand } from "./command-process.ts";
+import { runHere } from "./run-here.ts";
+
+const usual: ContinuationPlan = {
+  action: "continue",
+  summary: "A new group would begin.",
+  missing: [
+    { id: 2, address: "b:1\u001B[2J" },
+    { id: 3, address: "" },
+  ],
+  risks: ["Writes may be lost."],
+};
+
+async function waiting(given: Partial<ContinuationPlan> = {}) {
+  const directory = testProcesses().directory();
+  const plan = { ...usual, ...given };
+  const order = vi.fn<() => Promise<void>>(async () => {});
+  const control = new ControlSocket(directory);
+  onTestFinished(() => control.close());
+  await control.listen();
+  const status = () => ({ waitsFor: "a majority is gone" }) as FormingStatus;
+  control.attach({ status, planContinuation: () => plan, continue: order });
+  const words = ["continue", "--data-dir", directory];
+  const run = (...flags: string[]) => runHere([...words, ...flags]);
+  return { directory, control, plan, order, words, run };
+}
+
+test.for([
+  ["continue", "--yes", 0, 1],
+  ["resume", "--yes", 0, 1],
+  ["none", "--yes", 0, 0],
+  ["impossible", "--yes", 1, 0],
+  ["continue", "--yes --dry-run", 0, 0],
+  ["continue", "--yes --json", 2, 0],
+] as const)("the plan %s with %s exits with %i", async ([action, flags, status, orderCount]) => {
+  const { run, order } = await waiting({ action });
+  expect((await run(...flags.split(" "))).exit.status).toBe(status);
+  expect(order).toHaveBeenCalledTimes(orderCount);
+});
+
+test("shows who is missing and what may be lost, as text and as JSON", async () => {
+  const { run } = await waiting();
+  expect((await run("--dry-run")).stdout).toMatch(
+    /node 2 at b:1\\x1b.*\n {2}- node 3\n[^]*- Writes may/,
+  );
+  const { stdout } = await run("--dry-run", "--json");
+  expect(JSON.parse(stdout)).toEqual({ ...usual, waitsFor: "a majority is gone" });
+});
+
+test.for([
+  ["another word", "yes", usual.missing, /not confirmed/],
+  ["a voter that has returned meanwhile", "continue", usual.missing.slice(1), /has changed/],
+] as const)("gives no order after %s", async ([, answer, missing, complaint]) => {
+  const { words, plan, order } = await waiting();
+  const command = startCommand(words, { input: "open" });
+  await command.printed(/type "continue"/);
+  plan.missing = missing;
+  command.write(`${answer}\n`);
+  expect((await command.exited).status).toBe(1);
+  expect(command.stderr).toMatch(complaint);
+  expect(order).not.toHaveBeenCalled();
+});
+
+test("tells an order that was refused from one whose outcome is unknown", async () => {
+  const { run, order, control } = await waiting();
+  const outcome = () => run("--yes").then(({ exit, stderr }) => `${exit.status} ${stderr}`);
+  order.mockRejectedValueOnce(new RaftError("unavailable", "no data"));
+  expect(await outcome()).toBe("3 quorate: no data\n");
+  order.mockRejectedValueOnce(new RaftError("deadline_exceeded", "it waits"));
+  expect(await outcome()).toMatch(/^4 quorate: it waits\nThe order may or may not/);
+  order.mockImplementationOnce(() => control.close());
+  expect(await outcome()).toMatch(/^4 .* has hung up/);
+  expect(await outcome()).toMatch(/^3 .* no running instance .* --data-dir/);
+});
+
+test("does not wait for ever for an instance", async () => {
+  const { directory, order } = await waiting();
+  order.mockReturnValue(new Promise(() => {}));
+  await expect(askInDirectory(directory, "continue", 10)).rejects.toThrow(/has not answered/);
+});
+
+test("does not trust a socket that another user may have put there", async () => {
+  const { directory, run } = await waiting();
+  await chmod(join(directory, ".sockets"), 0o777);
+  expect((await run("--yes")).stderr).toContain("its sockets are not trusted");
+});
+
+test.for(["continued\n", "continue", `continue${" ".repeat(64)}\n`])(
+  "the request %j is no order",
+  async (request) => {
+    const { directory, order } = await waiting();
+    const { socket } = await connectInDirectory(directory, "control");
+    await once(socket.resume().end(request), "close");
+    expect(order).not.toHaveBeenCalled();
+  },
+);
+
+test("status says what an instance without HTTP waits for", async () => {
+  const { directory } = await waiting();
+  await expect(connectInDirectory(directory)).rejects.toThrow(/no running instance/);
+  const { exit, stdout } = await runHere(["status", "--endpoints", `dir:${directory}`]);
+  expect(stdout).toMatch(/is not ready[^]* waits: a majority is gone\n$/);
+  expect(exit.status).toBe(3);
+});
