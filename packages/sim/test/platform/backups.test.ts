@@ -13,7 +13,7 @@ async function backedUp(
   backupIntervalMs: number,
   plan: Partial<PlatformPlan> = {},
 ): Promise<Platform> {
-  const platform = await formed(3, { ...plan, options: { backupIntervalMs } });
+  const platform = await formed(3, { ...plan, options: { backupIntervalMs, lossWaitMs: 20_000 } });
   await platform.pass(6000);
   return platform;
 }
@@ -75,9 +75,7 @@ test.each(targetFaults.filter((fault) => sized(fault === "unreachable", true)))(
   "35: a group serves on beside a target that is %s, and nobody founds without it",
   async (fault) => {
     const platform = await backedUp(2000);
-    const { backupTarget } = platform;
-    platform.checkers.reports.hadFaultyTarget = true;
-    backupTarget.fault = fault;
+    platform.setTargetFault(fault);
     await platform.pass(40_000);
     expect(await writesWithin(platform, 5000)).toBe(true);
     const findings = fault === "slow" ? [] : ["backup_failing"];
@@ -86,7 +84,7 @@ test.each(targetFaults.filter((fault) => sized(fault === "unreachable", true)))(
     const fresh = platform.start(3);
     await platform.pass(45_000);
     expect(fresh.some((process) => process.has("founded"))).toBe(fault === "slow");
-    backupTarget.fault = undefined;
+    platform.setTargetFault(undefined);
     await platform.heal();
   },
 );

@@ -5,7 +5,6 @@ import { longTest } from "../../../../scripts/suite/effort.ts";
 import type { Folder } from "../../src/whole/platform/context.ts";
 import {
   deployOutOfReach,
-  type Partition,
   partition,
   passAddress,
   rollWithCopies,
@@ -15,20 +14,6 @@ import type { AppProcess } from "../../src/whole/platform/process.ts";
 import { followersOf, formed, newPlatform, warningsOf, writesWithin } from "../platforms.ts";
 
 const calm = { blind: [], dropped: [], staleMs: 0, startCount: 0 } as const;
-
-/** Lets a partition pass, and returns whether a group was continued. The checkers see to the rest. */
-async function continuesIn(platform: Platform, how: Partition): Promise<boolean> {
-  platform.origins.mayBeContinued = true;
-  await partition(platform, how);
-  await platform.heal();
-  return platform.processes.some((process) => process.has("continued"));
-}
-
-/** The leader and one follower, which are a majority of three, and the third instance. */
-function sidesOf(platform: Platform): [majority: AppProcess[], third: AppProcess] {
-  const [follower, third] = [at(followersOf(platform), 0), at(followersOf(platform), 1)];
-  return [[platform.leader, follower], third];
-}
 
 function copyOf({ setup: { folder } }: AppProcess): Folder {
   assert(folder !== undefined, "a member has a directory");
@@ -57,202 +42,36 @@ longTest(
 
 longTest("31: a partition in which discovery names everybody changes nothing", async () => {
   const platform = await formed(3);
-  const [majority, third] = sidesOf(platform);
-  expect(await continuesIn(platform, { ...calm, apart: [third] })).toBe(false);
-  expect(warningsOf(...majority)).not.toContain("acknowledges nothing");
-  expect(warningsOf(third)).toContain("after discovery has stopped naming");
-});
-
-for (const [what, isBlind] of [
-  ["that gets stale answers", false],
-  ["whose name server fails", true],
-] as const) {
-  longTest(`31: a dropped majority ${what} stops before the survivor continues`, async () => {
-    const platform = await formed(3);
-    const [apart, third] = sidesOf(platform);
-    const how = { ...calm, apart, dropped: apart, staleMs: 29_000, blind: isBlind ? apart : [] };
-    expect(await continuesIn(platform, how)).toBe(true);
-    expect(warningsOf(...apart)).toContain("acknowledges nothing");
-    expect([third.has("yielded"), ...apart.map((one) => one.has("yielded"))]).toEqual([
-      false,
-      true,
-      true,
-    ]);
-  });
-}
-
-longTest(
-  "31: a majority stops although it has removed the survivor before it is dropped",
-  async () => {
-    const platform = await formed(4);
-    const learner = at(
-      platform.running.filter(({ isVoter }) => !isVoter),
-      0,
-    );
-    const apart = platform.voters;
-    await platform.pass(5000);
-    platform.split(apart);
-    await platform.pass(70_000);
-    expect(platform.leader.status.confState.learners).toEqual([]);
-    expect(await continuesIn(platform, { ...calm, apart, dropped: apart })).toBe(true);
-    expect(learner.has("continued")).toBe(true);
-  },
-);
-
-longTest(
-  "31: a dropped majority stays stopped if it is listed again before it meets its successor",
-  async () => {
-    const platform = await formed(3);
-    const [apart, third] = sidesOf(platform);
-    await platform.pass(5000);
-    platform.split(apart);
-    const relist = platform.dns.hide(apart.map(({ address }) => address));
-    platform.origins.mayBeContinued = true;
-    expect(await platform.pass(90_000, () => third.has("continued"))).toBe(true);
-    relist();
-    expect(await writesWithin(platform, 20_000)).toBe(false);
-  },
-);
-
-longTest(
-  "31: a survivor does not continue while the voters' replacements are out of reach",
-  async () => {
-    const platform = await formed(4);
-    const learner = at(
-      platform.running.filter(({ isVoter }) => !isVoter),
-      0,
-    );
-    const old = platform.voters;
-    await platform.pass(5000);
-    platform.split([learner]);
-    await platform.ready(platform.start(3));
-    await platform.stop(old);
-    await platform.pass(100_000);
-    expect(learner.has("continued")).toBe(false);
-  },
-);
-
-longTest(
-  "31: an outage of discovery alone stops nothing, and with a lost member only while it lasts",
-  async () => {
-    const platform = await formed(3);
-    await platform.pass(5000);
-    platform.dns.blind = platform.running.map(({ address }) => address);
-    await platform.pass(40_000);
-    expect(await writesWithin(platform, 7000)).toBe(true);
-    platform.kill(followersOf(platform).slice(1));
-    await platform.pass(20_000);
-    expect(await writesWithin(platform, 7000)).toBe(false);
-    platform.dns.blind = [];
-    expect(await writesWithin(platform, 10_000)).toBe(true);
-  },
-);
-
-longTest("31: with a list of seeds, a group neither stops nor continues by itself", async () => {
-  const platform = newPlatform();
-  const seed = platform.startOne();
-  platform.dns.override = () => [seed.address];
-  const others = platform.start(2);
+  const third = at(followersOf(platform), 0);
+  await partition(platform, { ...calm, apart: [third] });
   await platform.heal();
-  await platform.pass(45_000);
-  platform.split([seed]);
-  await platform.pass(90_000);
-  expect(await writesWithin(platform, 7000)).toBe(true);
-  expect([seed, ...others].some((process) => process.has("continued"))).toBe(false);
+  expect(warningsOf(third)).toContain("quorate continue");
 });
 
-for (const how of ["another leader", "a restart"]) {
-  longTest(`31: a majority remembers the survivor that it has removed through ${how}`, async () => {
-    const platform = await formed(3);
-    await platform.pass(8000);
-    const survivor = platform.startOne();
-    await platform.heal();
-    await platform.pass(8000);
-    platform.split([survivor]);
-    await platform.pass(70_000);
-    const { voters, leader } = platform;
-    if (how === "another leader") {
-      await platform.done(Promise.resolve(leader.replica?.transferLeadership()));
-    } else {
-      platform.kill(voters);
-      await platform.ready(voters.map((one) => platform.restart(one, { address: one.address })));
-    }
-    await platform.pass(3000);
-    platform.origins.mayBeContinued = true;
-    platform.dns.hide(voters.map(({ address }) => address));
-    await platform.pass(90_000);
-    expect(survivor.has("continued")).toBe(true);
-  });
-}
-
-longTest("31: a leader that has yet to see itself listed holds back all the same", async () => {
-  const platform = await formed(3);
-  await platform.pass(8000);
-  const [apart, third] = sidesOf(platform);
-  const list = platform.dns.hide(["host-4:7001"]);
-  const newcomer = platform.startOne();
-  await platform.ready([newcomer]);
-  await platform.stop(apart.slice(0, 1));
-  await platform.pass(1500);
-  await platform.done(Promise.resolve(platform.leader.replica?.transferLeadership(newcomer.id)));
-  await platform.pass(2500);
-  const addresses = [newcomer.address, at(apart, 1).address];
-  platform.dns.blind = addresses;
-  list();
-  await platform.pass(3000);
-  platform.split([third]);
-  platform.origins.mayBeContinued = true;
-  platform.dns.hide(addresses);
-  await platform.pass(90_000);
-  expect(third.has("continued")).toBe(true);
+longTest("31: a majority that is dropped, and whose name server fails, serves on", async () => {
+  const platform = await formed(4);
+  const apart = platform.voters;
+  await partition(platform, { ...calm, apart, dropped: apart, blind: apart });
+  await platform.heal();
+  expect(platform.origins.served).toHaveLength(1);
 });
 
 longTest(
-  "31: a survivor waits out the assurance that a listed member has given until it died",
+  "31: a learner does not take over from a group that has only lost its target",
   async () => {
-    const platform = await formed(4);
-    await platform.pass(8000);
-    const learner = at(
-      platform.running.filter(({ isVoter }) => !isVoter),
-      0,
-    );
-    const [apart, third] = sidesOf(platform);
-    platform.split([third]);
-    platform.origins.mayBeContinued = true;
-    platform.dns.hide(apart.map(({ address }) => address));
-    await platform.pass(75_000);
-    platform.kill([learner]);
-    platform.startOne({ address: learner.address });
-    platform.split(apart);
-    await platform.pass(50_000);
-    expect(third.has("continued")).toBe(true);
+    const platform = await formed(4, { options: { backupIntervalMs: 10_000 } });
+    const apart = platform.voters;
+    await partition(platform, { ...calm, apart, target: ["refusing", apart], startCount: 2 });
+    await platform.heal();
+    expect(platform.origins.served).toHaveLength(1);
   },
 );
 
-longTest("31: a directory that has moved gives no right to continue", async () => {
-  const platform = await formed(4);
-  await platform.pass(8000);
-  const learner = at(
-    platform.running.filter(({ isVoter }) => !isVoter),
-    0,
-  );
-  const { voters } = platform;
-  platform.split(voters);
-  platform.kill([learner]);
-  await platform.pass(70_000);
-  platform.dns.hide(voters.map(({ address }) => address));
-  const moved = platform.restart(learner);
-  await platform.pass(110_000);
-  expect(moved.has("continued")).toBe(false);
-});
-
 longTest(
-  "31: a group in a fixed list goes on after a long pause, beside a dead machine",
+  "31: a group goes on after a long pause, beside a dead machine that is listed",
   async () => {
     const platform = await formed(3);
-    const list = platform.running.map(({ address }) => address);
-    platform.dns.override = () => list;
-    platform.dns.isFixed = true;
+    platform.dns.keep(platform.running.map(({ address }) => address));
     platform.kill(followersOf(platform).slice(1), "power");
     await platform.pass(15_000);
     for (const process of platform.running) process.pause(35_000);

@@ -43,7 +43,7 @@ longTest(
     expect(await writesWithin(platform, 70_000)).toBe(false);
     expect(fresh.flatMap(({ events }) => events)).toEqual([]);
     for (const process of [survivor, ...fresh]) {
-      expect(warningsOf(process)).toContain("QUORATE_ON_LOSS=continue");
+      expect(warningsOf(process)).toContain("quorate continue");
     }
     platform.restart(at(dead, 0));
     await platform.heal();

@@ -13,6 +13,8 @@ import {
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import { followersOf, formed, warningsOf } from "../platforms.ts";
 
+const options = { backupIntervalMs: 60_000 };
+
 /** Runs `episode`, and returns whether the group has had its majority throughout. */
 async function servesThrough(
   platform: Platform,
@@ -41,22 +43,25 @@ longTest(
   "25: a new set whose old one is killed continues, and tells what may be lost",
   async () => {
     const dns = { lagMs: 5000, answerCountMax: 4, failurePerMille: 200 };
-    const platform = await formed(3, { dns, hasSilentAddresses: true });
+    const platform = await formed(3, { options, dns, hasSilentAddresses: true });
     await platform.pass(10_000);
-    await surgeByKills(platform);
+    const [old, written] = [platform.running, [...platform.leader.group.keys]];
+    await platform.ready(platform.start(3));
+    platform.kill(old);
     await platform.pass(20_000);
-    expect(warningsOf(...platform.running)).toContain("continues by itself");
+    expect(warningsOf(...platform.running)).toContain("quorate continue");
     await platform.pass(40_000);
     expect(platform.running.some((process) => process.has("continued"))).toBe(false);
     platform.origins.mayBeContinued = true;
     await platform.heal();
     expect(warningsOf(...platform.running)).toMatch(/the writes of about the last \d+ s/);
-    expect(platform.leader.group.keys.length).toBeGreaterThan(5);
+    const keys = await platform.done(Promise.resolve(platform.leader.application?.keys()));
+    expect([...(keys ?? [])]).toEqual(expect.arrayContaining(written));
   },
 );
 
 longTest("25: a survivor that has restarted continues too", async () => {
-  const platform = await formed(3);
+  const platform = await formed(3, { options });
   await platform.pass(5000);
   const { leader, running } = platform;
   platform.kill(running);
@@ -67,24 +72,24 @@ longTest("25: a survivor that has restarted continues too", async () => {
 });
 
 longTest("25: a group whose members have all just moved continues too", async () => {
-  const platform = await formed(4);
+  const platform = await formed(4, { options });
   await platform.pass(5000);
   const { running, voters } = platform;
   platform.kill(running);
   await platform.ready(voters.map((process) => platform.restart(process)));
-  await surgeByKills(platform);
   platform.origins.mayBeContinued = true;
+  await surgeByKills(platform);
   await platform.heal();
   expect(platform.running.some((process) => process.has("continued"))).toBe(true);
 });
 
 longTest("25: nobody continues by itself if a directory is said to last", async () => {
-  const platform = await formed(2, { options: { expect: 2 } });
+  const platform = await formed(2, { options: { ...options, expect: 2 } });
   await platform.ready([platform.startOne({ dataDirLasts: true })]);
   await platform.pass(5000);
   platform.kill(platform.running.slice(1));
   await platform.pass(100_000);
-  expect(warningsOf(...platform.running)).toContain("Start those voters again with their data");
+  expect(warningsOf(...platform.running)).toContain("quorate continue");
   expect(platform.origins.served).toHaveLength(1);
 });
 

@@ -51,6 +51,10 @@ export type WholeStall =
   | "not-reported"
   /** A process was told to stop, and does not end. */
   | "not-stopped"
+  /** A majority that can talk to itself acknowledges nothing. */
+  | "not-serving"
+  /** A group that has lost its majority comes back neither by itself nor by the command. */
+  | "not-recovered"
   /** An instance does not become a member of any group. */
   | "not-joined"
   /** The instances do not end as one group with the wanted voters. */

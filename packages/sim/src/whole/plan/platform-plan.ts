@@ -81,6 +81,21 @@ export const rudeEpisodes = [
 /** The episodes that do something only if the group has a backup target. */
 const backupEpisodes = ["all-lost", "faulty-target", "all-lost-beside-faulty-target"] as const;
 
+/** The episodes in which discovery, directories or the backup target mislead about who is gone. */
+export const misleadingEpisodes = [
+  "one-sided-partition",
+  "dead-machines",
+  "straggler",
+  "late-directories",
+  "replaced-unseen",
+  "shared-target",
+  "crashes-in-turns",
+  "disks-put-back",
+  "voter-and-target-lost",
+  "turmoil-beside-faulty-target",
+  "return-after-release",
+] as const;
+
 /** Something that the platform does to a service. See `platform/episodes/all.ts`. */
 export type EpisodeName = (
   | typeof serviceEpisodes
@@ -89,11 +104,13 @@ export type EpisodeName = (
   | typeof threadEpisodes
   | typeof rudeEpisodes
   | typeof backupEpisodes
+  | typeof misleadingEpisodes
 )[number];
 
 /** The episodes that can happen to a group. */
 export function episodeNamesOf(membership: Membership): readonly EpisodeName[] {
-  const own = membership === "forming" ? [...rudeEpisodes, ...backupEpisodes] : [];
+  const own =
+    membership === "forming" ? [...rudeEpisodes, ...backupEpisodes, ...misleadingEpisodes] : [];
   return [...commonEpisodesOf(membership), ...threadEpisodes, ...own];
 }
 
@@ -200,9 +217,14 @@ export function keepsVotes({ membership, options }: PlatformPlan): boolean {
   return membership === "fixed" || options.dataDirLasts === true;
 }
 
-/** Whether the survivors of a majority that is gone continue the group without being told to. */
-export function continuesByItself(plan: PlatformPlan): boolean {
-  return !keepsVotes(plan) && plan.options.onLoss === undefined;
+/** Whether the service has a backup target. */
+export function hasTarget({ options }: PlatformPlan): boolean {
+  return options.backupIntervalMs !== undefined;
+}
+
+/** Whether the backup target decides who carries on after the loss of a majority. */
+export function hasArbiter(plan: PlatformPlan): boolean {
+  return hasTarget(plan) && !keepsVotes(plan) && plan.options.onLoss === undefined;
 }
 
 /** A platform that does nothing wrong, for three members whose application does nothing. */
@@ -342,7 +364,21 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     sharesState: draw.chance(300),
     ...drawThreads(new Draw(seed, isFixed ? 43 : 53), episodes),
   };
-  return isFixed ? plan : withBackups(new Draw(seed, 58), plan);
+  return isFixed ? plan : withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));
+}
+
+/** Replaces an episode of some plans by misleading ones, and gives most of those plans a backup target. */
+function withMisleading(draw: Draw, plan: PlatformPlan): PlatformPlan {
+  if (draw.chance(550) || plan.episodes.includes("second-set")) return plan;
+  const added = draw.some(misleadingEpisodes, draw.between(1, 2));
+  const episodes = plan.episodes.toSpliced(draw.below(plan.episodes.length), 1, ...added);
+  const options: FormingOptions = {
+    ...(draw.chance(850) && { backupIntervalMs: draw.pick([2000, 10_000, 60_000]) }),
+    ...(draw.chance(120) && { onLoss: "stop" }),
+    ...(draw.chance(400) && { lossWaitMs: 20_000 }),
+    ...plan.options,
+  };
+  return { ...plan, options, episodes };
 }
 
 /** Gives some plans a backup target, and most of those an episode for it. */

@@ -7,7 +7,7 @@ import { type JobPlan, periodOf } from "../plan/platform-plan.ts";
 import { type Life, usPerMs } from "../ports/timeline.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import { type Conditions, recoveryMs } from "./checkers/conditions.ts";
-import type { Group } from "./checkers/origins.ts";
+import { type Group, keyPrefix } from "./checkers/origins.ts";
 import { quietMs } from "./checkers/reports.ts";
 import type { SlotChecker } from "./checkers/slots.ts";
 import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
@@ -53,8 +53,6 @@ export interface RunUnderWay {
   /** Whether it must end undisturbed and be recorded, although the group is about to stop. */
   isProtected: boolean;
 }
-
-const keyPrefix = "keys/";
 
 /** What the work of a job throws. */
 export class WorkFailure extends Error {}
@@ -132,7 +130,8 @@ export class Application {
       const written = await outcomeOf(this.store.put(key, count));
       if (!(written instanceof RaftError)) {
         world.count("key-written");
-        world.check(() => process.group.acknowledged(key, askedMs, world.conditions.now()));
+        world.rivals.acknowledged(process.group, key, askedMs);
+        process.group.acknowledged(key, world.conditions.now());
         world.checkers.revisions.given(process.group, written.revision, askedMs);
       }
       await this.#sleep(process.draw.between(1, 6000));
@@ -248,6 +247,7 @@ export class Application {
     this.#world.check(() =>
       checker.admitted(this.#process.group, { fence, believes, isExcused: () => false }),
     );
+    this.#world.check(() => this.#world.rivals.held(what, checker.holdingGroups));
     this.#tenures.add(signal);
     await end;
     this.#tenures.delete(signal);

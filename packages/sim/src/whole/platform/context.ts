@@ -9,6 +9,7 @@ import {
 } from "../plan/platform-plan.ts";
 import type { PlatformCheckers } from "./checkers/all.ts";
 import type { Group } from "./checkers/origins.ts";
+import type { RivalChecker } from "./checkers/rivals.ts";
 import type { SimulatedTarget } from "./ports/backup-target.ts";
 import type { EndpointWorld } from "./ports/endpoint.ts";
 import type { Machine } from "./ports/machine.ts";
@@ -54,6 +55,7 @@ const formingKinds = [
   "yielded",
   "continued",
   "left",
+  "ordered",
 ] as const;
 
 /** An episode or an event that a run of the platform counts. */
@@ -101,6 +103,7 @@ export function hasBackups({ options }: PlatformPlan, { names }: Setup): boolean
 export interface PlatformContext extends RelayWorld, EndpointWorld {
   readonly plan: PlatformPlan;
   readonly checkers: PlatformCheckers;
+  readonly rivals: RivalChecker;
   /** Instances use it if the plan has a `backupIntervalMs`. */
   readonly backupTarget: SimulatedTarget;
   /** For how long the task of the leader blocks the event loop when it begins. */

@@ -18,14 +18,16 @@ import { outcomeOf } from "../store/clients/client.ts";
 import type { FaultWorld } from "../world/perform-fault.ts";
 import { PlatformCheckers } from "./checkers/all.ts";
 import { Conditions } from "./checkers/conditions.ts";
+import { MajorityChecker } from "./checkers/majority.ts";
 import { checkIdsUnshared, checkWarned, type Origins } from "./checkers/origins.ts";
+import { RivalChecker } from "./checkers/rivals.ts";
 import { problemOf } from "./checkers/voters.ts";
 import { AppComputer } from "./computer.ts";
 import type { PlatformContext, PlatformCoverageKind, Setup } from "./context.ts";
 import { Deaths } from "./deaths.ts";
 import { Outages } from "./outages.ts";
 import { Addresses } from "./ports/addresses.ts";
-import { SimulatedTarget } from "./ports/backup-target.ts";
+import { SimulatedTarget, type TargetFault } from "./ports/backup-target.ts";
 import { Dns } from "./ports/dns.ts";
 import type { SimulatedEndpoint } from "./ports/endpoint.ts";
 import { Machine } from "./ports/machine.ts";
@@ -57,6 +59,7 @@ export class Platform
   readonly conditions: Conditions;
   readonly checkers: PlatformCheckers;
   readonly origins: Origins;
+  readonly rivals: RivalChecker = new RivalChecker(this);
   /** All processes that have ever started. */
   readonly processes: AppProcess[] = [];
   /** Each fault of a computer lasts for its planned time, since nothing here ends all faults at once. */
@@ -72,6 +75,7 @@ export class Platform
   readonly #computers = new Map<NodeId, AppComputer>();
   readonly #outages: Outages = new Outages(this);
   readonly #deaths: Deaths = new Deaths(this);
+  readonly #majority: MajorityChecker = new MajorityChecker(this);
   #sharedMachine: Machine | undefined;
   #diskFactor = 1;
   /** The computers that are cut off, and the links that were cut for that. */
@@ -84,12 +88,16 @@ export class Platform
     this.draw = new Draw(plan.seed, 51);
     this.taskBlockMs = plan.taskBlockMs ?? 0;
     this.conditions = new Conditions(this.now, plan.skewMs);
-    this.checkers = new PlatformCheckers(plan, this.conditions);
+    this.checkers = new PlatformCheckers(plan, this.conditions, this);
     this.origins = this.checkers.origins;
     this.network = this.#newNetwork();
     this.addresses = new Addresses(this.timeline, this.network, plan.delayUs);
     this.dns = new Dns(plan.dns, new Draw(plan.seed, 52), this.now);
-    this.backupTarget = new SimulatedTarget(this.timeline, this.checkers.backups);
+    this.backupTarget = new SimulatedTarget(
+      this.timeline,
+      new Draw(plan.seed, 59),
+      this.checkers.backups,
+    );
     this.#checkProgress();
   }
 
@@ -188,6 +196,22 @@ export class Platform
     this.changed();
   }
 
+  /** Whether the process with `life` is among those that are cut off. */
+  isApart({ node }: Life): boolean {
+    return this.#apart.includes(node);
+  }
+
+  /** Gives the backup target a fault, or none. Only the computers of `affected` meet with it, or else all. */
+  setTargetFault(fault: TargetFault | undefined, affected?: Processes): void {
+    const names = affected?.map(({ name }) => name).join();
+    this.tell(() => `the target is ${fault ?? "in order"} for ${names ?? "all"}`);
+    this.checkers.reports.hadFaultyTarget ||= fault !== undefined;
+    this.backupTarget.setFault(
+      fault,
+      affected?.map(({ computer }) => computer.id),
+    );
+  }
+
   /** Makes the disks of all present and future computers take `factor` times as long as usual. */
   slowDownDisks(factor: number): void {
     this.#diskFactor = factor;
@@ -219,6 +243,7 @@ export class Platform
       await this.pass(250);
     }
     for (const member of members) checkWarned(member);
+    this.rivals.healed();
     this.tell(() => "healed");
   }
 
@@ -288,6 +313,8 @@ export class Platform
   #checkProgress(): void {
     this.#outages.review();
     this.#deaths.review();
+    this.rivals.review();
+    this.#majority.check();
     this.checkers.check();
     this.check(() => checkIdsUnshared(this.running));
     for (const process of this.running) process.checkReplica("always");

@@ -153,6 +153,11 @@ export class AppProcess implements Running {
     return this.#store.instance?.status();
   }
 
+  /** Undefined unless the group forms itself. */
+  get instance(): ProcessStore["instance"] {
+    return this.#store.instance;
+  }
+
   /** Whether the instance runs a replica now. */
   get hasReplica(): boolean {
     return (this.forming?.phase ?? "seeking") !== "seeking";
@@ -316,15 +321,7 @@ export class AppProcess implements Running {
     this.events.push(event);
     world.count(kind);
     world.tell(() => `${this.name} has ${kind}, as node ${id} of ${origin.slice(0, 8)}`);
-    if (kind === "founded") {
-      if (event.backup === undefined) world.checkers.origins.of(origin).founded();
-      if (hasBackups(world.plan, this.setup)) {
-        world.check(() => world.checkers.backups.founded(origin, event.backup?.name));
-      }
-    }
-    if (kind === "yielded") world.checkers.backups.yielded(origin);
-    if (event.kind === "continued") world.checkers.origins.continued(event);
-    if (kind === "joined") world.check(() => world.checkers.origins.joined(origin));
+    world.check(() => this.#checkForming(event));
   }
 
   onWarning(error: unknown, job?: string, slot?: number): void {
@@ -346,6 +343,21 @@ export class AppProcess implements Running {
     const { connection } = this.#store;
     assert(connection !== undefined, "the member has a thread of its own");
     return connection;
+  }
+
+  #checkForming(event: FormingEvent): void {
+    const { plan, checkers, rivals } = this.#world;
+    const { origins, backups } = checkers;
+    const group = origins.of(event.origin);
+    if (event.kind === "founded") {
+      if (event.backup === undefined) group.founded();
+      if (hasBackups(plan, this.setup)) backups.founded(group, event.backup?.name);
+    } else if (event.kind === "continued") {
+      origins.continued(event);
+      backups.continued(group, origins.of(event.other), rivals.isOrdered);
+    } else if (event.kind === "yielded") backups.yielded(group, origins.of(event.other));
+    else if (event.kind === "joined") origins.joined(event.origin);
+    rivals.onForming(this, group, event);
   }
 
   /** Records that `loop` is about to be blocked for `ms` more, and returns until when. */

@@ -1,7 +1,7 @@
 import type { Entry } from "@quorate/core";
 import type { Step } from "../../store/model/reference-store.ts";
 import type { PlatformPlan, JobPlan } from "../../plan/platform-plan.ts";
-import { BackupChecker } from "./backups.ts";
+import { BackupChecker, type BackupWorld } from "./backups.ts";
 import type { Conditions } from "./conditions.ts";
 import { Growth } from "./growth.ts";
 import { type Group, Origins } from "./origins.ts";
@@ -24,10 +24,10 @@ export class PlatformCheckers {
   readonly lock: TurnChecker;
   readonly jobs: ReadonlyMap<JobPlan, SlotChecker>;
 
-  constructor(plan: PlatformPlan, conditions: Conditions) {
+  constructor(plan: PlatformPlan, conditions: Conditions, world: BackupWorld) {
     this.origins = new Origins(conditions);
     this.group = this.origins.of("");
-    this.backups = new BackupChecker(this.origins);
+    this.backups = new BackupChecker(this.origins, world);
     this.revisions = new Growth("revision", conditions);
     this.reports = new ReportChecker(conditions);
     this.lead = new TurnChecker(conditions, "nobody-leads");

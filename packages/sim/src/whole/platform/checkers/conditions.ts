@@ -42,6 +42,8 @@ export class Conditions {
   wasTimeSet = false;
   /** Whether discovery has ever named a process of another cluster. */
   hadStrangers = false;
+  /** Whether the disks of members may be stuck now. */
+  hasFaultyDisks = false;
   /** The outages in which a group began, or there were several. */
   readonly #regroupings = new Set<Span>();
   readonly #outages: Span[] = [];

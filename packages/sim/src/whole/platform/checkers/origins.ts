@@ -18,6 +18,9 @@ export const sharedKeys = {
   window: { key: "shared/window", limit: 4, windowMs: 10_000 },
 } as const;
 
+/** The prefix of the keys that processes write if the plan says `writesKeys`. Nobody deletes them. */
+export const keyPrefix = "keys/";
+
 /** How far a member that is in touch with its leader may be behind, in milliseconds. */
 const lagMsMax = 3000;
 
@@ -41,10 +44,10 @@ export class Group implements StoreCheckers {
   readonly keys: string[] = [];
   /** When each of those writes was acknowledged. */
   readonly acknowledgedMs: number[] = [];
-  /** Whether the group began from the log of another, and not empty. */
+  /** Whether the group began from the log or a backup of another, and not empty. */
   isContinued = false;
-  /** When a group was continued from this one in the belief that this one had stopped. */
-  replacedMs: number = Infinity;
+  /** The keys of earlier groups that it must have begun with. */
+  readonly #inherited = new Set<string>();
   readonly #logs = new Map<NodeId, string>();
   readonly #applied = new Map<LogIndex, Entry>();
   /** The group whose log this one continues, until the model has taken over its entries. */
@@ -68,9 +71,21 @@ export class Group implements StoreCheckers {
     return this.#logs.size > 0;
   }
 
-  /** The group is about to begin from the backup that `group` has saved at `index`. */
+  /** The group is about to begin from the state that `group` had at `index`. */
   restoredFrom(group: Group, index: LogIndex): void {
     this.#source = { group, index };
+    this.isContinued = true;
+  }
+
+  /** Every read of this group must have `keys`, which earlier groups have acknowledged. */
+  inherit(keys: readonly string[]): void {
+    for (const key of keys) this.#inherited.add(key);
+  }
+
+  /** The keys that processes have written up to `index`. */
+  keysAt(index: LogIndex): string[] {
+    const { keys } = this.reference.stateAt(index);
+    return keys.flatMap(({ key }) => (key.startsWith(keyPrefix) ? key : []));
   }
 
   /** The group has begun with an empty log, whatever its first directory had before. */
@@ -105,18 +120,14 @@ export class Group implements StoreCheckers {
     return steps;
   }
 
-  /** I29: a group acknowledges no write that was asked for after another had replaced it. */
-  acknowledged(key: string, askedMs: number, nowMs: number): void {
-    if (askedMs >= this.replacedMs) {
-      throw new Violation("I29", `${key} is acknowledged by a group that has been replaced`);
-    }
+  acknowledged(key: string, nowMs: number): void {
     this.keys.push(key);
     this.acknowledgedMs.push(nowMs);
   }
 
   /** I27: a linearizable read has all that was acknowledged before it, which is the first `count` keys. */
   read(keys: ReadonlySet<string>, count: number): void {
-    const lost = this.keys.slice(0, count).find((key) => !keys.has(key));
+    const lost = [...this.#inherited, ...this.keys.slice(0, count)].find((key) => !keys.has(key));
     if (lost !== undefined) throw new Violation("I27", `the acknowledged write ${lost} is lost`);
   }
 }
@@ -142,6 +153,17 @@ export class Origins {
     return group;
   }
 
+  /**
+   * All directories of `former` are put back to an earlier state. Its origin uses terms and indexes again,
+   * so it counts as a new group from now on.
+   */
+  rewind(former: Group): Group {
+    this.#groups.delete(former.origin);
+    const group = this.of(former.origin);
+    this.served.push(group);
+    return group;
+  }
+
   /** Checks, at the end of a run, that each write has taken effect as its caller was told. */
   finish(): void {
     for (const { reference, appends, writes } of this.#groups.values()) {
@@ -152,8 +174,8 @@ export class Origins {
   }
 
   /**
-   * A survivor has continued a group. If it had a proof, then by I29 the new group has all writes from before
-   * the time for which it admits a loss, and the former group stops.
+   * A survivor has continued a group. By I27, the new group has all writes from before the time for which it
+   * admits a loss.
    */
   continued(event: FormingEvent & { readonly kind: "continued" }): void {
     const [group, former, now] = [
@@ -163,12 +185,9 @@ export class Origins {
     ];
     group.isContinued = true;
     if (event.isProven !== true) return;
-    former.replacedMs = Math.min(former.replacedMs, now);
     const keptUntilMs = now - (event.outOfTouchMs ?? Infinity) - lagMsMax;
-    for (const [place, key] of former.keys.entries()) {
-      const atMs = former.acknowledgedMs[place] ?? Infinity;
-      if (atMs < keptUntilMs) group.acknowledged(key, atMs, atMs);
-    }
+    const isKept = (place: number): boolean => (former.acknowledgedMs[place] ?? now) < keptUntilMs;
+    group.inherit(former.keys.filter((_, place) => isKept(place)));
   }
 
   joined(origin: string): void {

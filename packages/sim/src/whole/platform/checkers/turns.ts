@@ -53,11 +53,15 @@ export class TurnChecker {
     this.check();
   }
 
+  /** The groups in which a process believes that it is the holder. */
+  get holdingGroups(): Group[] {
+    return [...this.#holders].flatMap(([group, holder]) => (holder.believes() ? group : []));
+  }
+
   check(): void {
     const conditions = this.#conditions;
     const nowMs = conditions.now();
-    const isHeld = [...this.#holders.values()].some((holder) => holder.believes());
-    if (isHeld || ![...this.#waiters].some(({ isAlive }) => isAlive)) {
+    if (this.holdingGroups.length > 0 || ![...this.#waiters].some(({ isAlive }) => isAlive)) {
       this.#servedMs = nowMs;
       this.#callMs = 0;
     }

@@ -1,7 +1,13 @@
 import type { EpisodeName } from "../../plan/platform-plan.ts";
 import type { Platform } from "../platform.ts";
 import { breakTarget, loseAll, loseAllBesideFaultyTarget } from "./backups.ts";
-import { deployOutOfReach, partitionAtRandom, passAddress, rollWithCopies } from "./confusion.ts";
+import {
+  deployOutOfReach,
+  partitionAtRandom,
+  partitionOneSided,
+  passAddress,
+  rollWithCopies,
+} from "./confusion.ts";
 import {
   crash,
   crashLoop,
@@ -32,6 +38,15 @@ import {
   startSecondSet,
   turmoil,
 } from "./faults.ts";
+import {
+  crashInTurns,
+  loseMachinesAtRandom,
+  loseVoterAndTarget,
+  replaceUnseen,
+  shareTarget,
+  turmoilBesideFaultyTarget,
+} from "./misleading.ts";
+import { leaveStraggler, putDisksBack, returnAfterRelease, returnLate } from "./old-directories.ts";
 import {
   crashBesideOne,
   drain,
@@ -99,6 +114,18 @@ export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Prom
   "faulty-target": breakTarget,
   "all-lost-beside-faulty-target": loseAllBesideFaultyTarget,
 
+  "one-sided-partition": partitionOneSided,
+  "dead-machines": loseMachinesAtRandom,
+  "replaced-unseen": replaceUnseen,
+  "shared-target": shareTarget,
+  "crashes-in-turns": crashInTurns,
+  "voter-and-target-lost": loseVoterAndTarget,
+  "turmoil-beside-faulty-target": turmoilBesideFaultyTarget,
+  straggler: leaveStraggler,
+  "late-directories": returnLate,
+  "disks-put-back": putDisksBack,
+  "return-after-release": returnAfterRelease,
+
   "blocked-loops": (platform) => demandNoElection(platform, () => blockLoops(platform)),
   "hopeless-task": blockEachLeader,
   "slow-answers": (platform) => slowDownAnswers(platform, 300),
@@ -135,12 +162,18 @@ export const ordinaryDeploys: ReadonlySet<EpisodeName> = new Set([
   "kills-apart",
 ]);
 
-/** The episodes that take a majority away for good, or make it seem so. The survivors continue the group. */
+/** The episodes that take a majority away for good, or make it seem so. */
 export const losses: ReadonlySet<EpisodeName> = new Set([
   "surge-by-kills",
   "roll-out-of-crash-loop",
   "long-partition",
   "kill-majority",
+  "one-sided-partition",
+  "dead-machines",
+  "replaced-unseen",
+  "crashes-in-turns",
+  "straggler",
+  "late-directories",
 ]);
 
 /**

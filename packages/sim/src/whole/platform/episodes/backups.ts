@@ -2,6 +2,7 @@
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import type { Platform } from "../platform.ts";
 import { targetFaults } from "../ports/backup-target.ts";
+import { recover } from "./recovery.ts";
 
 /** How long a backup may take beyond its interval, from the leader's poll to the answer of the target. */
 const savingMs = 5000;
@@ -32,9 +33,11 @@ export async function startAfresh(
   count: number,
   keys: readonly string[],
 ): Promise<void> {
-  await platform.ready(platform.start(count));
+  const isReleased = platform.checkers.backups.hasReleased(platform.checkers.group);
+  platform.start(count);
+  if (!isReleased) await recover(platform, count >= 3);
   await platform.heal();
-  platform.leader.group.keys.unshift(...keys);
+  platform.leader.group.inherit(keys);
   await platform.heal();
 }
 
@@ -50,19 +53,19 @@ export async function loseAll(platform: Platform): Promise<void> {
   platform.start(Math.max(0, count - firstCount));
 }
 
-/** The target is slow, full or out of reach for a while. The group must say if it cannot save. */
+/** The target is out of order for a while. The group must say if it cannot save. */
 export async function breakTarget(platform: Platform): Promise<void> {
-  const { draw, plan, backupTarget, checkers } = platform;
+  const { draw, plan, checkers } = platform;
   const { backupIntervalMs } = plan.options;
   if (backupIntervalMs === undefined) return;
   const fromMs = platform.now();
-  backupTarget.fault = draw.pick(targetFaults);
-  checkers.reports.hadFaultyTarget = true;
+  const fault = draw.pick(targetFaults);
+  platform.setTargetFault(fault);
   await platform.pass(backupIntervalMs + silenceMsMax);
-  if (backupTarget.fault !== "slow" && plan.questionMs === 0) {
+  if (fault !== "slow" && plan.questionMs === 0) {
     checkers.reports.demand(undefined, fromMs, "that backups fail");
   }
-  backupTarget.fault = undefined;
+  platform.setTargetFault(undefined);
   const isSaving = (): boolean =>
     platform.running.every(({ forming }) => forming?.backup?.failure === undefined);
   await platform.demand("not-healed", silenceMsMax, isSaving);
@@ -78,11 +81,13 @@ export async function loseAllBesideFaultyTarget(platform: Platform): Promise<voi
   if (newest !== undefined && older !== undefined && draw.chance(600)) {
     backupTarget.tear(newest, draw.pick(["cut", "changed"]));
   }
-  backupTarget.fault = draw.pick(targetFaults);
+  const fault = draw.pick(targetFaults);
+  platform.setTargetFault(fault);
   const fresh = platform.start(count);
   await platform.pass(draw.pick([3000, 45_000]));
-  if (backupTarget.fault !== "slow" && fresh.some((process) => process.has("founded"))) {
+  if (fault !== "slow" && fresh.some((process) => process.has("founded"))) {
     throw new WholeLivenessFailure("not-reported", "a group is founded without its backup target");
   }
-  backupTarget.fault = undefined;
+  platform.setTargetFault(undefined);
+  await recover(platform);
 }

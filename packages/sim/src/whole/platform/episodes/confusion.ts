@@ -4,11 +4,13 @@ import { keepsVotes } from "../../plan/platform-plan.ts";
 import { performFault } from "../../world/perform-fault.ts";
 import type { Folder } from "../context.ts";
 import type { Platform } from "../platform.ts";
+import { type TargetFault, writeFaults } from "../ports/backup-target.ts";
 import type { AppProcess } from "../process.ts";
+import { addressesOf } from "./steps.ts";
 
 type Processes = readonly AppProcess[];
 
-/** What discovery does while the instances are apart. */
+/** What discovery and the backup target do while the instances are apart. */
 export interface Partition {
   /** The instances that are cut off from the others. */
   readonly apart: Processes;
@@ -18,6 +20,10 @@ export interface Partition {
   readonly dropped: Processes;
   /** For how long answers go on naming those, in milliseconds. */
   readonly staleMs: number;
+  /** The instances whose name server keeps its last view. */
+  readonly frozen?: Processes;
+  /** The fault of the backup target, and the instances that meet with it. */
+  readonly target?: readonly [TargetFault, Processes];
   /** How many instances start meanwhile, among those that are not apart. */
   readonly startCount: number;
 }
@@ -49,6 +55,21 @@ export function partitionAtRandom(platform: Platform): Promise<void> {
   });
 }
 
+/** A partition outlasts every wait. Each side may have a view of its own, and at most one has the target. */
+export function partitionOneSided(platform: Platform): Promise<void> {
+  const { draw, running } = platform;
+  const apart = draw.some(running, draw.between(1, running.length - 1));
+  return partition(platform, {
+    apart,
+    blind: [],
+    dropped: draw.pick([[], apart, apart]),
+    staleMs: 0,
+    frozen: draw.pick([apart, apart, running]),
+    target: [draw.pick(writeFaults), draw.pick([apart, apart, apart, running])],
+    startCount: draw.pick([0, 0, 1, 2]),
+  });
+}
+
 /** Lets `how` last for two and a half minutes, in which the clocks of the two sides drift apart. */
 export async function partition(platform: Platform, how: Partition): Promise<void> {
   const { dns, conditions } = platform;
@@ -59,8 +80,9 @@ export async function partition(platform: Platform, how: Partition): Promise<voi
     performFault(platform, { kind: "clock-rate", node: computer.id, perMille: 980, forMs });
   }
   conditions.skewMs += forMs / 50;
-  const addressesOf = (processes: Processes): string[] => processes.map(({ address }) => address);
   platform.split(how.apart);
+  if (how.target !== undefined) platform.setTargetFault(...how.target);
+  const thaw = dns.freeze(addressesOf(how.frozen ?? []));
   dns.blind = addressesOf(how.blind);
   // Only those that are dropped get stale answers, which is the worst case.
   const relist = dns.hide(addressesOf(how.dropped), how.staleMs);
@@ -69,6 +91,8 @@ export async function partition(platform: Platform, how: Partition): Promise<voi
   await platform.pass(forMs - 5000);
   dns.blind = [];
   relist();
+  thaw();
+  platform.setTargetFault(undefined);
   platform.split([]);
 }
 

@@ -1,7 +1,8 @@
 // Episodes in which processes are killed, or their machines lose power.
-import { continuesByItself, periodOf } from "../../plan/platform-plan.ts";
+import { periodOf } from "../../plan/platform-plan.ts";
 import type { Platform } from "../platform.ts";
 import type { AppProcess } from "../process.ts";
+import { recover } from "./recovery.ts";
 import { majorityOf, restartInTurn, revive, victimOf } from "./steps.ts";
 
 /** After how long without a majority a process must have said so, in milliseconds. */
@@ -94,13 +95,12 @@ export async function killMinority(platform: Platform): Promise<void> {
 export async function killMajority(platform: Platform): Promise<void> {
   const { draw, plan, running } = platform;
   const victims = majorityOf(platform);
-  const continues =
-    (plan.options.onLoss === "continue" || continuesByItself(plan)) &&
-    victims.length < running.length;
+  const continues = plan.membership === "forming" && victims.length < running.length;
   platform.kill(victims, draw.pick(["kill", "power"]));
   await platform.pass(draw.between(100, 30_000));
-  if (continues && draw.chance(700)) platform.start(victims.length);
-  else await restartInTurn(platform, victims);
+  if (!continues || !draw.chance(700)) return restartInTurn(platform, victims);
+  platform.start(victims.length);
+  await recover(platform);
 }
 
 /** Kills all processes, which then come back one by one. */

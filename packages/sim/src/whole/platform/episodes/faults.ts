@@ -90,6 +90,7 @@ export async function breakComputers(platform: Platform): Promise<void> {
   const computers = platform.members.map(({ computer }) => computer);
   const forMs = 10_000;
   const end = conditions.beginOutage();
+  conditions.hasFaultyDisks = true;
   for (let count = draw.between(2, 6); count > 0; count--) {
     const node = draw.pick(computers).id;
     const trap = draw.pick(["kill-before", "kill-after", "power-before", "power-after"] as const);
@@ -106,6 +107,7 @@ export async function breakComputers(platform: Platform): Promise<void> {
   }
   await platform.pass(forMs);
   for (const computer of computers) computer.calm();
+  conditions.hasFaultyDisks = false;
   await platform.demand("not-started", forMs, () => computers.every(({ isUp }) => isUp));
   end(true);
 }

@@ -4,7 +4,8 @@ import { keepsVotes } from "../../plan/platform-plan.ts";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import type { Platform } from "../platform.ts";
 import type { AppProcess } from "../process.ts";
-import { replace, restartInTurn } from "./steps.ts";
+import { recover } from "./recovery.ts";
+import { replace, restartInPlace, restartInTurn } from "./steps.ts";
 
 /** Brings the service to at least three instances, since a smaller group can lose no voter. */
 export async function fillUp(platform: Platform): Promise<void> {
@@ -27,6 +28,7 @@ export async function surgeByKills(platform: Platform): Promise<void> {
   await platform.ready(platform.start(old.length));
   platform.kill(old, draw.pick(["kill", "power"]));
   if (keepsVotes(plan) || plan.options.onLoss === "stop") await restartInTurn(platform, old);
+  else await recover(platform);
 }
 
 /** Kills two voters half a minute apart. Each is replaced by an instance with an empty directory. */
@@ -72,8 +74,7 @@ export async function rollOutOfCrashLoop(platform: Platform): Promise<void> {
   const goOnCrashing = (process: AppProcess): AppProcess => {
     if (process.life.isAlive && process.isReady) crash(platform, process);
     if (process.life.isAlive || !draw.chance(200)) return process;
-    const { address, computer } = process;
-    return platform.restart(process, computer.isUp ? {} : { address });
+    return restartInPlace(platform, process);
   };
   while (crashing.length > 0) {
     const fresh = platform.startOne();

@@ -5,7 +5,9 @@ import {
   drawPlatformPlan,
   type EpisodeName,
   episodeNamesOf,
+  hasArbiter,
   type Membership,
+  misleadingEpisodes,
   type PlatformPlan,
   platformPlanShape,
   rudeEpisodes,
@@ -51,7 +53,7 @@ export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<
 async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> {
   const { plan, conditions, origins } = platform;
   await platform.heal();
-  if (rudeEpisodes.some((rude) => rude === name)) await fillUp(platform);
+  if ([...rudeEpisodes, ...misleadingEpisodes].some((one) => one === name)) await fillUp(platform);
   platform.tell(() => `episode ${name}`);
   platform.count(name);
   // An episode makes the same choices when shrinking has removed those before it.
@@ -60,7 +62,8 @@ async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> 
   // A task that blocks its application stops the member only if that shares its thread.
   const isLong = longOutages.has(name) || (name === "hopeless-task" && !plan.hasThread);
   origins.mayBeNew = plan.options.onLoss === "continue" && isLong;
-  origins.mayBeContinued = losses.has(name);
+  origins.mayBeContinued =
+    (hasArbiter(plan) || plan.options.onLoss === "continue") && (isLong || losses.has(name));
   // Voters whose directories last may all stop in a surge without handing over their votes.
   const mayLoseMajority =
     !ordinaryDeploys.has(name) ||

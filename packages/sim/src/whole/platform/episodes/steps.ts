@@ -24,6 +24,17 @@ export function majorityOf({ draw, voters, leader }: Platform): Processes {
   return draw.some(voters, quorum(leader.status.voters.length));
 }
 
+/** The addresses at which `processes` run, or have run. */
+export function addressesOf(processes: Processes): string[] {
+  return processes.map(({ address }) => address);
+}
+
+/** Restarts a process that has ended at its old address, unless another has taken that. */
+export function restartInPlace(platform: Platform, ended: AppProcess): AppProcess {
+  const { address, computer } = ended;
+  return platform.restart(ended, computer.isUp ? {} : { address });
+}
+
 /** Restarts processes that have ended, with their directories, and waits until they are ready. */
 export async function revive(platform: Platform, ended: Processes): Promise<void> {
   await platform.ready(ended.map((process) => platform.restart(process)));
@@ -42,4 +53,10 @@ export async function restartInTurn(platform: Platform, ended: Processes): Promi
 /** Starts the successor of a process that has left, with an empty directory unless directories last. */
 export function replace(platform: Platform, ended: AppProcess): AppProcess {
   return keepsVotes(platform.plan) ? platform.restart(ended) : platform.startOne();
+}
+
+/** Gives discovery time to list all instances, and the group time to name its voters in a claim. */
+export async function settle(platform: Platform): Promise<void> {
+  await platform.pass(12_000);
+  await platform.heal();
 }

@@ -1,39 +1,71 @@
-import { asError } from "@quorate/core";
+import { asError, type NodeId } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
+import type { Draw } from "../../../engine/draw.ts";
 import { type Life, type Timeline, usPerMs } from "../../ports/timeline.ts";
 
-/** What can be wrong with the backup target. An unreachable one never answers. */
-export const targetFaults = ["slow", "full", "unreachable", "refusing"] as const;
+/**
+ * The faults with which no write succeeds in time. An unreachable target never answers, and a late one stores
+ * each file after its writer has given up.
+ */
+export const writeFaults = ["full", "unreachable", "refusing", "read-only", "late"] as const;
 
-/** Who watches the files of a target. `reader` stands for the process that makes the call. */
+/** What can be wrong with the backup target. */
+export type TargetFault = "slow" | (typeof writeFaults)[number];
+
+/** All faults of the backup target. */
+export const targetFaults: readonly TargetFault[] = ["slow", ...writeFaults];
+
+/** Who watches the files of a target. */
 export interface TargetObserver {
-  stored(name: string, content: Uint8Array, reader: object): void;
-  read(name: string, reader: object): void;
+  stored(name: string, content: Uint8Array): void;
+  removed(name: string): void;
   torn(name: string): void;
 }
 
 /** How long a request and its answer each travel, in milliseconds: usually, and if the target is slow. */
 const usualMs = 5;
 const slowMs = 400;
+/** How long a late write travels, in milliseconds. Its writer waits for 10 s. */
+const lateMs = [11_000, 15_000, 40_000, 90_000];
 
-/** The one backup target of a service, such as a bucket. Processes reach it even while they are cut off. */
+/** The one backup target of a service, such as a bucket. A split of the network does not affect it. */
 export class SimulatedTarget {
-  fault: (typeof targetFaults)[number] | undefined;
   readonly #files = new Map<string, Uint8Array>();
   readonly #timeline: Timeline;
+  readonly #draw: Draw;
   readonly #observer: TargetObserver;
+  #fault: TargetFault | undefined;
+  /** The computers that meet with the fault, or undefined if all do. */
+  #affected: readonly NodeId[] | undefined;
 
-  constructor(timeline: Timeline, observer: TargetObserver) {
+  constructor(timeline: Timeline, draw: Draw, observer: TargetObserver) {
     this.#timeline = timeline;
+    this.#draw = draw;
     this.#observer = observer;
+  }
+
+  /** The names of all files. */
+  get names(): string[] {
+    return [...this.#files.keys()];
   }
 
   /** The names of the backups, the newest first. */
   get backupNames(): string[] {
-    return [...this.#files.keys()]
+    return this.names
       .filter((name) => name.endsWith(".snap"))
       .toSorted()
       .toReversed();
+  }
+
+  /** Replaces the present fault. The new one is met by the `affected` computers, or else by all. */
+  setFault(fault: TargetFault | undefined, affected?: readonly NodeId[]): void {
+    this.#fault = fault;
+    this.#affected = affected;
+  }
+
+  /** Whether a write of the process with `life` would succeed in time. */
+  worksFor(life: Life): boolean {
+    return (this.#faultFor(life) ?? "slow") === "slow";
   }
 
   /** Cuts off the second half of a file, or changes a byte of its state. */
@@ -56,7 +88,6 @@ export class SimulatedTarget {
         this.#call(life, () => {
           const content = this.#files.get(name);
           if (content === undefined) throw new Error("there is no such file");
-          this.#observer.read(name, life);
           return content.subarray(offset, offset + length);
         }),
       create: async (name, chunks, bytes) => {
@@ -66,29 +97,41 @@ export class SimulatedTarget {
           content.set(chunk, offset);
           offset += chunk.length;
         }
-        return this.#call(life, () => this.#store(name, content, life));
+        return this.#create(name, content, life);
       },
-      remove: (name) => this.#call(life, () => void this.#files.delete(name)),
+      remove: (name) =>
+        this.#call(life, () => {
+          if (this.#faultFor(life) === "read-only") throw new Error("access is denied");
+          if (this.#files.delete(name)) this.#observer.removed(name);
+        }),
     };
   }
 
-  #store(name: string, content: Uint8Array, life: Life): boolean {
-    if (this.#files.has(name)) return false;
-    if (this.fault === "full") throw new Error("there is no space left");
-    this.#files.set(name, content);
-    this.#observer.stored(name, content, life);
-    return true;
+  #faultFor({ node }: Life): TargetFault | undefined {
+    return this.#affected?.includes(node) === false ? undefined : this.#fault;
+  }
+
+  #create(name: string, content: Uint8Array, life: Life): Promise<boolean> {
+    const store = (): boolean => {
+      if (this.#faultFor(life) === "read-only") throw new Error("access is denied");
+      if (this.#files.has(name)) return false;
+      if (this.#faultFor(life) === "full") throw new Error("there is no space left");
+      this.#files.set(name, content);
+      this.#observer.stored(name, content);
+      return true;
+    };
+    return this.#call(life, store, this.#faultFor(life) === "late" ? this.#draw.pick(lateMs) : 0);
   }
 
   /** A request that is on its way takes effect even if its process ends. */
-  #call<Result>(life: Life, work: () => Result): Promise<Result> {
+  #call<Result>(life: Life, work: () => Result, extraMs = 0): Promise<Result> {
     const timeline = this.#timeline;
-    const delayUs = (this.fault === "slow" ? slowMs : usualMs) * usPerMs;
+    const delayUs = (this.#faultFor(life) === "slow" ? slowMs : usualMs) * usPerMs;
     return new Promise((resolve, reject) => {
-      if (this.fault === "unreachable" || !life.isAlive) return;
-      timeline.add(delayUs, "world", () => {
+      if (this.#faultFor(life) === "unreachable" || !life.isAlive) return;
+      timeline.add(delayUs + extraMs * usPerMs, "world", () => {
         try {
-          if (this.fault === "refusing") throw new Error("the connection was refused");
+          if (this.#faultFor(life) === "refusing") throw new Error("the connection was refused");
           const result = work();
           timeline.add(delayUs, "call", () => resolve(result), life);
         } catch (error) {

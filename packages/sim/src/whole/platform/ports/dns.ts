@@ -13,14 +13,14 @@ export class Dns {
   override: ((asker: string) => readonly string[] | undefined) | undefined;
   /** The addresses of the instances whose queries fail. */
   blind: readonly string[] = [];
-  /** Whether the answers stand for a list that a person has written. */
-  isFixed = false;
   readonly #plan: DnsPlan;
   readonly #draw: Draw;
   readonly #now: () => number;
   #records: Period[] = [];
   /** The times at which an address that has a record is left out. */
   #gaps: (Period & { readonly staleMs: number })[] = [];
+  /** The lists that some askers get in place of the current one, by the asker's address. */
+  readonly #views = new Map<string, readonly string[]>();
 
   constructor(plan: DnsPlan, draw: Draw, now: () => number) {
     this.#plan = plan;
@@ -33,6 +33,24 @@ export class Dns {
     const record = { address, fromMs: this.#soon(), untilMs: Infinity };
     this.#records.push(record);
     return () => void (record.untilMs = this.#soon());
+  }
+
+  /** Goes on listing `addresses` after their instances have ended, until the returned function is called. */
+  keep(addresses: readonly string[]): () => void {
+    const fromMs = this.#now();
+    const records = addresses.map((address) => ({ address, fromMs, untilMs: Infinity }));
+    this.#records.push(...records);
+    return () => {
+      for (const record of records) record.untilMs = this.#soon();
+    };
+  }
+
+  /** Answers `askers` from a `view` that never changes, until the returned function is called. */
+  freeze(askers: readonly string[], view: readonly string[] = this.listed): () => void {
+    for (const asker of askers) this.#views.set(asker, view);
+    return () => {
+      for (const asker of askers) this.#views.delete(asker);
+    };
   }
 
   /**
@@ -62,12 +80,19 @@ export class Dns {
     if (this.blind.includes(asker) || this.#draw.chance(this.#plan.failurePerMille)) {
       return undefined;
     }
+    return this.#draw.some(this.listedFor(asker), this.#plan.answerCountMax);
+  }
+
+  /** All addresses that an answer to `asker` may have now. */
+  listedFor(asker: string): readonly string[] {
+    if (this.override !== undefined) return this.override(asker) ?? [];
+    const view = this.blind.includes(asker) ? [] : this.#views.get(asker);
+    if (view !== undefined) return view;
     const now = this.#now();
     this.#gaps = this.#gaps.filter(({ untilMs }) => untilMs > now);
     const seenMs = now - (this.#gaps.find(({ address }) => address === asker)?.staleMs ?? 0);
     const hidden = this.#gaps.flatMap(({ address, fromMs }) => (fromMs <= seenMs ? address : []));
-    const listed = this.listed.filter((address) => !hidden.includes(address));
-    return this.#draw.some(listed, this.#plan.answerCountMax);
+    return this.listed.filter((address) => !hidden.includes(address));
   }
 
   #soon(): number {

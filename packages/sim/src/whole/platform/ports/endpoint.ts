@@ -59,11 +59,7 @@ export class SimulatedEndpoint implements Endpoint {
   }
 
   isExpected(): boolean {
-    return !this.#world.dns.isFixed;
-  }
-
-  isFixed(): boolean {
-    return this.#world.dns.isFixed;
+    return true;
   }
 
   ask(address: string, question: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
