@@ -1,0 +1,81 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { configurations } from "./model/bounds.ts";
+import { guards, histories } from "./model/checks.ts";
+import { compile, hasTools, type Search, stepsOf, verify } from "./model/spin.ts";
+
+interface Check extends Search {
+  readonly name: string;
+  readonly where: string;
+  readonly text: string;
+}
+
+const checks: readonly Check[] = [
+  ...Object.keys(configurations).map((name) => {
+    return {
+      name,
+      where: name,
+      without: "nothing",
+      sought: "anyPromise",
+      text: "the promises hold",
+    };
+  }),
+  ...Object.entries(guards).map(([name, [where, sought, rule]]) => {
+    return { name, where, without: name, sought, text: `${sought} needs ${name}: ${rule}` };
+  }),
+  ...Object.entries(histories).map(([name, [where, events]]) => {
+    return { name, where, without: "nothing", sought: name, text: `${name} can happen: ${events}` };
+  }),
+];
+
+// `npm run model`: checks the model of the arbiter with Spin. Arguments choose configurations, guards or
+// histories by name. The exit status is 1 if a check fails, and 2 if none could be run.
+process.exitCode = await main(process.argv.slice(2));
+
+async function main(names: readonly string[]): Promise<number> {
+  const known = checks.map(({ name }) => name);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    console.error(`The model has nothing called ${unknown}. Choose from: ${known.join(", ")}.`);
+    return 2;
+  }
+  if (!(await hasTools())) {
+    console.error(
+      "The model needs spin and gcc on the PATH. On Debian or Ubuntu: apt-get install spin gcc",
+    );
+    return 2;
+  }
+  const chosen = checks.filter(
+    ({ name, where }) => names.length === 0 || names.includes(name) || names.includes(where),
+  );
+  let failedCount = 0;
+  const folder = mkdtempSync(join(tmpdir(), "quorate-model-"));
+  try {
+    for (const [name, bounds] of Object.entries(configurations)) {
+      const here = chosen.filter(({ where }) => where === name);
+      if (here.length === 0) continue;
+      console.log(name);
+      await compile(bounds, folder);
+      for (const check of here) {
+        if (!(await passes(check, folder, names.includes(check.name)))) failedCount++;
+      }
+    }
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  console.log(`${chosen.length - failedCount} of ${chosen.length} checks passed.`);
+  return failedCount === 0 ? 0 : 1;
+}
+
+async function passes(check: Check, folder: string, showsSteps: boolean): Promise<boolean> {
+  const { isFound, stateCount } = await verify(check, folder);
+  const ok = isFound === (check.sought !== "anyPromise");
+  console.log(
+    `  ${ok ? "ok" : "FAILED"}  ${check.text} (${stateCount.toLocaleString("en")} states)`,
+  );
+  if (isFound && (showsSteps || !ok)) {
+    for (const step of await stepsOf(check, folder)) console.log(`        ${step}`);
+  }
+  return ok;
+}

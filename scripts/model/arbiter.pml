@@ -1,0 +1,153 @@
+/*
+ * The protocol of docs/internals/arbiter.md, for three voters and a newcomer. This file lists every step that can
+ * happen. docs/internals/model.md says what is abstracted, and bounds.ts defines the bounds.
+ */
+
+#include "defined.pml" /* written by spin.ts */
+#include "checking.pml"
+#include "state.pml"
+#include "calls.pml"
+#include "target.pml"
+#include "leading.pml"
+#include "closing.pml"
+#include "takeover.pml"
+#include "restarts.pml"
+#include "recovery.pml"
+
+/* A counterexample prints each step with its `i`: the instance, the write or the backup that it concerns. */
+#define STEP(condition, action) \
+  :: d_step { present == 0 && (condition) -> printf("STEP %d ", i); printf(#action); printf("\n"); action; skip }
+
+#define CHANGE(condition, action) \
+  STEP(changeCount < CHANGES && leader != NOBODY && LEADS(leader) && (condition), changeCount++; action)
+#define NAME(voters) \
+  CHANGE(IN(voters, NAMINGS), setNamed(voters)) \
+  CHANGE(IN(voters, NAMINGS) && DROPPABLE != 0, drop(); setNamed(voters))
+#define CLOSE(voters) \
+  CHANGE(IN(voters, CLOSINGS) && record.closing == 0 && GUARD(leaderInList, IN(leader, voters)), beginClosing(voters))
+
+/* The leader may take any voters to be those that answer, and may change its mind at any time. */
+proctype Leader(byte i) {
+  do
+  STEP(CAN_COMMIT && !settled, settle())
+#if NAMINGS
+  NAME(0) NAME(1) NAME(2) NAME(3) NAME(4) NAME(5) NAME(6) NAME(7)
+#endif
+#if CLOSINGS
+  CLOSE(3) CLOSE(5) CLOSE(6) CLOSE(7)
+  CHANGE(MAY_REOPEN(leader), reopen(leader))
+#endif
+  CHANGE(MAY_RESTORE(leader), restore(leader))
+  STEP(writeCount < WRITES && leader != NOBODY && SERVES(leader, CONFIRMING), writeData())
+  od
+}
+
+proctype Voter(byte i) {
+  do
+  STEP(electionCount < ELECTIONS && IN(i, CANDIDATES & ~cut) && MAJORITY(VOTERS & ~cut), elect(i))
+  STEP(deposed == i, stepDown(i))
+  STEP(deposed != i && !IN(i, cut) && IS_BEHIND(i), catchUp(i))
+  STEP(IN(i, RESTARTING), restart(i))
+
+  STEP(MAY_RENEW(i), renew(i))
+  STEP(writes[i].progress == landed && writes[i].purpose == renewal, learnOfRenewal(i))
+  STEP(CALLS && MAY_PERMIT(i), givePermit(i))
+
+#if PROMISING
+  STEP(IN(i, PROMISING) && MAY_PROMISE(i), promise(i))
+  STEP(promised[i] != 0 && !IN(i, quiet), becomeQuiet(i))
+  STEP(MAY_END_PROMISE(i), endPromise(i))
+  STEP(IN(i, WAIVING) && MAY_WAIVE(i), waive(i))
+#endif
+
+  STEP(IN(i, SAVING) && MAY_SAVE(i), save(i))
+#if CLOSINGS
+  STEP(TAKES_PART(i) && !IN(i, cut), cutConnections(i))
+  STEP(MAY_ADD_ID(i), addId(i))
+#endif
+  od
+}
+
+#define MAY_TRY (IDLE(i) && i != leader && newest.group < SUCCESSORS)
+#define TAKE_OVER(best) \
+  STEP(MAY_TRY && MAY_TAKE_OVER, takeOver(i, takeover, best)) \
+  STEP(MAY_TRY && LAST_ROW && lapsed, takeOver(i, lastRow, best))
+
+proctype Successor(byte i) {
+  do
+  TAKE_OVER(NEWCOMER)
+  STEP(HAS_WON(i), beginGroup(i))
+#if BACKUPS
+  TAKE_OVER(0) TAKE_OVER(1) TAKE_OVER(2)
+  STEP(IN(newest.group, running) && backupCount < BACKUPS, saveAsSuccessor())
+#endif
+  od
+}
+
+/* The last successor that the bounds allow need not give up, since it can wait for ever to the same effect. */
+proctype ClaimWrite(byte i) {
+  do
+  STEP(writes[i].progress == sent, land(i))
+  STEP(i != LATE && !IDLE(i) && writes[i].claim.group < SUCCESSORS, abandon(i))
+  STEP(i == LATE && !IDLE(i), forget(i))
+  od
+}
+
+proctype Upload(byte i) {
+  do
+  STEP(backups[i].progress == sent, backups[i].progress = landed)
+  STEP(i > 0 && backups[i].progress != 0 && backups[i].progress != sent, prune(i))
+  od
+}
+
+proctype Call(byte i) {
+  do
+  STEP(!HAS(checkBeforeAnswer) && MAY_ACKNOWLEDGE, admitted = true)
+  STEP(running != 0 && !committed && CAN_COMMIT && settled, commitCall())
+  STEP(committed && (admitted || MAY_ACKNOWLEDGE), acknowledge())
+  od
+}
+
+proctype World(byte i) {
+  do
+  STEP(!lapsed && newest.group < SUCCESSORS && (PROMISING != 0 || LAST_ROW), lapseClaim())
+  STEP(PAST && !wasPutBack && copied.round == 0, copyDisks())
+  STEP(copied.round != 0, putDisksBack())
+  :: atomic {
+      present == 0 && MAY_RECOVER && (SOUGHT != oneGroup && SOUGHT != dataKept);
+      if :: present = 3 :: present = 5 :: present = 6 :: present = 7 fi;
+      d_step { gather() };
+      if
+      :: d_step { printf("STEP %d recoverWithTarget(i)\n", present); recoverWithTarget() }
+      :: d_step { printf("STEP %d recoverWithoutTarget(i)\n", present); recoverWithoutTarget() }
+      fi;
+      d_step { endHistory() }
+    }
+  od
+}
+
+/* Voter 0 leads, and has a lease. Its claim names all voters, or nobody, like that of a new group. */
+init {
+  byte i;
+  atomic {
+    readChoices();
+    if
+    :: record.named = VOTERS
+    :: IN(0, NAMINGS) -> record.named = 0
+    fi;
+    d_step {
+      record.round = 1; record.needed = record.named; record.termEnds[0] = OPEN;
+      commit(0);
+      newest.round = 1; newest.named = record.named;
+      settled = true; written = 1; lease = true
+    };
+    run World(0); run Leader(0);
+    for (i : 0 .. LATE) {
+      WHEN(i < NEWCOMER) run Voter(i) END;
+      WHEN(i < BACKUPS) run Upload(i) END;
+      WHEN(IN(i, TAKING)) run Successor(i) END;
+      run ClaimWrite(i)
+    }
+    WHEN(CALLS) run Call(0) END
+  }
+}
