@@ -79,6 +79,16 @@ test("the refusals for lack of memory are quoted as the code words them", () => 
   expect(quotes.filter((quote) => !source.includes(quote))).toEqual([]);
 });
 
+test("the reasons for which an instance waits are quoted as the code words them", () => {
+  const sources = ["claim", "loss", "permit"].map((name) =>
+    textOf(`packages/forming/src/rules/${name}.ts`),
+  );
+  const section = under(troubleshooting, "Calls fail because there is no leader");
+  const quotes = rowsIn(section).flatMap(([quote = ""]) => codeIn(quote));
+  expect(quotes).not.toEqual([]);
+  expect(quotes.filter((quote) => !sources.join().includes(quote))).toEqual([]);
+});
+
 test("the page on troubleshooting lists all its symptoms at the top", () => {
   const top = sectionsIn(troubleshooting)[0]?.text ?? "";
   const linked = top.match(/(?<=\]\(#)[\w-]+/g) ?? [];

@@ -68,6 +68,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "coordinate/src/mirror/rounds.ts": {
     "Mirrors of a store": "mirrorCountMax",
   },
+  "forming/src/backup/claims.ts": {
+    "Backups of replaced groups that a target keeps": "keptBackupCountMax",
+  },
   "forming/src/rules/limits.ts": {
     "Members of a group that forms itself": "instanceCountMax",
     "Wait of a stopping voter for its replacement": "leave",
