@@ -70,6 +70,7 @@ const record = {
   named: [7],
   needed: [2, 7],
   closing: { id: 80, voters: [2, 7] },
+  isMixed: false,
   terms: [{ id: "0a", term: 2, from: 70 }],
 };
 const permit = { kind: "timed" as const, term: 2, forMs: 6000, leaseMs: 0, unconfirmed: [2] };

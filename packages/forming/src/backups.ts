@@ -118,22 +118,16 @@ export class Backups<Query, Answer> {
     this.#loop.wake();
   }
 
-  /**
-   * Saves the state of `member`, whose group gives way, unless the target or the next group has it. If that
-   * fails, the state is left only in the data directory.
-   */
+  /** Saves the state of `member`, whose group gives way, before it is closed. Warns if that fails. */
   async putAside(member: Member<Query, Answer>): Promise<void> {
-    const { writer, scope } = this.#saving;
-    const saving = this.#asides.take(async () => {
-      const [{ origin }, { appliedIndex: index }] = [member.network, member.replica.status()];
-      if (member === this.#aside || index === none) return;
-      const isSafe = await scope.within(backupTimes.lastAttempts, writer.has({ origin, index }));
-      if (isSafe === undefined) return;
-      const name = isSafe ? undefined : await writer.putAside(savingMemberOf(member));
-      if (member.isReplaced) this.#aside = member;
-      if (name !== undefined) this.#options.warn(putAside(origin, name));
-    });
-    await scope.within(backupTimes.lastBackup, saving.catch(expected));
+    const { clock, scope } = this.#saving;
+    const attempts = new Scope(clock, this.#deps.signal, backupTimes.lastAttempts);
+    const saving = attempts.retry(() => this.#putAside(member), { firstMs: 100, longestMs: 500 });
+    const result = await scope.within(
+      backupTimes.lastBackup,
+      saving.then(() => true, expected),
+    );
+    if (result !== true && scope.isRunning) this.#options.warn(notPutAside(member.network.origin));
   }
 
   /** Returns what the leader tells its members, given what they were told `before`. */
@@ -184,6 +178,19 @@ export class Backups<Query, Answer> {
     await scope.within(scope.leftMs, ending.catch(expected));
   }
 
+  /** Makes one attempt to save the state of `member`, unless the target or the next group has it. */
+  #putAside(member: Member<Query, Answer>): Promise<void> {
+    const { writer } = this.#saving;
+    return this.#asides.take(async () => {
+      const [{ origin }, { appliedIndex: index }] = [member.network, member.replica.status()];
+      if (member === this.#aside || index === none) return;
+      if (!(await writer.has({ origin, index }))) {
+        this.#options.warn(putAside(origin, await writer.putAside(savingMemberOf(member))));
+      }
+      this.#aside = member;
+    });
+  }
+
   async #watch(member: Member<Query, Answer> | undefined): Promise<void> {
     const result = await this.watcher.poll();
     this.#deps.onWatched();
@@ -191,7 +198,7 @@ export class Backups<Query, Answer> {
       return;
     }
     if (showsSuccessor(result.survey, member.network.origin)) member.lease.onReplaced();
-    if (member.isReplaced) await this.putAside(member);
+    if (member.isReplaced) await this.#putAside(member).catch(expected);
   }
 
   #poll(member: Member<Query, Answer>): void {
@@ -228,6 +235,13 @@ function putAside(origin: string, name: string): RaftError {
   const reason =
     `the group ${shortOrigin(origin)} gives way to another, which may lack some of its writes. Its state ` +
     `stays in the backup target as ${name} until you remove it. ${toRead}`;
+  return inSection("there-are-two-groups", new RaftError("log_lost", reason));
+}
+
+function notPutAside(origin: string): RaftError {
+  const reason =
+    `the group ${shortOrigin(origin)} gives way to another, and this instance cannot save its state to the ` +
+    "backup target. If you may need its last writes, copy its data directory now";
   return inSection("there-are-two-groups", new RaftError("log_lost", reason));
 }
 

@@ -77,7 +77,9 @@ export async function propose<Query, Reply>(
   const isObsolete =
     (accepted?.origin ?? origin) !== origin || founders.length < parts.policy.expect;
   if (beginning?.source !== undefined || (beginning !== undefined && isObsolete)) {
-    if (accepted !== undefined) await folder.set({ kind: "empty" });
+    // An interrupted restore keeps its origin, which `mayFound` may have stored.
+    const isRestore = beginning.source !== undefined && founders.length === 1;
+    if (accepted !== undefined && !isRestore) await folder.set({ kind: "empty" });
     parts.wake();
     return undefined;
   }

@@ -208,6 +208,16 @@ describe("founding", () => {
     expect([await world.read(one), seeded.files.has("monday.snap")]).toEqual(["a", true]);
   });
 
+  test("a restore that a crash interrupts asks mayFound about the same origin", async () => {
+    const { world, options } = await afterGroup();
+    const asked: string[] = [];
+    const mayFound = (origin: string) => asked.push(origin) > 1 || new Promise<boolean>(() => {});
+    const { pid } = at(world.add(1, { ...options, mayFound }), 0);
+    await world.until(() => asked.length > 0, 50);
+    const [back] = await world.joined(1, { ...options, mayFound, disk: world.kill(pid).main });
+    expect(asked).toEqual([back?.events[0]?.origin, back?.events[0]?.origin]);
+  });
+
   test("a damaged claim only delays the founding", async () => {
     const { world, target, options } = await afterGroup();
     target.change(filesIn(await target.list()).claims[0]?.name, (bytes) => bytes.subarray(0, 20));

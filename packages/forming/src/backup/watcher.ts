@@ -32,6 +32,10 @@ export class Watcher {
   /** The result of the last poll. */
   #result: Beginning | RaftError | undefined;
   #watched: Watched | undefined;
+  /** When the first of the polls began that have failed in a row. */
+  #failingSince = 0;
+  /** Whether the last test of a write has failed. Each poll then repeats it. */
+  #isReadOnly = false;
 
   constructor(deps: WatcherDeps) {
     this.#deps = deps;
@@ -59,7 +63,9 @@ export class Watcher {
   get view(): TargetView {
     const result = this.#result;
     if (result === undefined) return { kind: "unread" };
-    if (result instanceof RaftError) return { kind: "failing", error: result };
+    if (result instanceof RaftError) {
+      return { kind: "failing", error: result, forMs: this.#deps.clock.now() - this.#failingSince };
+    }
     const { survey, source, damage } = result;
     const [{ watch }, lease] = [this, survey.claim?.lease];
     const claim: WatchedClaim | undefined = watch && {
@@ -74,6 +80,7 @@ export class Watcher {
   /** Reads the target. A failure is the result, and makes the watch begin anew. */
   poll(): Promise<Beginning | RaftError> {
     return this.#turns.take(async () => {
+      if (!(this.#result instanceof RaftError)) this.#failingSince = this.#deps.clock.now();
       const result = await this.#deps.restorer.plan().catch(expected);
       const failure =
         result instanceof RaftError ? result : await this.#count(result).catch(expected);
@@ -101,8 +108,9 @@ export class Watcher {
 
   /** Takes over `result`. Rejects if the target turns out not to accept writes. */
   async #count(result: Beginning): Promise<undefined> {
-    const { clock, claims } = this.#deps;
+    const { clock } = this.#deps;
     const { survey } = result;
+    if (this.#isReadOnly) await this.#probe(lastNumberIn(survey));
     const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];
     const [watched, hasWorked] = [this.#watched, this.beginning !== undefined];
     this.#result = result;
@@ -123,8 +131,14 @@ export class Watcher {
       watched.forMs + (hasWorked ? Math.min(now - watched.countedAt, backupTimes.call) : 0);
     watched.countedAt = now;
     const holdMs = holdMsOf(survey);
-    if (watched.forMs < holdMs && forMs >= holdMs) await claims.probe(number);
+    if (watched.forMs < holdMs && forMs >= holdMs) await this.#probe(number);
     watched.forMs = Math.max(watched.forMs, forMs);
     return undefined;
+  }
+
+  async #probe(number: number): Promise<void> {
+    this.#isReadOnly = true;
+    await this.#deps.claims.probe(number);
+    this.#isReadOnly = false;
   }
 }

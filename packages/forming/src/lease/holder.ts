@@ -141,7 +141,9 @@ export class LeaseHolder {
     const isNeeded = ({ id, isLeaving, isResponsive }: SeenMember): boolean =>
       isLeaving && isResponsive && this.#deps.record().needed.includes(id);
     while (this.#scope.isRunning && !this.#isNeedless && !waiting.isOverdue()) {
-      if (!this.#poll() && !this.#deps.members().some(isNeeded)) return;
+      const { members, isDraining, target, hasLease } = this.#facts();
+      const awaitsLease = isDraining && this.mayClaim && target === "untried" && !hasLease;
+      if (!this.#poll() && !awaitsLease && !members.some(isNeeded)) return;
       await waiting.sleep(2 * eagerMs);
     }
   }
@@ -179,14 +181,13 @@ export class LeaseHolder {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
     if (this.#isOutdated) throw outdated();
-    const hasEarlier = deps.members().some((one) => one.hasReported && one.policy === undefined);
     const [closing, before] = [record.closing, claim?.lease?.closing];
     const lease = {
       round: record.round,
       voters: record.named.map((id) => ({ id, address: deps.addressOf(id) ?? "" })),
       voterCount: node.confState.voters.length,
       waits: deps.policy.waits,
-      mark: hasEarlier ? undefined : markOf(record, node),
+      mark: record.isMixed ? undefined : markOf(record, node),
       closing: closing && (before?.id === closing.id ? before : { id: closing.id, ended: [] }),
     };
     return { lease, isRestore: this.#finding.kind === "restored" };
@@ -256,12 +257,16 @@ export class LeaseHolder {
     const now = deps.clock.now();
     const tried = this.#written?.isTested === true ? "working" : "unconditional";
     const usual = this.#written === undefined ? "untried" : tried;
+    // A target that is only slow keeps the lease from getting short.
+    const leaseMs = this.#leaseUntil - now;
+    const isFailing = now - this.#dueAt >= times.target && leaseMs < deps.policy.holdMs / 2;
     return {
       policy: deps.policy,
       term: this.#term,
       round: deps.link.node.lastIndex + 1,
       members: deps.members(),
-      target: now - this.#dueAt >= times.target ? "failing" : usual,
+      target: isFailing ? "failing" : usual,
+      hasLease: leaseMs > 0,
       writtenRound: this.#written?.round ?? none,
       waived: this.#waived,
       isDraining: deps.isDraining(),

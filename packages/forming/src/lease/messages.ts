@@ -80,6 +80,7 @@ const record = objectOf<LeaseRecord>({
   named: ids,
   needed: ids,
   closing: optional(objectOf({ id: whole, voters: ids })),
+  isMixed: flag,
   terms: listOf(objectOf({ id: text, term: whole, from: whole })),
 });
 

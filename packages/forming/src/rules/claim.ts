@@ -36,7 +36,7 @@ export interface NewestBackup {
 /** What an instance without a leader knows of its backup target. */
 export type TargetView =
   | { readonly kind: "none" | "unread" }
-  | { readonly kind: "failing"; readonly error: RaftError }
+  | { readonly kind: "failing"; readonly error: RaftError; readonly forMs: number }
   | {
       readonly kind: "read";
       readonly claim: WatchedClaim | undefined;
@@ -100,8 +100,8 @@ function doubtAbout(claim: WatchedClaim, { own, policy }: Contender, view: View)
   const named = all.find((one) => names(claim, one));
   if (named !== undefined) {
     return claimWait(
-      `${named.address} has given up its right to continue the group, as voters do while the backup ` +
-        "target fails, so the other voters may be serving without it",
+      `${named.address} may not continue the group, so the other voters may be serving without it. Usually ` +
+        "it has given up its right, as voters do while the backup target fails or when they leave",
     );
   }
   const count = Math.min(policy.expect, claim.lease?.voterCount ?? Infinity);

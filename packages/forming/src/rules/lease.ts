@@ -34,6 +34,8 @@ export interface LeaseRecord {
   readonly needed: readonly NodeId[];
   /** If present, the claim is released once all `voters` have ended. `id` is the round that has set them. */
   readonly closing?: { readonly id: number; readonly voters: readonly NodeId[] } | undefined;
+  /** Whether a member may be of an earlier version, which leaves the record out of its snapshots. */
+  readonly isMixed: boolean;
   /** The terms of which the target may have a claim, the latest last. */
   readonly terms: readonly RecordedTerm[];
 }
@@ -70,6 +72,8 @@ export interface LeaderFacts {
   readonly members: readonly SeenMember[];
   /** What this leader has found out about its target. An `unconditional` one creates a file twice. */
   readonly target: "untried" | "working" | "unconditional" | "failing";
+  /** Whether the lease holds, which may be that of an earlier leader. */
+  readonly hasLease: boolean;
   /** The round of the last claim that this leader has written. */
   readonly writtenRound: number;
   /** For each member that has waived its right, up to which round. */
@@ -81,11 +85,20 @@ export interface LeaderFacts {
 }
 
 /** The record of a group whose log has none. */
-export const emptyRecord: LeaseRecord = { round: none, named: [], needed: [], terms: [] };
+export const emptyRecord: LeaseRecord = {
+  round: none,
+  named: [],
+  needed: [],
+  isMixed: true,
+  terms: [],
+};
 
-/** How many terms a record has at most while the target works, and how many more while it does not. */
-const fewTermCount = 4;
-const moreTermCount = 28;
+/**
+ * How many terms a record keeps while the target works, so that it also knows a copy of the target that is
+ * somewhat older, and how many more while the target fails.
+ */
+const usualTermCount = 16;
+const moreTermCount = 16;
 
 /** Returns the record that the leader should commit next, or undefined if `record` can stay. */
 export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord | undefined {
@@ -98,12 +111,17 @@ export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord
     ...(facts.isOrdered ? [] : record.needed.filter(mayTakeOver)),
   ]);
   const [closing, terms] = [closingAfter(record, facts), termsAfter(record, facts)];
+  // The entry that ends this gives the record to the members that have dropped it before their upgrade.
+  const isMixed = facts.members.some(({ hasReported, policy }) =>
+    hasReported ? policy === undefined : record.isMixed,
+  );
   const isSame =
+    isMixed === record.isMixed &&
     named.join() === record.named.join() &&
     needed.join() === record.needed.join() &&
     closing === record.closing &&
     terms === record.terms;
-  return isSame ? undefined : { round: facts.round, named, needed, closing, terms };
+  return isSame ? undefined : { round: facts.round, named, needed, closing, isMixed, terms };
 }
 
 /** Completes the sentence "the group has no arbiter, because …", or returns undefined if it can have one. */
@@ -153,7 +171,8 @@ function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["clo
     const voters = members.filter(({ isVoter }) => isVoter);
     const ids = voters.filter((one) => one.isLeader || isPresent(one)).map(({ id }) => id);
     const nobodyStays = members.every(({ isLeaving, isResponsive }) => isLeaving || !isResponsive);
-    const canRelease = facts.target !== "failing" && ids.length >= quorum(voters.length);
+    const canRelease =
+      facts.hasLease && facts.target !== "failing" && ids.length >= quorum(voters.length);
     return isDraining && nobodyStays && canRelease ? { id: round, voters: ids } : undefined;
   }
   // The claim cannot have been released while one of the voters has yet to end.
@@ -169,10 +188,12 @@ function termsAfter({ terms }: LeaseRecord, facts: LeaderFacts): LeaseRecord["te
   const { policy, term, writtenRound } = facts;
   if (!policy.hasTarget) return terms;
   if (terms.at(-1)?.id === term.id) {
-    return writtenRound !== none && terms.length >= fewTermCount ? [term] : terms;
+    return writtenRound !== none && terms.length >= usualTermCount
+      ? terms.slice(-usualTermCount / 2)
+      : terms;
   }
-  const later = [...terms.slice(fewTermCount), term];
-  return [...terms.slice(0, fewTermCount), ...later.slice(-moreTermCount)];
+  const later = [...terms.slice(usualTermCount), term];
+  return [...terms.slice(0, usualTermCount), ...later.slice(-moreTermCount)];
 }
 
 function isPresent({ isResponsive, hasReported }: SeenMember): boolean {

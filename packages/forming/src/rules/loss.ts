@@ -192,7 +192,9 @@ function stepWithoutLogs(
   if (!isOrdered) {
     const stranger = strangerIn(view, "No group is founded while discovery names that address");
     if (stranger !== undefined) return stranger;
-    const unseen = claim === undefined ? unseenIn(view, "no new group is founded") : undefined;
+    // A group may have gone on without the target since it released the claim, and be about to answer.
+    const isFresh = claim === undefined || (claim.holdMs === 0 && claim.forMs < times.unfinished);
+    const unseen = isFresh ? unseenIn(view, "no new group is founded") : undefined;
     const obstacle = policy.mayFound ? (unseen ?? lastingIn(view, policy)) : forbidden;
     if (obstacle !== undefined) return withCommand(obstacle);
   }
@@ -235,6 +237,12 @@ function rightAfterLoss(
   const wait = (reason: string): Wait => waitFor("no-majority", 5000, reason);
   if (target.kind === "unread") return wait("this instance is reading the backup target");
   const right = claim && rightTo(claim, { own, policy, isOrdered }, view);
+  // A single failure must not hide a group that renews its claim, or a newer backup.
+  if (isOrdered && target.kind === "failing" && target.forMs < policy.holdMs) {
+    return wait(
+      `it continues without its backup target once that has failed for ${policy.holdMs / 1000} s`,
+    );
+  }
   if (isOrdered) return right ?? { kind: "right", isProven: false };
   if (orderDueMs(own, policy, view) < Infinity) {
     return wait(

@@ -3,7 +3,8 @@ import type { NodeId } from "@quorate/core";
 import { type ContinuationPlan, shortOrigin, span } from "@quorate/runtime";
 import { electorIn, type Loss, logsIn, type Newest, newestIn } from "./loss.ts";
 import { canResume, pauseOf, type Permit } from "./permit.ts";
-import { type Announcement, joinsIn, membersIn, refusalIn, type View } from "./view.ts";
+import { stepOfSeeker } from "./seeker.ts";
+import { type Announcement, isOneGroup, joinsIn, membersIn, refusalIn, type View } from "./view.ts";
 
 type AddressOf = (id: NodeId) => string | undefined;
 
@@ -37,11 +38,16 @@ export function planOfPause(permit: Permit, addressOf: AddressOf): ContinuationP
 /** Returns the plan of an instance that has no leader. */
 export function planOfLoss(
   own: Announcement,
-  { policy, target }: Loss,
+  loss: Loss,
   view: View,
   addressOf: AddressOf,
 ): ContinuationPlan {
+  const { policy, target } = loss;
   const [join] = joinsIn(view);
+  if (join !== undefined && !isOneGroup(join.origin, own.member?.origin ?? "")) {
+    const remedy = "If this instance does not join it, start it with an empty data directory.";
+    return inaction("impossible", `Another group runs at ${join.address}. ${remedy}`);
+  }
   if (join !== undefined) {
     return inaction(
       "none",
@@ -64,12 +70,18 @@ export function planOfLoss(
     const why = fault ? fault.reason : "there is no backup";
     return inaction("impossible", `No instance in sight has any data, and ${why}.`);
   }
+  // An order lets an empty group take the claim, but the rules for founding one remain.
+  const isEmpty = !isUnopened && (newest.log ?? newest.backup) === undefined;
+  const founding = isEmpty ? stepOfSeeker({ own, accepted: undefined, ...loss }, view) : undefined;
+  if (founding?.kind === "wait" && founding.cause !== "proposer") {
+    return inaction("impossible", `There is no data to continue from, and ${founding.reason}.`);
+  }
   const { source, risk } = isUnopened && newest.log === undefined ? unopened : sourceOf(newest);
   const { holdMs = 0, forMs = 0 } = newest.claim ?? {};
   const delay =
     forMs < holdMs
       ? ` It would first wait ${span(holdMs - forMs)} for the claim of the former group to run out, and ` +
-        "would not begin if that group renews it."
+        "would not begin while it sees that group renew it."
       : "";
   const refusal = refusalIn(view);
   return {

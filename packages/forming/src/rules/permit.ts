@@ -109,7 +109,7 @@ function whyOf(permit: Permit): string {
   if (permit.kind === "timed" && permit.unconfirmed.length > 0) {
     return (
       `it cannot renew its claim in the backup target, and ${nodes(permit.unconfirmed)} may be about to ` +
-      "continue as another group. It resumes when it reaches the target, or all of its voters"
+      "continue as another group. It resumes when it reaches the target, or when all its voters confirm it"
     );
   }
   if (permit.kind !== "denied") return "this instance waits for an answer from its leader";

@@ -38,8 +38,9 @@ export function policyOf(options: PolicyOptions): Policy {
   const { hasPool, onLoss, ...given } = options;
   const { hasTarget, dataDirLasts, lossWaitMs, backupIntervalMs } = given;
   // A lease takes half of the wait. In the other half, a group whose target has failed can renew it.
-  const wantedMs = Math.min(backupIntervalMs, Math.floor(lossWaitMs / 2 / renewalCount));
-  const renewalMs = Math.ceil(Math.min(Math.max(times.renewalMin, wantedMs), times.renewalMax));
+  const periodOf = (ms: number): number =>
+    Math.floor(Math.min(Math.max(times.renewalMin, ms), times.renewalMax));
+  const periodMs = periodOf(lossWaitMs / 2 / renewalCount);
   // If a voter's log ends with it, absent voters may never have a majority again. So it waits for them.
   const desertedMs = hasPool ? times.deserted : times.leave;
   return {
@@ -47,8 +48,8 @@ export function policyOf(options: PolicyOptions): Policy {
     ...arbiterOf(options),
     obeysTarget: hasTarget && !hasPool,
     waits: onLoss === "stop" || (dataDirLasts && onLoss !== "continue"),
-    renewalMs,
-    holdMs: renewalCount * renewalMs,
+    renewalMs: Math.min(periodMs, periodOf(backupIntervalMs)),
+    holdMs: renewalCount * periodMs,
     desertedMs: dataDirLasts ? 0 : desertedMs,
   };
 }

@@ -267,6 +267,18 @@ test.each<[string, MemberAnnouncement, Loss, View]>([
     viewOf([a, b]),
   ],
   ["continue", ordered, lossOf(), missing()],
+  [
+    "wait: no-majority",
+    ordered,
+    { ...lapsed(), target: { kind: "failing", error, forMs: 29_999 } },
+    missing(),
+  ],
+  [
+    "continue",
+    ordered,
+    { ...lapsed(), target: { kind: "failing", error, forMs: 30_000 } },
+    missing(),
+  ],
   ["continue", ordered, lapsed({ forMs: 30_000 }, {}, { onLoss: "stop" }), missing()],
   ["wait: no-majority", ordered, lapsed({ forMs: 29_999 }), missing()],
   // The majority may be running behind an address that refuses this instance's secret.
@@ -285,7 +297,8 @@ test.each<[string, MemberAnnouncement, Loss, View]>([
 });
 
 test.each<[string, Loss, View]>([
-  ["restore with proof", lapsed(released), missing([b, c])],
+  ["wait: silent", lapsed(released), missing([b, c])],
+  ["restore with proof", lapsed({ ...released, forMs: times.unfinished }), missing([b, c])],
   ["restore with proof", lapsed(released, {}, { onLoss: "stop" }), viewOf([], times.fewer)],
   ["wait: held", lapsed({ forMs: lossWaitMs - 1 }), viewOf([b, c])],
   ["restore", lapsed(), viewOf([b, c])],

@@ -286,7 +286,7 @@ export function refusalIn({ probes }: View): Wait | undefined {
       code,
       reason:
         `this instance has no leader, and has asked ${probe.address}, but ${reason}. Its group may be ` +
-        "running at that address, so do not make it continue with QUORATE_ON_LOSS, unless you are sure " +
+        "running at that address, so do not order this instance to continue, unless you are sure " +
         "that another program has that address. In that case, see that discovery does not name it",
       usualMs: 0,
     };
