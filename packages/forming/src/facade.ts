@@ -22,7 +22,7 @@ import {
   WaitQueue,
 } from "@quorate/runtime";
 import { Gate } from "./lease/gate.ts";
-import { Links } from "./links.ts";
+import { Links } from "./status.ts";
 
 /** Makes a call at `replica`, which may be a later one than the caller has seen. */
 type Make<Query, Answer, Options, Result> = (

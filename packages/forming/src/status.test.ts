@@ -1,7 +1,7 @@
 import { type ConfState, confStateOf } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import { Links } from "./links.ts";
+import { Links } from "./status.ts";
 
 test("Links leaves out other learners, and misses one only since it was promoted", () => {
   const clock = new ManualClock();
