@@ -32,7 +32,9 @@ export async function takeOver<Query, Reply>(
   if (step.claim === "none") return continueLog(parts, step, undefined);
   const beginning = backups?.watcher.beginning;
   assert(backups !== undefined && beginning !== undefined, "the rules have seen the target");
-  const earlier = folder.state.kind === "accepted" ? folder.state.founding.origin : undefined;
+  const accepted = folder.state.kind === "accepted" ? folder.state.founding : undefined;
+  // Two instances must never try with one origin, or the loser would take the winner's claim for its own.
+  const earlier = accepted?.founders.length === 1 ? accepted.origin : undefined;
   const use = {
     restorer: backups.restorer,
     beginning,

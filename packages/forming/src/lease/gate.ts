@@ -1,4 +1,4 @@
-import { none, type Term } from "@quorate/core";
+import { none, RaftError, type Term } from "@quorate/core";
 import { type Clock, type InstanceLife, type Timer, WaitQueue } from "@quorate/runtime";
 import { times } from "../rules/limits.ts";
 import { mayAcknowledge, type Permit } from "../rules/permit.ts";
@@ -69,10 +69,12 @@ export class Gate {
   }
 
   #take(permit: Permit): void {
+    // A write that was made before a restore must not come ahead of the entry that raises the fences.
+    if (isOutdated(permit) && !isOutdated(this.#permit)) this.waiting.fail(restoring());
     this.#permit = permit;
     const now = this.#clock.now();
     // A new leader gives no permit for a moment. Locks outlast that, within the time of the earlier permit.
-    const isBrief = !this.isReplaced && (permit.kind !== "denied" || permit.cause !== "outdated");
+    const isBrief = !this.isReplaced && !isOutdated(permit);
     const graceUntil = isBrief ? Math.min(this.#abortsAt, now + times.confirmation) : now;
     const until = permit.kind === "timed" ? permit.until : now;
     this.#abortsAt = permit.kind === "free" ? Infinity : Math.max(until, graceUntil);
@@ -84,4 +86,13 @@ export class Gate {
     this.#life.setHeldBack(leftMs <= 0 || this.#isMoving);
     if (this.isOpen) this.waiting.notify();
   }
+}
+
+function isOutdated(permit: Permit): boolean {
+  return permit.kind === "denied" && permit.cause === "outdated";
+}
+
+function restoring(): RaftError {
+  const reason = "the group has found that its data directories are older than its backup target";
+  return new RaftError("unavailable", `${reason}. Try again in a minute`);
 }
