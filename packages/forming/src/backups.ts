@@ -1,4 +1,4 @@
-import { expected, inSection, none, RaftError } from "@quorate/core";
+import { expected, hasCode, inSection, none, RaftError } from "@quorate/core";
 import { type AbortSignalLike, Scope, shortOrigin } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";
 import { Claims, toRead } from "./backup/claims.ts";
@@ -169,9 +169,11 @@ export class Backups<Query, Answer> {
     const { clock, writer } = this.#saving;
     // The member may have learned of the closing only while it saved.
     if (!member.network.isCut) return this.finish();
-    const scope = new Scope(clock, this.#deps.signal, backupTimes.lastAttempts);
+    const scope = new Scope(clock, this.#deps.signal, backupTimes.release);
     const { commitIndex } = member.replica.status();
     const ending = scope.retry(() => writer.end(member.lease, commitIndex), {
+      // The voters end one after another, so each may lose a race against all the others.
+      shouldRetry: (error, count) => hasCode(error, "busy") || count < 3,
       firstMs: 5,
       longestMs: 100,
     });

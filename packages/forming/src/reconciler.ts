@@ -7,6 +7,7 @@ import type { InstanceParts } from "./parts.ts";
 import { Return } from "./return.ts";
 import { times } from "./rules/limits.ts";
 import { stepOfMember } from "./rules/member.ts";
+import { isSuccessorOf } from "./rules/origin.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
 import { mismatchOf } from "./rules/service.ts";
@@ -168,8 +169,14 @@ export class Reconciler<Query, Reply> {
     if (member.isInTouch && view.probes.length === 0) return usual;
     const { membership } = member;
     const { origin, id } = membership;
-    const other = (this.otherOrigin = otherIn(view, origin)?.member.origin);
-    if (other !== undefined) notices.emit({ kind: "met", origin, id, other });
+    const other = otherIn(view, origin)?.member;
+    this.otherOrigin = other?.origin;
+    if (other !== undefined) {
+      // Survivors meet the group that has taken over from theirs. They warn when they give way to it.
+      const isHarmless =
+        member.isReplaced || (isSuccessorOf(origin, other.origin) && other.leader === undefined);
+      notices.emit({ kind: "met", origin, id, other: other.origin }, { isHarmless });
+    }
     const step =
       (options.pool && poolStepOfMember(membership, view)) ??
       stepOfMember({ ...own.announcement, member: membership }, lossOf(this.#parts), view);

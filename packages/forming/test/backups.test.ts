@@ -126,6 +126,17 @@ describe("leaving", () => {
     await world.until(() => countsOf(next[0]) === "3+0", 200);
   });
 
+  test("instances that stop together release the claim of a slow target", async () => {
+    const { world, target } = backedUp();
+    const all = await world.joined(3, { backupTarget: target });
+    await world.write(all[1], "a");
+    target.before = () => new Promise((go) => void world.clock.setTimer(300, go));
+    expect(await world.leave(all)).toBeLessThan(20_000);
+    target.repair();
+    expect(all.flatMap((one) => reasonsOf(one).slice(1))).toEqual([]);
+    expect(await world.read((await world.joined(1, { backupTarget: target }))[0])).toBe("a");
+  });
+
   test("the backups of instances that stop together leave the earlier ones in place", async () => {
     const { world, target } = backedUp();
     const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });

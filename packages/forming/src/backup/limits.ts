@@ -11,4 +11,6 @@ export const backupTimes = {
   lastAttempts: 3000,
   /** How long it waits for a backup that is under way. */
   lastBackup: 25_000,
+  /** How long one of the last voters tries to say in the claim that it has ended. */
+  release: 10_000,
 } as const;

@@ -89,9 +89,14 @@ export class Saver {
 
   /** Begins the work that is due. */
   poll(member: SavingMember): void {
-    const { writer, renewalMs, intervalMs } = this.#deps;
+    const { clock, writer, renewalMs, intervalMs } = this.#deps;
     const [renewal, backup] = [this.#renewal, this.#backup];
     if (!member.isLeader) this.#isInformed = false;
+    // Any other member renews only during a long upload, since each claim makes those of the others fail.
+    if (!member.isLeader && backup.attempt === undefined) {
+      renewal.dueAt = clock.now() + renewalMs;
+      renewal.failure = undefined;
+    }
     const isHurried =
       member.owesClaim && renewal.attempt === undefined && renewal.failure === undefined;
     if (isHurried || (this.#isDue(renewal) && (member.isLeader || backup.attempt !== undefined))) {
@@ -136,7 +141,7 @@ export class Saver {
       if (ended.error === undefined) return true;
       failure = ended.error;
       // Members that end together overtake one another, which is no failure of the target.
-      if (attempts.isOverdue() || (count >= failureCountMin && failure.code !== "busy")) break;
+      if (failure.code !== "busy" && (attempts.isOverdue() || count >= failureCountMin)) break;
       await scope.sleep(backoffMs(count, { firstMs: 25, longestMs: 200 }));
     }
     if (scope.isRunning && this.#alerts.note("last")) this.#deps.warn(lastFailed(failure));

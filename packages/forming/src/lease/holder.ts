@@ -176,7 +176,9 @@ export class LeaseHolder {
     if (this.#finding.kind === "unknown") this.wake();
   }
 
-  /** Returns the claim that is to follow the one last given to `onSurvey`. Throws `busy` if none may. */
+  /**
+   * Returns the claim that is to follow the one last given to `onSurvey`. Throws `unavailable` if none may.
+   */
   wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore"> {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
@@ -337,7 +339,7 @@ export class LeaseHolder {
 /** Returns the error of a member whose log does not know the newest claim of its own group. */
 export function outdated(): RaftError {
   return new RaftError(
-    "busy",
+    "unavailable",
     "the backup target has a later state of this group than the log of this instance. If the group was " +
       "started from old copies of its directories, this passes within a minute",
   );

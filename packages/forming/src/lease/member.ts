@@ -168,7 +168,10 @@ export class MemberLease implements Claimant {
     if (closing === undefined || !this.isClosing || (lease.round > round && !isSame)) {
       return undefined;
     }
-    const ended = [...((isSame && lease.closing?.ended) || []), this.#id];
+    const before = (isSame && lease.closing?.ended) || [];
+    // A claim that was overtaken at once has arrived all the same.
+    if (before.includes(this.#id)) return undefined;
+    const ended = [...before, this.#id];
     return {
       origin: this.origin,
       lease: { ...lease, closing: { id: closing.id, ended } },
