@@ -83,10 +83,13 @@ test("tells an order that was refused from one whose outcome is unknown", async 
   expect(await outcome()).toMatch(/^3 .* no running instance .* --data-dir/);
 });
 
-test("does not wait for ever for an instance", async () => {
+test("stops waiting at its deadline, and a repeated order joins the one in force", async () => {
   const { directory, order } = await waiting();
   order.mockReturnValue(new Promise(() => {}));
   await expect(askInDirectory(directory, "continue", 10)).rejects.toThrow(/has not answered/);
+  await expect(askInDirectory(directory, "continue", 10)).rejects.toThrow(/has not answered/);
+  await askInDirectory(directory, "plan", 60_000);
+  expect(order).toHaveBeenCalledOnce();
 });
 
 test("does not trust a socket that another user may have put there", async () => {

@@ -82,6 +82,7 @@ function renderPlan({ action, summary, missing, risks }: ContinuationPlan): stri
 /** Throws unless the user agrees to `plan`. That may take long, and holds only for the voters shown. */
 async function confirm(directory: string, plan: ContinuationPlan): Promise<void> {
   if ((await ask('\nIf you accept this, type "continue": ')) !== "continue") {
+    print("");
     const hint = process.stdin.isTTY ? "" : ". Without a terminal, give --yes";
     throw new CommandError(`not confirmed; nothing was done${hint}`, exitStatus.refused);
   }

@@ -33,7 +33,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
       (a, b) => b.term - a.term || Number(b.role === "leader") - Number(a.role === "leader"),
     );
   const loss = best && nextLoss(best, statuses);
-  if (best === undefined || loss === undefined) return [];
+  if (best === undefined || loss === undefined) return arbiterLines(statuses);
   const table = new Table({
     head: ["instance", "role", "health", "zone", "host"],
     colAligns: ["right", "left", "left", "left", "left"],
@@ -52,11 +52,9 @@ export function formingLines(statuses: readonly Said[]): string[] {
   ];
 }
 
-/** The arbiter, according to the first of `statuses` that has a leader and whose version reports it. */
+/** The arbiter, according to the first of `statuses` whose version reports it. */
 function arbiterLines(statuses: readonly Said[]): string[] {
-  const [words] = statuses.flatMap(({ forming }) =>
-    forming?.phase === "joined" ? (arbiterInWords(forming) ?? []) : [],
-  );
+  const [words] = statuses.flatMap(({ forming }) => (forming && arbiterInWords(forming)) ?? []);
   return words === undefined ? [] : [`arbiter: ${shown(words)}.`];
 }
 

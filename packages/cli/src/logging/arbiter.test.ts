@@ -20,6 +20,6 @@ test("logs when a group that serves gains or loses its arbiter, and not when its
   stop();
   expect(lines).toMatchObject([
     { event: "arbiter", arbiter: "target" },
-    { arbiter: "none", msg: expect.stringContaining("none, because its target fails") },
+    { arbiter: "none", msg: expect.stringContaining("none, because its target fails") as unknown },
   ]);
 });

@@ -21,7 +21,7 @@ export interface FormingGroup {
   readonly loss: NextLoss | undefined;
   /** How old the last backup is, in words. Undefined if the group has no backup target. */
   readonly backup?: string | undefined;
-  /** What the arbiter is, in words. Undefined without a leader, or if no member's version reports it. */
+  /** What the arbiter is, in words. Undefined if no member's version reports it. */
   readonly arbiter?: string | undefined;
   /** The status of the member that knows best. */
   readonly speaker: ReplicaStatus;
@@ -59,8 +59,8 @@ export function formingOf(update: GroupUpdate): FormingGroup | undefined {
   );
   const backup =
     speaker.forming?.backup && backupInWords(speaker.forming.backup, speaker.appliedIndex);
-  const [arbiter] = [speaker, ...statuses].flatMap(({ forming }) =>
-    forming?.phase === "joined" ? (arbiterInWords(forming) ?? []) : [],
+  const [arbiter] = [speaker, ...statuses].flatMap(
+    ({ forming }) => (forming && arbiterInWords(forming)) ?? [],
   );
   return {
     instances: new Map(instances.map((instance) => [instance.id, instance])),

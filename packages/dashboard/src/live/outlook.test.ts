@@ -195,6 +195,11 @@ test.for<[string, Omit<Sketch, "voters">, RegExp]>([
   ["a local group", { forming: local }, /If the data directory is lost, all data is lost/],
   ["fixed members", {}, /^muted: If all members .* a snapshot that you have saved yourself/],
   [
+    "a backup of a group that is to stop",
+    { forming: () => ({ backup: saved, recovery: { ...recovery, onLoss: "stop" } }) },
+    /the group can restart from .* run "npx quorate continue" in a new instance\.$/,
+  ],
+  [
     "a backup",
     { forming: backedUp(saved) },
     /^good: .* the group restarts from the backup of 20 s ago\. Later writes would be lost\.$/,

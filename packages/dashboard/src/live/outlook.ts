@@ -268,17 +268,30 @@ function totalCost(update: GroupUpdate, verdict: Verdict, noun: string): Cost {
     }
     case "saved": {
       const isSure = settings.length > 0 && settings.every((each) => each.mayFound);
+      const needsOrder = settings.some(waitsForOrder);
       const from = `from the backup of ${ageInWords(backups.ageMs)} ago`;
       return {
         tone: backups.isFailing ? "warning" : "good",
-        text: `${condition}, the group ${isSure ? "restarts" : "can restart"} ${from}.`,
+        text: `${condition}, the group ${isSure && !needsOrder ? "restarts" : "can restart"} ${from}.`,
         notes: [
           backups.isCurrent ? "That backup has every write." : "Later writes would be lost.",
           ...(isSure ? [] : ["QUORATE_MAY_FOUND, or the option mayFound, must allow a new group."]),
+          ...(needsOrder
+            ? [`Unless the shutdown was graceful, run ${continueCommand} in a new ${noun}.`]
+            : []),
         ],
       };
     }
   }
+}
+
+/** Whether only a person may replace a group that was killed. Earlier versions report no `onLoss` here. */
+function waitsForOrder({
+  isLocal,
+  onLoss,
+  dataDirLasts,
+}: NonNullable<FormingStatus["recovery"]>): boolean {
+  return !isLocal && (onLoss === "stop" || (onLoss === "auto" && dataDirLasts));
 }
 
 /** The age of a backup, which nobody needs to know to less than a second. */

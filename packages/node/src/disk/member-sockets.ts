@@ -37,8 +37,9 @@ export interface MemberSocket {
 
 /**
  * Listens at a new socket in `directory`, and removes those of processes that are gone. `label` has up to 24
- * hexadecimal digits, or is `controlLabel`. The socket keeps no process alive. Resolves with the function that
- * removes it, which never rejects. Rejects if the directory cannot hold a socket, or keep it from other users.
+ * hexadecimal digits, or is `controlLabel`. The socket keeps no process alive. Resolves with the function
+ * that removes it, which never rejects. Rejects if the directory cannot hold a socket, or cannot keep it from
+ * other users.
  */
 export async function listenInDirectory(
   directory: string,

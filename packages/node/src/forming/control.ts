@@ -61,6 +61,8 @@ export class ControlSocket {
   readonly directory: string;
   readonly #connections = new Set<Socket>();
   #instance: Controlled | undefined;
+  /** The order in force. A command that is run again after Ctrl-C waits for the same one. */
+  #order: Promise<void> | undefined;
   #remove: (() => Promise<void>) | undefined;
 
   constructor(directory: string) {
@@ -99,32 +101,33 @@ export class ControlSocket {
       if (line.length > requestLengthMax) return hangUp();
       if (!line.endsWith("\n")) return;
       socket.setTimeout(0).off("data", onData);
-      void answerOf(instance, line.trim()).then((answer) =>
+      void this.#answer(instance, line.trim()).then((answer) =>
         socket.end(JSON.stringify(answer), hangUp),
       );
     };
     socket.setTimeout(requestMs).once("timeout", hangUp).setEncoding("utf8").on("data", onData);
   }
-}
 
-async function answerOf(instance: Controlled, request: string): Promise<Answer> {
-  try {
-    if (request === "continue") await instance.continue();
-    else if (request !== "plan") {
-      throw new RaftError(
-        "unknown_message",
-        "the instance does not know this request: use the command of its version",
-      );
+  async #answer(instance: Controlled, request: string): Promise<Answer> {
+    try {
+      if (request === "continue") {
+        await (this.#order ??= instance.continue().finally(() => (this.#order = undefined)));
+      } else if (request !== "plan") {
+        throw new RaftError(
+          "unknown_message",
+          "the instance does not know this request: use the command of its version",
+        );
+      }
+      return {
+        kind: "report",
+        plan: instance.planContinuation(),
+        waitsFor: instance.status().waitsFor,
+      };
+    } catch (error) {
+      const { code, reason } =
+        error instanceof RaftError ? error : { code: "stopped", reason: messageOf(error) };
+      return { kind: "error", code, reason };
     }
-    return {
-      kind: "report",
-      plan: instance.planContinuation(),
-      waitsFor: instance.status().waitsFor,
-    };
-  } catch (error) {
-    const { code, reason } =
-      error instanceof RaftError ? error : { code: "stopped", reason: messageOf(error) };
-    return { kind: "error", code, reason };
   }
 }
 

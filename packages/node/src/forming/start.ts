@@ -46,7 +46,7 @@ export interface DiscoverOptions extends FormingOptions {
 
   /**
    * Addresses that discovery names although no instance will ever answer there, each as `IP:PORT`. Such an
-   * address otherwise keeps a group from being founded, or from being restored after all its instances were killed.
+   * address otherwise keeps a group from being founded, or from being restored from its backup.
    *
    * @default none
    */

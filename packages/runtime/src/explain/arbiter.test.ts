@@ -21,7 +21,7 @@ test.for<[Given, RegExp]>([
   [{ arbiter: { kind: "folders" } }, /^the locks .* continues by itself/],
   [
     { arbiter: { kind: "target", voters: [1, 3] }, continuesAfterMs: 45_000 },
-    /^the backup target\. .* after about 45 s, as long as any one of nodes 1, 3 is left$/,
+    /^the backup target\. .* after about 45 s, if any one of nodes 1, 3 is left/,
   ],
 ])("says what the arbiter is: %j", ([given, words]) => {
   expect(arbiterInWords(statusWith(given))).toMatch(words);

@@ -13,7 +13,7 @@ export const continueCommand = '"npx quorate continue"';
 export function arbiterInWords(forming: FormingStatus): string | undefined {
   const { arbiter, onLoss, continuesAfterMs = forming.recovery?.lossWaitMs } = forming;
   const after = continuesAfterMs === undefined ? "" : ` after about ${span(continuesAfterMs)}`;
-  const lost = "If its majority is lost, the group";
+  const lost = "Without its majority, the group";
   switch (arbiter?.kind) {
     case undefined:
       return undefined;
@@ -21,7 +21,8 @@ export function arbiterInWords(forming: FormingStatus): string | undefined {
       return `the locks in the data directory. ${lost} continues by itself within seconds`;
     case "target": {
       const who = `${arbiter.voters.length > 1 ? "any one of " : ""}${nodes(arbiter.voters)}`;
-      return `the backup target. ${lost} continues by itself${after}, as long as ${who} is left`;
+      const condition = `if ${who} is left or enough new instances start`;
+      return `the backup target. ${lost} continues by itself${after}, ${condition}`;
     }
     case "none": {
       const outcome =

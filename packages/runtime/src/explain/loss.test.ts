@@ -119,11 +119,6 @@ test.each([
     group([{}, {}], [], { arbiter: { kind: "none", reason: "" } }),
     /or until you run "npx quorate continue"\.$/,
   ],
-  [
-    "the only voter that the arbiter names",
-    group([{}], [{}], { onLoss: "continue", arbiter: { kind: "target", voters: [1] } }),
-    /or until you run "npx quorate continue"\.$/,
-  ],
   ["one that has no others", group([{}], [], { onLoss: "continue" }), /back with its data\.$/],
 ])("nextLoss says for how long the group would stop: %s", (_, status, sentence) => {
   expect(nextLoss(status)?.sentences[0]).toMatch(sentence);

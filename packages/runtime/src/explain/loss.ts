@@ -153,9 +153,7 @@ function outageOf(
   const untilBack = "until that node is back with its data";
   if (!hasOthers) return untilBack;
   // Version 0.4.0 reports `stop` and a time for a group that continues by itself, and has no command.
-  const continues = onLoss === "continue" || continuesAfterMs !== undefined;
-  // Of the voters that an arbiter names, one has to survive.
-  if (continues && (arbiter?.kind !== "target" || arbiter.voters.length > 1)) {
+  if (onLoss === "continue" || continuesAfterMs !== undefined) {
     return "until that node is back, or until the others continue without it, which may lose the last writes";
   }
   return arbiter === undefined ? untilBack : `${untilBack}, or until you run ${continueCommand}`;
