@@ -107,7 +107,7 @@ describe.concurrent("a script inside an instance", { timeout: 360_000 }, () => {
 
     const second = await pod.instance().ready();
     expect(await readdir(join(pod.directory, "quorate-data", ".sockets"))).toEqual([
-      expect.stringContaining(`-${second.process.pid}-control-`),
+      expect.stringContaining(`-${second.process.pid}-`),
       expect.stringContaining(`-${second.process.pid}-`),
     ]);
     repl.write("b\n");

@@ -51,6 +51,6 @@ describe.concurrent("quorate continue", { timeout: 360_000 }, () => {
     const dataDir = await returned.printed(/add --data-dir (\S+) to that command/, timeoutMs);
     const { exit, stdout, stderr } = await run(["continue", "--data-dir", dataDir, "--yes"]);
     context.expect(exit.status, stdout + stderr).toBe(0);
-    await returned.printed(/^count 4$/m, timeoutMs);
+    context.expect(await returned.printed(/^count (\d)/m, timeoutMs)).toBe("4");
   });
 });
