@@ -12,6 +12,7 @@ import {
   encodeInstanceMessage as encode,
   encodeLeaseMessage,
 } from "@quorate/forming";
+import { decodeControlAnswer } from "@quorate/node";
 import { type Target, target, textTarget } from "./target.ts";
 
 const origin = "0123456789ab019b5c3f2a0051da7ed0";
@@ -73,12 +74,18 @@ const record = {
   isMixed: false,
   terms: [{ id: "0a", term: 2, from: 70 }],
 };
+const plan = {
+  action: "continue",
+  summary: "It would.",
+  missing: [{ id: 2, address: "" }],
+  risks: ["Loss."],
+};
 const permit = { kind: "timed" as const, term: 2, forMs: 6000, leaseMs: 0, unconfirmed: [2] };
 const grant = { permit, writtenRound: 80, restoredIndex: 1 };
 
 type Name =
   | `decode${"Answer" | "BackupClaim" | "FolderState" | "Question" | "Receipt"}`
-  | `decode${"MemberRequest" | "Confirmation" | "LeaseRecord"}`;
+  | `decode${"MemberRequest" | "Confirmation" | "LeaseRecord" | "ControlAnswer"}`;
 
 /** What instances of a group that forms itself tell one another, and keep. */
 export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> = {
@@ -95,6 +102,11 @@ export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> 
       `${origin}-88.snap.abandoned`,
     ],
     { name: "backupFilesIn", codes: [] },
+  ),
+  decodeControlAnswer: textTarget(
+    decodeControlAnswer,
+    [JSON.stringify({ kind: "report", plan, waitsFor: "it has no leader" })],
+    { name: "decodeControlAnswer", codes: ["malformed"] },
   ),
   decodeQuestion: target(
     decodeQuestion,

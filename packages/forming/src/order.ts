@@ -21,7 +21,11 @@ export function planOf<Query, Reply>(
   }
   const { member } = parts.replicas;
   const addressOf = (id: NodeId): string | undefined => member?.addressOf(id);
-  if (member?.isInTouch === true && member.replica.status().leader !== none) {
+  if (
+    member?.isInTouch === true &&
+    member.reachesMajority &&
+    member.replica.status().leader !== none
+  ) {
     if (!member.gate.isOpen) return planOfPause(member.gate.permit, addressOf);
     return inaction("none", "The group has a leader, and serves.");
   }

@@ -158,7 +158,7 @@ longTest("two groups that meet say so, although their ids are the same", async (
   const all = await world.join("aaaaaa");
   const [apart] = world.findings;
   expect(apart?.message).toMatch(/2 groups .*: nodes 1, 2, 3 to \w{8}; nodes 1, 2, 3 to \w{8}\.$/);
-  expect(apart?.remedy).toContain("the younger joins the older");
+  expect(apart?.remedy).toContain("one joins the other");
 
   world.discover = () => sides.flat();
   await world.until(

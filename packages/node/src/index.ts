@@ -18,7 +18,7 @@ export { NodeDisk, openNodeDisk } from "./disk/disk.ts";
 export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.ts";
 export { connectInDirectory, listenInDirectory } from "./disk/member-sockets.ts";
 export { orTemporary, temporaryFor } from "./disk/temporary-directory.ts";
-export { askInDirectory, type ControlReport } from "./forming/control.ts";
+export { askInDirectory, type ControlReport, decodeControlAnswer } from "./forming/control.ts";
 export type { Discover } from "./forming/discovery.ts";
 export {
   type DiscoverOptions,

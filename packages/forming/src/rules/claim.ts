@@ -115,10 +115,11 @@ function doubtAbout(claim: WatchedClaim, { own, policy }: Contender, view: View)
 }
 
 function held({ origin }: WatchedClaim, leftMs: number): Wait {
+  const seconds = Math.ceil(leftMs / 1000);
   return claimWait(
     `the group ${shortOrigin(origin)} has lately used the backup target, and may still be running. If it ` +
-      `has stopped, its claim lapses in about ${Math.ceil(leftMs / 1000)} s. Otherwise let the instances ` +
-      "reach one another's port",
+      `has stopped, the instances in sight can take over by themselves in about ${seconds} s. ` +
+      "Otherwise let the instances reach one another's port",
     "held",
   );
 }

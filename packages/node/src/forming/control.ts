@@ -163,7 +163,7 @@ export async function askInDirectory(
 }
 
 /** Returns the report in an answer. Throws the error in it, or `malformed`. */
-function decodeControlAnswer(json: string): ControlReport {
+export function decodeControlAnswer(json: string): ControlReport {
   const answer = decodeJson(json, "the instance's answer", answerShape, (problem) => {
     throw new RaftError("malformed", `${problem}: use the command of that instance's version`);
   });
