@@ -7,6 +7,7 @@ import { connectionMutants } from "./connection-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
 import { evictionMutants } from "./eviction-mutants.ts";
 import { failoverMutants } from "./failover-mutants.ts";
+import { arbiterMutants } from "./forming/arbiter.ts";
 import { backupMutants } from "./forming/backups.ts";
 import { confusionMutants } from "./forming/confusion.ts";
 import { foundingMutants } from "./forming/founding.ts";
@@ -98,5 +99,6 @@ export const catalogue: readonly Mutant[] = [
   ...rudenessMutants,
   ...confusionMutants,
   ...backupMutants,
+  ...arbiterMutants,
   ...hostMutants,
 ];

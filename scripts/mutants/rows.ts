@@ -234,6 +234,16 @@ const forming: readonly Row[] = [
   row("F33", "a copied directory is believed"),
   row("F34", "writes end with the last instance, although there is a backup target"),
   row("F35", "a faulty backup target is trusted"),
+  row("F36", "a majority acknowledges beside the voter that has taken its claim"),
+  row("F37", "a dead machine stops a healthy majority"),
+  row("F38", "an old log wins over a newer backup"),
+  row("F39", "the first instance to return replaces intact directories"),
+  row("F40", "a group that was cut off and replaced goes on, or loses its state"),
+  row("F41", "a claim lapses because the target has failed"),
+  row("F42", "a recovery that the target allows never comes"),
+  row("F43", "directories from the past pass for current ones"),
+  row("F44", "voters keep or use their rights after the target has failed"),
+  row("F45", "a group serves although its claim is released"),
 ];
 
 const hosts: readonly Row[] = [

@@ -10,13 +10,18 @@ const inMemory = {
   ],
 } as const;
 
-function mutant(id: string, catchers: typeof simulated, change: Patch, why: string): Mutant {
+function mutant(
+  id: string,
+  catchers: typeof simulated,
+  change: Patch | Patch[],
+  why: string,
+): Mutant {
   return {
     id,
     rows: [id.startsWith("F34") ? "F34" : "F35"],
     property: "DUR",
     ...catchers,
-    patches: [change],
+    patches: [change].flat(),
     why,
   };
 }
@@ -42,11 +47,7 @@ export const backupMutants: readonly Mutant[] = [
   mutant(
     "F34-drain-unsaved",
     inMemory,
-    patch(
-      "backups",
-      "!isRelieved(member) && (await this.#saveLast(member))",
-      "!isRelieved(member)",
-    ),
+    patch("backups", " && (await this.#saveLast(member))", ""),
     "What the last instance has written while it drained is not saved.",
   ),
   mutant(
@@ -68,7 +69,7 @@ export const backupMutants: readonly Mutant[] = [
   mutant(
     "F34-founds-beside-holder",
     inMemory,
-    patch("backup/restorer", "survey.heldMs > 0 && !isOwn", "false"),
+    patch("rules/claim", "if (leftMs > 0) return held(claim, leftMs);", ""),
     "A group is founded while another still renews its claim.",
   ),
   mutant(
@@ -86,7 +87,7 @@ export const backupMutants: readonly Mutant[] = [
   mutant(
     "F34-older-state-on-top",
     inMemory,
-    patch("backup/writer", "claim.index > index", "false"),
+    patch("backup/writer", "claim.index <= index", "true"),
     "A deposed leader saves its older state as the newest backup.",
   ),
   mutant(
@@ -102,25 +103,22 @@ export const backupMutants: readonly Mutant[] = [
     "A group that was replaced takes the target back once its successor has ended.",
   ),
   mutant(
-    "F34-winner-locked-out",
-    inMemory,
-    patch("backups", 'if (event.kind === "yielded")', "if (false)"),
-    "The group that wins when two meet never saves again.",
-  ),
-  mutant(
     "F35-error-taken-for-no-backup",
     simulated,
-    patch(
-      "founding",
-      "await backups?.restorer.plan();",
-      "await backups?.restorer.plan().then((plan) => (plan instanceof RaftError ? undefined : plan));",
-    ),
+    [
+      patch("founding", 'if (target.kind === "failing") return waitForTarget(target.error);', ""),
+      patch(
+        "founding",
+        "if (backups === undefined) return begin(",
+        "if (beginning === undefined) return begin(",
+      ),
+    ],
     "An empty group is founded because the target cannot be read.",
   ),
   mutant(
     "F35-damaged-taken-for-no-backup",
     inMemory,
-    patch("backup/restorer", "damages.length === 0 ?", "true ?"),
+    patch("backup/restorer", "return damages.length === 0", "return true"),
     "An empty group is founded because all backups are damaged.",
   ),
   mutant(

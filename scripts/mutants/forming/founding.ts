@@ -10,9 +10,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F1"],
     property: "ES",
     ...catchers,
-    patches: [
-      patch("founding", "if (verdict) return begin(", "if (refusal === undefined) return begin("),
-    ],
+    patches: [patch("founding", "if (verdict === true) return", "return")],
     why: "A group is founded whatever mayFound says.",
   },
   {
@@ -28,7 +26,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F1"],
     property: "ES",
     ...catchers,
-    patches: [patch("rules/member", "if (older !== undefined) return older;", "")],
+    patches: [patch("rules/member", "if (prevailing !== undefined) return prevailing;", "")],
     why: "Two groups that have met go on side by side.",
   },
   {
@@ -47,8 +45,8 @@ export const foundingMutants: readonly Mutant[] = [
     patches: [
       patch(
         "rules/seeker",
-        'return unseenIn(view, "no new group is founded");',
-        'return unseenIn({ ...view, probes: [], unreached: [] }, "");',
+        'unseenIn(view, "no new group is founded")',
+        'unseenIn({ ...view, probes: [], unreached: [] }, "")',
       ),
     ],
     why: "A group that does not answer for a moment gets a rival.",
@@ -59,7 +57,7 @@ export const foundingMutants: readonly Mutant[] = [
     property: "ES",
     level: "unit",
     tests: ["packages/forming/src/listing.test.ts"],
-    patches: [patch("listing", "this.#isCut ? manyCount : fewCount", "fewCount")],
+    patches: [patch("rules/listing", "this.#isCut ? manyCount : fewCount", "fewCount")],
     why: "An address that a few short answers leave out no longer holds up a founding.",
   },
   {

@@ -56,7 +56,7 @@ export const leavingMutants: readonly Mutant[] = [
     rows: ["F12"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("rules/member", "if (same !== undefined) return same;", "")],
+    patches: [patch("rules/member", "if (same !== undefined && !isReplaced) return same;", "")],
     why: "An instance that was removed waits for a leader with its old log.",
   },
   {
@@ -106,7 +106,7 @@ export const leavingMutants: readonly Mutant[] = [
     rows: ["F14"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("standing", "network.seenAt(fellow.id, address);", ";")],
+    patches: [patch("routine", "network.seenAt(fellow.id, address);", ";")],
     why: "Members that have all moved seek one another where they were.",
   },
   {
@@ -115,7 +115,7 @@ export const leavingMutants: readonly Mutant[] = [
     property: "LIVE",
     level: "unit",
     tests: ["packages/forming/test/stale-answers.test.ts"],
-    patches: [patch("standing", "if (connected.includes(fellow.id)) continue;", "")],
+    patches: [patch("routine", "if (connected.includes(fellow.id)) continue;", "")],
     why: "A member keeps a former address of a peer, and sends joiners there once that peer leads.",
   },
   {

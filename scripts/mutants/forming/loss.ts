@@ -24,7 +24,13 @@ export const lossMutants: readonly Mutant[] = [
     rows: ["F3"],
     property: "DUR",
     ...catchers,
-    patches: [patch("rules/loss", "isOrdered && leaderlessMs", "leaderlessMs")],
+    patches: [
+      patch(
+        "rules/loss",
+        "continues) ? lossWaitMs : Infinity",
+        "continues) ? lossWaitMs : lossWaitMs",
+      ),
+    ],
     why: "A survivor continues its group although nobody has accepted a loss of writes.",
   },
   {
@@ -40,7 +46,7 @@ export const lossMutants: readonly Mutant[] = [
     rows: ["F17"],
     property: "DUR",
     ...catchers,
-    patches: [patch("rules/loss", "return ahead > 0 ||", "return ahead < 0 ||")],
+    patches: [patch("rules/loss", "aheadOf(b.member, a.member)", "aheadOf(a.member, b.member)")],
     why: "The group goes on from a log that lacks writes which another survivor has.",
   },
   {
@@ -67,7 +73,7 @@ export const lossMutants: readonly Mutant[] = [
     patches: [
       patch(
         "rules/loss",
-        "isOrdered && leaderlessMs >= lossWaitMs",
+        "leaderlessMs >= orderDueMs(own, policy, view)",
         "leaderlessMs >= times.leaderless",
       ),
     ],

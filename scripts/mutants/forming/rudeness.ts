@@ -26,7 +26,7 @@ export const rudenessMutants: readonly Mutant[] = [
     rows: ["F25"],
     property: "LIVE",
     ...catchers,
-    patches: [patch("rules/loss", "if (!mayContinue) return", "return")],
+    patches: [patch("rules/loss", "claim?.lease?.isTested === true", "false")],
     why: "Survivors wait for ever for instances that have no disks to return with.",
   },
   {
@@ -34,23 +34,17 @@ export const rudenessMutants: readonly Mutant[] = [
     rows: ["F25"],
     property: "DUR",
     ...catchers,
-    patches: [patch("rules/loss", "provenMs >= goneMs", "provenMs >= goneMs / 2")],
+    patches: [patch("rules/claim", "Math.max(lossWaitMs, driftFactor * holdMs)", "holdMs / 2")],
     why: "Survivors continue before the former group must have stopped.",
-  },
-  {
-    id: "F25-restart-forgets-permission",
-    rows: ["F25"],
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("precaution", "missing, mayContinue }", "missing }")],
-    why: "A survivor that has restarted never continues.",
   },
   {
     id: "F25-lasting-directory-given-up",
     rows: ["F25"],
     property: "DUR",
     ...catchers,
-    patches: [patch("precaution", " && !dataDirLasts", "")],
+    patches: [
+      patch("rules/lease", "if (other === undefined) return undefined;", "return undefined;"),
+    ],
     why: "A group continues without a voter that is going to return with its data.",
   },
   {

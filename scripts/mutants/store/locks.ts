@@ -93,7 +93,13 @@ export const lockMutants: readonly Mutant[] = [
     property: "LIVE",
     level: "unit",
     tests: ["packages/coordinate/test/locks.test.ts"],
-    patches: [{ file: claim, find: "[shut, remove]", replace: "[remove]" }],
+    patches: [
+      {
+        file: claim,
+        find: '{ kind: "put", key: gate, value: "null", lease: lease.id }, remove]',
+        replace: "remove]",
+      },
+    ],
     why: "A put without an answer lands after its delete, and stays as long as the lease.",
   },
 ];

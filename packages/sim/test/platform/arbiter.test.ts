@@ -180,6 +180,17 @@ for (const [when, gapMs] of [
   });
 }
 
+longTest("44: a voter that has waived its right leaves the target to the majority", async () => {
+  const platform = await service(target);
+  await settle(platform);
+  platform.setTargetFault("refusing");
+  await platform.pass(31_000);
+  const apart = [platform.leader, at(followersOf(platform), 0)];
+  const how = { apart, dropped: apart, blind: [], staleMs: 0, startCount: 2 };
+  await partition(platform, { ...how, target: ["refusing", apart] });
+  expect(await groupCountOf(platform)).toBe(1);
+});
+
 longTest("44: a majority that loses both at once pauses, and the command resumes it", async () => {
   const platform = await service(target);
   await settle(platform);

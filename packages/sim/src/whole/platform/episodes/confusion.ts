@@ -56,8 +56,11 @@ export function partitionAtRandom(platform: Platform): Promise<void> {
 }
 
 /** A partition outlasts every wait. Each side may have a view of its own, and at most one has the target. */
-export function partitionOneSided(platform: Platform): Promise<void> {
+export async function partitionOneSided(platform: Platform): Promise<void> {
   const { draw, running } = platform;
+  // The voters may be at any point of giving up their rights when the partition begins.
+  if (draw.chance(400)) platform.setTargetFault(draw.pick(writeFaults));
+  await platform.pass(draw.between(0, 15_000));
   const apart = draw.some(running, draw.between(1, running.length - 1));
   return partition(platform, {
     apart,

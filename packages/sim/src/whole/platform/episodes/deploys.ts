@@ -32,7 +32,8 @@ export async function deployNewVersion(platform: Platform): Promise<void> {
 export async function roll(platform: Platform): Promise<void> {
   const { draw, plan } = platform;
   const old = draw.some(platform.running, Infinity);
-  const size = Math.ceil(old.length / 4);
+  // Three voters that keep their votes would be a majority of five.
+  const size = Math.min(Math.ceil(old.length / 4), keepsVotes(plan) ? 2 : Infinity);
   const stopsFirst = keepsVotes(plan) || (old.length >= 3 && draw.chance(300));
   while (old.length > 0) {
     const batch = old.splice(0, size);
