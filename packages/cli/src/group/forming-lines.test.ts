@@ -81,8 +81,8 @@ test("says what the arbiter is, also without a leader, or with one that does not
   const leader = { ...learner, id: 2, role: "leader" } as const;
   const arbiter = { kind: "none", reason: "it has no backup target" } as const;
   expect(formingLines([leader]).join()).not.toContain("arbiter");
-  const stranded = { ...forming, arbiter, phase: "stranded" } as const;
-  expect(formingLines([{ ...learner, forming: stranded }]).join()).toMatch(/^arbiter: none/);
+  const leaderless = { ...forming, arbiter, phase: "stranded" } as const;
+  expect(formingLines([{ ...learner, forming: leaderless }]).join()).toMatch(/^arbiter: none/);
   expect(formingLines([leader, { ...learner, forming: { ...forming, arbiter } }]).at(-1)).toMatch(
     /^arbiter: none, because it has no backup target\. .*"npx quorate continue"/,
   );
