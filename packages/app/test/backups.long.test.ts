@@ -67,7 +67,7 @@ function untilFirstBackup(app: App | undefined): Promise<void> {
 describe.for(["a directory", "MinIO"] as const)("with %s", { timeout: 360_000 }, (kind) => {
   test.concurrent("instances that are all killed come back with what was saved", async (context) => {
     const { launch } = await newService(context, kind);
-    const often = { QUORATE_BACKUP_INTERVAL_MS: "1000" };
+    const often = { QUORATE_BACKUP_INTERVAL_MS: "1000", QUORATE_LOSS_WAIT_MS: "5000" };
     const old = await allReady(await launch(3, often));
     await old[0]?.ask("put a");
     await old[0]?.ask("putLarge b");

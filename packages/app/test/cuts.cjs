@@ -1,6 +1,6 @@
 // An agent for `--require`, which stands in for a firewall. The file that `CUTS` names has a line "FROM TO" for
-// each pair of hosts that are apart. Connections from this process to such a host end, and new ones get no
-// answer. A proxy could not do this, since it would not know which instance calls it.
+// each pair of hosts that are apart, where FROM may be "*". Connections from this process to such a host end,
+// and new ones get no answer. A proxy could not do this, since it would not know which instance calls it.
 // oxlint-disable import/no-commonjs, typescript/no-require-imports -- the thread must load it at once
 const { readFileSync } = require("node:fs");
 const { syncBuiltinESMExports } = require("node:module");
@@ -16,7 +16,7 @@ threads.Worker = class extends threads.Worker {
 syncBuiltinESMExports();
 
 const [ownHost] = process.env.QUORATE_LISTEN.split(":");
-const cuts = () => readFileSync(process.env.CUTS, "utf8").split("\n");
+const cuts = () => readFileSync(process.env.CUTS, "utf8").replaceAll("*", ownHost).split("\n");
 const hosts = new Map();
 
 const { connect } = Socket.prototype;

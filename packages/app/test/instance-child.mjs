@@ -4,6 +4,7 @@ import cluster from "node:cluster";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { defaultStore, openStore, schedule } from "quorate";
 import { hideProcess, prepareEnd } from "./ends.mjs";
@@ -12,6 +13,8 @@ import { OwnTarget } from "./own-target.mjs";
 const has = (word) => process.argv.includes(word);
 const say = (line) => process.stdout.write(`${line}\n`);
 const sayEvent = ({ kind, origin, id }) => say(`${kind} ${origin} as ${id}`);
+const saySlot = ({ slot, attempt }) => void say(`runs ${slot}/${attempt}`);
+const nowMs = () => process.hrtime.bigint() / 1_000_000n;
 const patiently = { timeoutMs: 120_000 };
 /** The time to live of what the commands hold. By default it does not run out during a test. */
 const ttlMs = Number(process.env.TTL_MS ?? 3_600_000);
@@ -108,6 +111,7 @@ async function serve() {
     emitExit: () => process.emit("exit", 0),
     ...holdingCommands(store),
     ...failingCommands(store),
+    ...workingCommands(store),
   };
   const lines = createInterface({ input: process.stdin });
   if (!has("stays")) process.stdin.unref();
@@ -157,6 +161,33 @@ function holdingCommands(store) {
     },
     status: (field) => store.replica.status()[field],
     takeOver: () => store.replica.transferLeadership(store.replica.id, patiently).catch(String),
+  };
+}
+
+/** The times that these print are those of the machine's monotonic clock, which all its processes share. */
+function workingCommands(store) {
+  async function write() {
+    for (let count = 0; ; count++) {
+      const [key, startMs] = [`${process.pid}/${count}`, nowMs()];
+      const outcome = await store.put(key, "value").then(
+        () => "acknowledged",
+        () => "refused",
+      );
+      say(`${outcome} ${key} ${startMs} ${nowMs()}`);
+      await delay(250, undefined, { ref: false });
+    }
+  }
+  return {
+    hasSaved: (index) => store.replica.status().forming.backup.index >= Number(index),
+    work: () => void write(),
+    hold: async (name) => {
+      const { signal, fence } = await store.lock(name, { ttlMs, ...patiently });
+      signal.addEventListener("abort", () => say(`has lost ${name} ${nowMs()}`));
+      return fence;
+    },
+    // It schedules a job for these seconds of each minute.
+    schedule: (seconds) => void store.schedule(`${seconds} * * * * *`, "slots", saySlot),
+    jobs: async () => (await store.jobs(patiently)).length,
   };
 }
 

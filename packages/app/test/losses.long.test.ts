@@ -2,16 +2,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, test } from "vitest";
 import { allReady } from "./instances.ts";
-import { expectOneGroup, Platform, type Pod } from "./platform.ts";
+import { expectOneGroup, outputOf, Platform, type Pod } from "./platform.ts";
 
 const isInsecure = true;
 const one = { QUORATE_EXPECT: "1" };
 const continuation =
   /has lost its majority, .*: the writes of about the last \d+ s, .* may be lost\. See \S+$/m;
-
-function outputOf(pods: readonly Pod[]): string {
-  return pods.map(({ process }) => process.output).join("");
-}
 
 // The tests that wait longest come first, since only five run at a time.
 describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
@@ -38,30 +34,6 @@ describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
     for (const { origins } of next) context.expect(origins).toEqual(old[0].origins);
   });
 
-  test("is continued by one pod once the others are fenced, which acknowledge no more", async (context) => {
-    const { expect } = context;
-    const platform = await Platform.open(context, { isInsecure, hasFirewall: true });
-    const [survivor, ...fenced] = await platform.startThree();
-    const hosts = fenced.map(({ host }) => host);
-    await survivor.ask("put a");
-    expect(await survivor.ask("keys")).toBe("a");
-    platform.cut([survivor.host], hosts);
-    await survivor.says(/continues by itself 20 s after discovery has stopped naming/);
-    await fenced[0].ask("put lost");
-
-    for (const host of hosts) platform.unlist(host);
-    await survivor.says(continuation);
-    const attempts = await Promise.all(fenced.map((pod) => pod.ask("attemptBriefly doubled")));
-    expect(attempts).not.toContain("doubled");
-    for (const pod of fenced) await pod.says(/the group acknowledges nothing/);
-    await survivor.ask("put b");
-
-    platform.heal();
-    for (const host of hosts) platform.list(host);
-    for (const pod of fenced) await pod.says(/^yielded [^]*^joined .*\n/m);
-    await expectOneGroup(context, [survivor, ...fenced], "a,b");
-  });
-
   test("waits for a listed address that nobody has, unless it is told to ignore that", async (context) => {
     const platform = await Platform.open(context, { isInsecure });
     const dead = platform.newHost();
@@ -74,18 +46,18 @@ describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
     await platform.stop([waiting], "SIGKILL");
     context.expect(waiting.process.output).not.toContain("has founded");
 
-    const [survivor, ...others] = await platform.startThree({ variables: { QUORATE_IGNORE } });
-    await platform.stop(others, "SIGKILL");
-    await survivor.says(continuation);
+    await platform.start({ variables: { QUORATE_IGNORE, ...one } }).ready();
   });
 
   test("continues by itself if all old pods are killed once all new ones are ready", async (context) => {
-    const platform = await Platform.open(context, { isInsecure });
+    const platform = await Platform.open(context, { isInsecure, hasTarget: true });
     const old = await platform.startThree();
+    await platform.untilNamed(3);
     await old[0].ask("put a");
     const next = await platform.startThree();
     await platform.stop(old, "SIGKILL");
-    await Promise.any(next.map((pod) => pod.says(continuation)));
+    // If none of the new pods votes yet, the warning adds that the old ones may still run.
+    await Promise.any(next.map((pod) => pod.says(/has lost its majority, .* may be lost/)));
     for (const pod of next) await pod.says(/^joined [^]*^joined .*\n/m);
     await next[0].ask("put b");
     await expectOneGroup(context, next, "a,b");
@@ -94,8 +66,9 @@ describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
   });
 
   test("loses nothing if two of three are killed one after the other, and then replaced", async (context) => {
-    const platform = await Platform.open(context, { isInsecure });
+    const platform = await Platform.open(context, { isInsecure, hasTarget: true });
     const [first, second, survivor] = await platform.startThree();
+    await platform.untilNamed(3);
     await first.ask("put a");
     await platform.stop([first], "SIGKILL");
     await second.ask("put b");

@@ -1,9 +1,11 @@
-import { cpSync, lstatSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, lstatSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
+import { until } from "../../node/test/until.ts";
 import { heldPort } from "./held-port.ts";
 import { type App, type Machine, newMachine } from "./instances.ts";
 
@@ -20,6 +22,10 @@ export interface PodOptions {
   readonly host?: string;
   /** A directory of which it starts with a copy. */
   readonly copyOf?: string;
+  /** The directory of an earlier pod, which it takes over. */
+  readonly dataDir?: string;
+  /** Whether it asks the second name server. */
+  readonly asksSecond?: boolean;
   readonly variables?: Readonly<Record<string, string>>;
 }
 
@@ -32,37 +38,55 @@ export interface PlatformOptions {
   readonly isInsecure?: boolean;
   /** Whether `cut` works. */
   readonly hasFirewall?: boolean;
+  /** Whether they share a directory as their backup target. */
+  readonly hasTarget?: boolean;
 }
 
 /**
  * A platform that does only what its test says: nothing is unlisted or replaced by itself. Its pods wait
- * for a lost majority for the least time that counts.
+ * for a lost majority for 10 s, so a claim is renewed every 2 s, and holds for 6 s.
  */
 export class Platform {
   readonly machine: Machine;
   readonly port: number;
-  readonly #names: NameServer;
+  /** The directory of the backups. Each host has its own link to it, as if it were mounted there. */
+  readonly target: string;
+  readonly nameServer: NameServer;
+  /** It has the same records as the first, until it is frozen. */
+  readonly secondServer: NameServer;
+  readonly #hasTarget: boolean;
+  readonly #mounts = new Map<string, string>();
   readonly #variables: Readonly<Record<string, string>>;
   readonly #cutsPath: string;
+  #cuts: readonly string[] = [];
+  #isFrozen = false;
   #hostCount = 0;
   #podCount = 0;
 
   static async open(context: TestContext, options: PlatformOptions = {}): Promise<Platform> {
-    const names = await NameServer.start();
-    context.onTestFinished(() => names.close());
+    const names = await Promise.all([NameServer.start(), NameServer.start()]);
+    for (const server of names) context.onTestFinished(() => server.close());
     const port = await heldPort(context);
     return new Platform(await newMachine(context), names, port, options);
   }
 
-  private constructor(machine: Machine, names: NameServer, port: number, options: PlatformOptions) {
+  private constructor(
+    machine: Machine,
+    names: readonly [NameServer, NameServer],
+    port: number,
+    options: PlatformOptions,
+  ) {
     this.machine = machine;
     this.port = port;
-    this.#names = names;
+    [this.nameServer, this.secondServer] = names;
+    this.#hasTarget = options.hasTarget === true;
+    this.target = join(machine.directory, "target");
+    mkdirSync(this.target);
     this.#cutsPath = join(machine.directory, "cuts");
     this.heal();
     const agent = `${process.env["NODE_OPTIONS"] ?? ""} --require ${JSON.stringify(firewall)}`;
     this.#variables = {
-      QUORATE_LOSS_WAIT_MS: "20000",
+      QUORATE_LOSS_WAIT_MS: "10000",
       ...(options.isInsecure === true
         ? { QUORATE_INSECURE: "1" }
         : { QUORATE_SECRET: newSecret() }),
@@ -75,18 +99,28 @@ export class Platform {
     return `127.0.1.${++this.#hostCount}`;
   }
 
+  /** Returns a data directory that no pod has had, which may be a copy of another. */
+  newDirectory(copyOf?: string): string {
+    const dataDir = join(this.machine.directory, `pod-${++this.#podCount}`);
+    if (copyOf !== undefined) cpSync(copyOf, dataDir, { recursive: true, filter: isCopied });
+    return dataDir;
+  }
+
   /** Starts a pod, and does not wait for it. */
   start(options: PodOptions = {}): Pod {
     const { names = [usualName], host = this.newHost(), copyOf, variables } = options;
-    const dataDir = join(this.machine.directory, `pod-${++this.#podCount}`);
-    if (copyOf !== undefined) cpSync(copyOf, dataDir, { recursive: true, filter: isCopied });
+    const dataDir = options.dataDir ?? this.newDirectory(copyOf);
+    const { address } = options.asksSecond === true ? this.secondServer : this.nameServer;
     for (const name of names) this.list(host, name);
-    const sources = names.map((name) => `dns://${this.#names.address}/${name}:${this.port}`);
+    const sources = names.map((name) => `dns://${address}/${name}:${this.port}`);
     const app = this.machine.start(
       {
         QUORATE_DISCOVER: sources.join(),
         QUORATE_LISTEN: `${host}:${this.port}`,
         QUORATE_DATA_DIR: dataDir,
+        ...(this.#hasTarget && {
+          QUORATE_BACKUP: this.#mounts.get(host) ?? this.#mount(host, this.target),
+        }),
         ...this.#variables,
         ...variables,
       },
@@ -108,32 +142,92 @@ export class Platform {
     );
   }
 
+  /** Waits until the target has a backup, and its newest claim names `count` voters. */
+  untilNamed(count: number): Promise<void> {
+    const isNamed = async (): Promise<boolean> => {
+      const names = (await readdir(this.target)).toSorted();
+      const newest = names.findLast((name) => name.startsWith("claim-"));
+      if (newest === undefined || !names.some((name) => name.startsWith("backup-"))) return false;
+      // The claim may just have been pruned.
+      const text = await readFile(join(this.target, newest), "utf8").catch(() => "{}");
+      return (JSON.parse(text) as { lease?: { voters: unknown[] } }).lease?.voters.length === count;
+    };
+    return until(`the claim names ${count} voters`, isNamed, 180_000);
+  }
+
+  /** Lets the machines of `pods` die: their addresses fall silent, and stay listed. */
+  async powerOff(pods: readonly Pod[]): Promise<void> {
+    this.cut(["*"], hostsOf(pods));
+    await Promise.all(pods.map(({ process }) => process.kill()));
+  }
+
   list(host: string, name: string = usualName): void {
-    const { records } = this.#names;
-    records.set(name, [...(records.get(name) ?? []), host]);
+    for (const { records } of this.#informed) {
+      records.set(name, [...new Set(records.get(name)).add(host)]);
+    }
   }
 
   /** Takes `host` out of all names. */
   unlist(host: string): void {
-    const { records } = this.#names;
-    for (const [name, hosts] of records) {
-      records.set(
-        name,
-        hosts.filter((each) => each !== host),
-      );
+    for (const { records } of this.#informed) {
+      for (const [name, hosts] of records) {
+        records.set(
+          name,
+          hosts.filter((each) => each !== host),
+        );
+      }
     }
   }
 
-  /** Cuts `some` off from `others`, from a moment later on. All still reach the name server. */
+  /** From now on, the second name server answers from its last view. */
+  freezeSecond(): void {
+    this.#isFrozen = true;
+  }
+
+  /** Cuts `some` off from `others` too, from a moment later on. All still reach the name servers. */
   cut(some: readonly string[], others: readonly string[]): void {
     const pairs = some.flatMap((a) => others.flatMap((b) => [`${a} ${b}`, `${b} ${a}`]));
-    writeFileSync(`${this.#cutsPath}.new`, pairs.join("\n"));
+    this.#cuts = [...this.#cuts, ...pairs];
+    writeFileSync(`${this.#cutsPath}.new`, this.#cuts.join("\n"));
     renameSync(`${this.#cutsPath}.new`, this.#cutsPath);
   }
 
-  heal(): void {
-    this.cut([], []);
+  /** Lets every call of `hosts` to the target fail. */
+  cutFromTarget(hosts: readonly string[]): void {
+    // The link leads to a file. If it led nowhere, a listing that is under way would only miss some files.
+    for (const host of hosts) this.#mount(host, this.#cutsPath);
   }
+
+  connectToTarget(hosts: readonly string[]): void {
+    for (const host of hosts) this.#mount(host, this.target);
+  }
+
+  /** Ends all cuts, those from the target too. */
+  heal(): void {
+    this.#cuts = [];
+    this.cut([], []);
+    this.connectToTarget([...this.#mounts.keys()]);
+  }
+
+  get #informed(): readonly NameServer[] {
+    return this.#isFrozen ? [this.nameServer] : [this.nameServer, this.secondServer];
+  }
+
+  #mount(host: string, source: string): string {
+    const path = join(this.machine.directory, `mount-${host}`);
+    symlinkSync(source, `${path}.new`);
+    renameSync(`${path}.new`, path);
+    this.#mounts.set(host, path);
+    return path;
+  }
+}
+
+export function hostsOf(pods: readonly Pod[]): string[] {
+  return pods.map(({ host }) => host);
+}
+
+export function outputOf(apps: readonly App[]): string {
+  return apps.map(({ process }) => process.output).join("");
 }
 
 /** The tools that build images and take snapshots leave out sockets. */

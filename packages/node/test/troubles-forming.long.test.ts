@@ -2,6 +2,7 @@ import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { Instances } from "../../forming/test/instances.ts";
+import { MemoryTarget } from "../../forming/test/memory-target.ts";
 import { ReplicaWarnings } from "../src/replica/warnings.ts";
 
 const stateMachine: StateMachine<undefined, undefined> = {
@@ -13,8 +14,9 @@ const stateMachine: StateMachine<undefined, undefined> = {
 test("an instance prints nothing during a deploy, and each loss after it once", async () => {
   const looks = new ManualClock();
   const world = new Instances();
+  const backupTarget = new MemoryTarget();
   const join = async (count: number) => {
-    const all = Array.from({ length: count }, () => world.spawn({ stateMachine }));
+    const all = Array.from({ length: count }, () => world.spawn({ stateMachine, backupTarget }));
     for (const { instance, warnings } of all) {
       new ReplicaWarnings((error) => warnings.push(error), looks).watch(
         await world.done(instance.joined),
@@ -44,8 +46,10 @@ test("an instance prints nothing during a deploy, and each loss after it once", 
     expect.stringMatching(/would stop the group.*Start another instance\.$/),
   ]);
   world.kill(second.pid);
-  await run(60);
-  expect(told()).toEqual([expect.stringMatching(/has no leader.*continues by itself in about/)]);
-  await run(10);
+  await run(50);
+  expect(told()).toEqual([
+    expect.stringMatching(/has no leader.*take over by themselves in about/),
+  ]);
+  await run(25);
   expect(told()).toEqual([expect.stringMatching(/this instance continues it as .* may be lost$/)]);
 });
