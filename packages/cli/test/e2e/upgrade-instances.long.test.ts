@@ -1,8 +1,10 @@
-import { rm } from "node:fs/promises";
-import { Client } from "@quorate/client";
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { Client, connectStore, type NodeStatus } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
@@ -26,59 +28,102 @@ async function namesOf(group: Instances, context: TestContext) {
   };
 }
 
+const isExhaustive = sized(false, false, true) || process.env["UPGRADE_FROM"] !== undefined;
+const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
+
+/** `test:all` gives a target to just those releases that have backups. */
 const cases = earlierPrograms("QUORATE_DISCOVER").flatMap(([commit, packed]) =>
-  ["a list", "a name"].map((discovery) => [commit, discovery, packed] as const),
+  ["a list", "a name", "a name, with a target,"]
+    .filter((setting) => isExhaustive || setting.includes("target") === withBackups.has(commit))
+    .map((setting) => [commit, setting, packed] as const),
 );
+
+/** Makes a target, and returns the variables with which its claim is renewed every 2 s. */
+async function targetOf({ directory }: Instances): Promise<Record<string, string>> {
+  const QUORATE_BACKUP = join(directory, "target");
+  await mkdir(QUORATE_BACKUP);
+  return { QUORATE_BACKUP, QUORATE_BACKUP_INTERVAL_MS: "2000", QUORATE_LOSS_WAIT_MS: "10000" };
+}
+
+function namesThree({ forming }: NodeStatus): boolean {
+  return forming?.arbiter?.kind === "target" && forming.arbiter.voters.length === 3;
+}
+
+/** The variables of all instances, and how they are listed. */
+interface Surroundings {
+  readonly env: Record<string, string>;
+  readonly list: (name: string, places: Iterable<number>) => void;
+}
+
+/** Starts three instances of `earlier` under load, and returns the steps of which a deploy is made. */
+async function deploy(
+  context: TestContext,
+  group: Instances,
+  earlier: object,
+  { env, list }: Surroundings,
+) {
+  const running = new Map<number, Subprocess>();
+  const lives: Subprocess[] = [];
+  const start = async (place: number, version: object): Promise<void> => {
+    const life = group.start(place, flags, { ...version, env });
+    running.set(place, life);
+    list("peers.test", running.keys());
+    lives.push(life);
+    await group.ready(place);
+  };
+  await Promise.all([1, 2, 3].map((place) => start(place, earlier)));
+  const origin = (await group.status(1)).origin?.id;
+  const endpoints = [1, 2, 3, 4].map((place) => group.url(place));
+  const client = new Client({ endpoints, timeoutMs: 120_000 });
+  context.onTestFinished(() => client.close());
+  const [load, kept] = [new Load(endpoints), new KeptKeys(client)];
+
+  /** Waits until the three that run are the voters, and have compared their states after new writes. */
+  const agreed = async (): Promise<void> => {
+    const after = (await client.put("mark", "")).index + 2 * digestEveryCount;
+    for (const place of running.keys()) {
+      await load.readsAt(group.url(place), 1);
+      await group.status(place, ({ id, voters, digest }) => {
+        const isVoter = voters.length === 3 && voters.includes(id);
+        return isVoter && digest !== undefined && digest.index > after && digest.agree.length > 1;
+      });
+    }
+  };
+  /** As in a deploy: a new instance without data is ready, and then an old one leaves with its disk. */
+  const replace = async (old: number, place: number, version: object): Promise<void> => {
+    await start(place, version);
+    expect(await group.stop(old)).toEqual({ status: 0, signal: null });
+    running.delete(old);
+    list("peers.test", running.keys());
+    await rm(group.dataDir(old), { recursive: true });
+    await agreed();
+  };
+  const lead = async (place: number): Promise<void> => {
+    const { id } = await group.status(place);
+    await until(`place ${place} leads`, async () => {
+      return (await client.transferLeadership(id).catch(() => 0)) === id;
+    });
+  };
+  const saved = async (): Promise<void> => {
+    const { index } = await client.put("mark", "");
+    await group.status(2, ({ forming }) => (forming?.backup?.index ?? 0) >= index);
+  };
+  return { running, lives, origin, load, kept, start, agreed, replace, lead, saved };
+}
 
 test.for(cases)(
   "instances of %s that meet by %s are replaced one by one under load",
-  async ([, discovery, packed], context) => {
+  async ([commit, setting, packed], context) => {
     const [earlier, present] = [{ program: await unpack(packed) }, {}];
     const group = await Instances.prepare(context);
     const { discoverBy, list } = await namesOf(group, context);
-    const env = discovery === "a name" ? discoverBy("peers.test") : {};
-    const running = new Map<number, Subprocess>();
-    const lives: Subprocess[] = [];
-    const start = async (place: number, version: object): Promise<void> => {
-      const life = group.start(place, flags, { ...version, env });
-      running.set(place, life);
-      list("peers.test", running.keys());
-      lives.push(life);
-      await group.ready(place);
+    const hasTarget = setting.includes("target");
+    const env = {
+      ...(setting !== "a list" && discoverBy("peers.test")),
+      ...(hasTarget && (await targetOf(group))),
     };
-    await Promise.all([1, 2, 3].map((place) => start(place, earlier)));
-    const origin = (await group.status(1)).origin?.id;
-    const endpoints = [1, 2, 3, 4].map((place) => group.url(place));
-    const client = new Client({ endpoints, timeoutMs: 120_000 });
-    context.onTestFinished(() => client.close());
-    const [load, kept] = [new Load(endpoints), new KeptKeys(client)];
-
-    /** Waits until the three that run are the voters, and have compared their states after new writes. */
-    const agreed = async (): Promise<void> => {
-      const after = (await client.put("mark", "")).index + 2 * digestEveryCount;
-      for (const place of running.keys()) {
-        await load.readsAt(group.url(place), 1);
-        await group.status(place, ({ id, voters, digest }) => {
-          const isVoter = voters.length === 3 && voters.includes(id);
-          return isVoter && digest !== undefined && digest.index > after && digest.agree.length > 1;
-        });
-      }
-    };
-    /** As in a deploy: a new instance without data is ready, and then an old one leaves with its disk. */
-    const replace = async (old: number, place: number, version: object): Promise<void> => {
-      await start(place, version);
-      expect(await group.stop(old)).toEqual({ status: 0, signal: null });
-      running.delete(old);
-      list("peers.test", running.keys());
-      await rm(group.dataDir(old), { recursive: true });
-      await agreed();
-    };
-    const lead = async (place: number): Promise<void> => {
-      const { id } = await group.status(place);
-      await until(`place ${place} leads`, async () => {
-        return (await client.transferLeadership(id).catch(() => 0)) === id;
-      });
-    };
+    const { running, lives, origin, load, kept, start, agreed, replace, lead, saved } =
+      await deploy(context, group, earlier, { env, list });
 
     // Each version takes in a newcomer of the other, which gets a snapshot, and then leaves as the leader.
     await load.progress(100);
@@ -96,6 +141,19 @@ test.for(cases)(
     await lead(2);
     await replace(3, 4, present);
     await replace(1, 3, present);
+    if (hasTarget) await group.status(2, namesThree).then(saved);
+
+    // The whole group goes back, with new and with old directories, and is then upgraded again.
+    for (const version of isExhaustive && withBackups.has(commit) ? [earlier, present] : []) {
+      await replace(3, 1, version);
+      await running.get(2)?.kill();
+      await start(2, version);
+      await agreed();
+      await replace(4, 3, version);
+      await replace(1, 4, version);
+      if (hasTarget) await saved();
+    }
+    if (hasTarget) await group.status(2, namesThree);
 
     await Promise.all([load.stop(), kept.stop()]);
     const last = [...running.keys()];
@@ -105,11 +163,38 @@ test.for(cases)(
       expect((await group.status(place)).origin?.id).toBe(origin);
     }
     for (const { stdout } of lives) expect(stdout).not.toMatch(/diverged|states_differ/);
-    if (discovery === "a list") return;
+    if (setting === "a list") return;
 
     // The group has taken up its name, and so keeps out another service that finds its addresses.
     list("other.test", running.keys());
     const stranger = group.start(5, flags, { env: discoverBy("other.test") });
     await stranger.printed(/belongs to the service \W+peers\.test/);
+  },
+);
+
+test.for(isExhaustive ? [...withBackups] : [])(
+  "%s and the present version begin from each other's backups",
+  async ([, packed], context) => {
+    const [earlier, present] = [{ program: await unpack(packed) }, {}];
+    const group = await Instances.prepare(context);
+    const env = { ...(await targetOf(group)), QUORATE_EXPECT: "1" };
+    const lives = [
+      [earlier, "SIGKILL"],
+      [present, "SIGKILL"],
+      [earlier, "SIGTERM"],
+      [present, "SIGTERM"],
+      [earlier, "SIGKILL"],
+    ] as const;
+    for (const [count, [version, signal]] of lives.entries()) {
+      const life = group.start(1, [], { ...version, env });
+      await group.ready(1);
+      const store = await connectStore({ endpoints: [group.url(1)], timeoutMs: 120_000 });
+      expect(await store.increment("lives")).toBe(count + 1);
+      await store.close();
+      const { appliedIndex } = await group.status(1);
+      await group.status(1, ({ forming }) => (forming?.backup?.index ?? 0) >= appliedIndex);
+      await life.stop(signal);
+      await rm(group.dataDir(1), { recursive: true });
+    }
   },
 );
