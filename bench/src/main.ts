@@ -9,6 +9,7 @@ import { measureElections } from "./elections.ts";
 import { measureEtcd } from "./etcd/measure-etcd.ts";
 import { measureFailover } from "./failover.ts";
 import { type Figure, formatFigures, formatPeers } from "./figure.ts";
+import { measureArbiter } from "./forming/measure-arbiter.ts";
 import { measureBackup } from "./forming/measure-backup.ts";
 import { fullForming, measureForming, quickForming } from "./forming/measure-forming.ts";
 import { measureCoreRecorder, measureWholeOverheads } from "./overheads.ts";
@@ -42,6 +43,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
                             [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
+                            [--arbiter [--against DIR]]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -60,6 +62,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --typed      commands and snapshots of typed state, with up to 1,000,000 keys
   --forming    groups that form themselves: starts, deploys, kills, 30 idle instances, 1,000 replaced ones
   --backup     what a backup of 100 MB adds to the calls of such a group
+  --arbiter    such a group with MinIO: the cost of calls, outages of the target and of DNS, a lone survivor
   --thread     three instances whose members have threads of their own, beside three on the caller's thread
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
@@ -69,7 +72,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --seconds N  how long one measurement of --redis takes (4; with --quick 0.5)
   --keys N     how many keys expire together in --redis (1000000; with --quick 10000)
   --alone      with --redis: only Quorate's side, with the processor time of a call
-  --against DIR with --redis: the same, in turns with the built checkout of Quorate in DIR
+  --against DIR with --redis or --arbiter: only Quorate, in turns with the built checkout of Quorate in DIR
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --hosts: builds
                the others first, and takes turns with them
@@ -113,6 +116,7 @@ interface Choice {
   readonly typed: boolean;
   readonly forming: boolean;
   readonly backup: boolean;
+  readonly arbiter: boolean;
   readonly thread: boolean;
   readonly skeleton: boolean;
   readonly http: boolean;
@@ -143,6 +147,7 @@ async function main(): Promise<void> {
       growth: { type: "boolean", default: false },
       typed: { type: "boolean", default: false },
       forming: { type: "boolean", default: false },
+      arbiter: { type: "boolean", default: false },
       backup: { type: "boolean", default: false },
       thread: { type: "boolean", default: false },
       skeleton: { type: "boolean", default: false },
@@ -235,7 +240,8 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
-  const isService = store || locks || jobs || forming || values.backup || thread || http;
+  const isService =
+    store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
   const isAlone =
     counts || catchUp || growth || typed || skeleton || spread || values.redis || isService;
   if (values.peers && isAlone) {
@@ -260,8 +266,9 @@ function choiceOf(values: Values): Choice {
 
 function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
   const { redis, seconds, keys, alone, against } = values;
-  if (!redis && (alone || against !== undefined)) {
-    throw new Error("--alone and --against need --redis");
+  if (!redis && alone) throw new Error("--alone needs --redis");
+  if (!redis && !values.arbiter && against !== undefined) {
+    throw new Error("--against needs --redis or --arbiter");
   }
   if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
     throw new Error("--seconds and --keys need --redis");
@@ -318,6 +325,7 @@ async function measureAlone(choice: Choice): Promise<PeerFigures> {
     ...[1e3, 1e5, 1e6].map((count) => [choice.typed, () => measureTypedState(count)] as const),
     [choice.forming, (dir) => measureForming(dir, isQuick ? quickForming : fullForming)],
     [choice.backup, (dir) => measureBackup(dir, isQuick)],
+    [choice.arbiter, (dir) => measureArbiter(dir, isQuick, choice.redisPlan.against)],
     [choice.thread, (dir) => measureThread(dir, isQuick ? quickThread : fullThread, choice.only)],
     [choice.skeleton, (dir) => measureSkeleton(dir, isQuick)],
     [choice.http, (dir) => measureHttp(dir, isQuick)],

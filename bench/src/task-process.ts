@@ -1,4 +1,4 @@
-import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
+import type { ProcessGroup, ProcessOptions, Subprocess } from "@quorate/scripts/processes";
 
 /** The longest time that a process may take to answer, in milliseconds. */
 const answerMsMax = 300_000;
@@ -15,11 +15,11 @@ export class TaskProcess<Task extends string> {
   readonly child: Subprocess;
 
   /** Starts `program`, and sends it `launch` as its first message. */
-  constructor(processes: ProcessGroup, program: URL, launch: object) {
+  constructor(processes: ProcessGroup, program: URL, launch: object, setting: ProcessOptions = {}) {
     const startMs = performance.now();
     // To read the machine's authorities doubles the time in which Node.js starts.
-    const env = { NODE_EXTRA_CA_CERTS: "" };
-    this.child = processes.fork([...process.execArgv, "--expose-gc", program], { env });
+    const env = { NODE_EXTRA_CA_CERTS: "", ...setting.env };
+    this.child = processes.fork([...process.execArgv, "--expose-gc", program], { ...setting, env });
     this.child.send(launch);
     this.ready = this.#answer().then(() => performance.now() - startMs);
   }

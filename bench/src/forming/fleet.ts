@@ -3,7 +3,8 @@ import { mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/app/testing";
 import { assert } from "@quorate/core";
-import { ProcessGroup } from "@quorate/scripts/processes";
+import type { NameServer } from "@quorate/scripts/name-server";
+import { ProcessGroup, type ProcessOptions } from "@quorate/scripts/processes";
 import { TaskProcess } from "../task-process.ts";
 import type { Launch, Said, Task } from "./instance-process.ts";
 
@@ -13,8 +14,9 @@ export class StoreProcess extends TaskProcess<Task> {
     processes: ProcessGroup,
     launch: Launch,
     onWrite: (writeMs: number) => void = () => {},
+    setting?: ProcessOptions,
   ) {
-    super(processes, new URL("instance-process.js", import.meta.url), launch);
+    super(processes, new URL("instance-process.js", import.meta.url), launch, setting);
     this.child.onMessage((said: Said) => {
       if ("writeMs" in said) onWrite(said.writeMs);
     });
@@ -43,6 +45,9 @@ export interface FleetOptions {
   readonly thread?: boolean | undefined;
   /** The URL of another build of the package, which they use instead of this one. */
   readonly library?: string | undefined;
+  /** The name server through which they find one another, instead of a file. */
+  readonly names?: NameServer;
+  readonly setting?: ProcessOptions;
 }
 
 /** The instances of one group, each with an empty folder. They find one another through a file. */
@@ -85,7 +90,13 @@ export class Fleet {
   async start(count: number, isHost = false): Promise<number> {
     const listPath = join(this.#dir, "list");
     const addresses = (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
-    writeFileSync(`${listPath}.new`, [...this.#addresses.values(), ...addresses].join("\n"));
+    const listed = [...this.#addresses.values(), ...addresses];
+    const { names, setting } = this.#options;
+    names?.records.set("machine.test", ["127.0.0.1"]).set(
+      "peers.test",
+      listed.map((address) => ({ host: "machine.test", port: Number(address.split(":")[1]) })),
+    );
+    writeFileSync(`${listPath}.new`, listed.join("\n"));
     renameSync(`${listPath}.new`, listPath);
     const readies = addresses.map((listen) => {
       const dataDir = mkdtempSync(join(this.#dir, "instance-"));
@@ -98,12 +109,14 @@ export class Fleet {
             listen,
             secret: this.#secret,
             listPath,
+            discover: names && `srv://${names.address}/peers.test`,
             isHost,
             thread: this.#options.thread,
             backups: this.backups,
           },
         },
         (writeMs) => (this.longestWriteMs = Math.max(this.longestWriteMs, writeMs)),
+        setting,
       );
       this.#addresses.set(instance, listen);
       return instance.ready;

@@ -5,6 +5,7 @@ import { writeHeapSnapshot } from "node:v8";
 import type * as Library from "@quorate/app";
 import type { MemberStore } from "@quorate/app";
 import { assert } from "@quorate/core";
+import { callAtRate, callInLoops } from "../calling.ts";
 import { type ComparedTask, comparedTasks } from "../redis/store-tasks.ts";
 import type { Answer } from "../task-process.ts";
 import { type ThreadTask, threadTasks } from "../thread/tasks.ts";
@@ -20,6 +21,8 @@ export interface Launch {
     readonly secret: string;
     /** A file with the addresses of the instances, one a line. */
     readonly listPath: string;
+    /** That option, which is used instead of the file. */
+    readonly discover?: string | undefined;
     /**
      * Whether it is for many guests: it founds a group alone, keeps so little of the past that the limits
      * are soon reached, and does without TLS, whose handshakes would take most of the time. Its member
@@ -28,7 +31,7 @@ export interface Launch {
     readonly isHost: boolean;
     /** The option `thread` of a store that is not for guests. */
     readonly thread: boolean | undefined;
-    readonly backups?: { readonly backup: string; readonly backupIntervalMs: number } | undefined;
+    readonly backups?: { readonly backup: string; readonly backupIntervalMs?: number } | undefined;
   };
 }
 
@@ -98,6 +101,37 @@ const tasks = {
     return (await Promise.all(calls)).flat();
   },
 
+  /** Has `clients` read or write for `ms`. Answers with the processor time in µs, and the calls. */
+  async cost(isRead = 0, clients = 1, ms = 0): Promise<number[]> {
+    const before = process.cpuUsage();
+    const { length } = await callInLoops(
+      (client) => (isRead === 1 ? store.get(`cost/${client}`) : store.put(`cost/${client}`, ms)),
+      { clients, ms },
+    );
+    const { user, system } = process.cpuUsage(before);
+    return [user + system, length];
+  },
+
+  /**
+   * Begins 50 writes and reads a second, for `ms`. Answers with how many have succeeded, how many have
+   * failed, and the milliseconds of the longest.
+   */
+  async endure(ms = 0): Promise<number[]> {
+    let [count, failedCount] = [0, 0];
+    const times = await callAtRate(
+      () => (count++ % 2 === 0 ? store.put("paced", count) : store.get("paced")),
+      { perSecond: 50, isOver: (passedMs) => passedMs >= ms, onFailure: () => void failedCount++ },
+    );
+    return [times.length, failedCount, Math.max(...times)];
+  },
+
+  /** Repeats a write until it succeeds. */
+  async insist(): Promise<number[]> {
+    const attempt = (): Promise<unknown> => store.put("insisted", true, { timeoutMs: 1000 });
+    while ((await attempt().catch(() => undefined)) === undefined) await delay(50);
+    return [];
+  },
+
   /** Waits for the write that is under way. */
   async flush(): Promise<number[]> {
     await writing;
@@ -165,7 +199,9 @@ function open(folder: string, listen: string | undefined): Promise<MemberStore> 
     dataDir: folder,
     listen,
     ...backups,
-    discover: async () => (await readFile(listPath, "utf8")).split("\n").filter(Boolean),
+    discover:
+      group.discover ??
+      (async () => (await readFile(listPath, "utf8")).split("\n").filter(Boolean)),
     onError: (error) => error.message.includes("has founded") || console.error(error.message),
     ...(isHost ? { expect: 1, insecure: true, thread: false, ...shortPast } : { secret, thread }),
   });
