@@ -200,7 +200,7 @@ export const arbiterMutants: readonly Mutant[] = [
     id: "F45-first-voter-releases",
     rows: ["F45"],
     property: "LIN",
-    ...inMemory,
+    ...simulated,
     patches: [patch("lease/member", "closing.voters.every(", "closing.voters.some(")],
     why: "The claim is released while the other voters still acknowledge.",
   },

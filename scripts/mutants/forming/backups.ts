@@ -93,12 +93,16 @@ export const backupMutants: readonly Mutant[] = [
   mutant(
     "F34-dead-founder-holds",
     inMemory,
-    patch("backup/claims", "clock.now() - this.#seen.at", "0"),
+    patch(
+      "backup/watcher",
+      "(hasWorked ?",
+      "(hasWorked && !(survey.claim?.writtenAt > clock.wall()) ?",
+    ),
     "The claim of a founder whose clock was ahead blocks the next founding.",
   ),
   mutant(
     "F34-replaced-group-saves",
-    inMemory,
+    { level: "unit", tests: ["packages/forming/src/backup/rights.test.ts"] },
     patch("backup/rights", "owner === undefined || owner === origin", "true"),
     "A group that was replaced takes the target back once its successor has ended.",
   ),

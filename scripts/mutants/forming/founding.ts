@@ -56,7 +56,7 @@ export const foundingMutants: readonly Mutant[] = [
     rows: ["F4"],
     property: "ES",
     level: "unit",
-    tests: ["packages/forming/src/listing.test.ts"],
+    tests: ["packages/forming/src/rules/listing.test.ts"],
     patches: [patch("rules/listing", "this.#isCut ? manyCount : fewCount", "fewCount")],
     why: "An address that a few short answers leave out no longer holds up a founding.",
   },

@@ -207,7 +207,20 @@ longTest(
   "45: a group that has released its claim does not serve again without the target",
   async () => {
     const platform = await service(target);
-    await returnAfterRelease(platform);
+    await returnAfterRelease(platform, "unreachable");
     expect(await groupCountOf(platform)).toBe(2);
   },
 );
+
+longTest("45: the claim is released only by the last of the voters that leave", async () => {
+  const platform = await service(target);
+  const { running, leader, checkers } = platform;
+  const last = at(followersOf(platform), 0);
+  for (const process of running) process.stop();
+  await platform.pass(24_000);
+  last.pause(4000);
+  await platform.stop(running.filter((process) => process !== last));
+  expect([last.life.isAlive, checkers.backups.hasReleased(leader.group)]).toEqual([true, false]);
+  await platform.stop([last]);
+  expect(checkers.backups.hasReleased(leader.group)).toBe(true);
+});

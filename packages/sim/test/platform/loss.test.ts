@@ -58,8 +58,10 @@ longTest("17: the survivor with the best log continues, and not before its time"
   platform.split(behind);
   expect(await writesWithin(platform, 7000)).toBe(true);
   platform.kill(followersOf(platform));
+  // Until it steps down, the leader would bring the learner up to date.
+  await platform.pass(3000);
   platform.split([]);
-  await platform.pass(19_000);
+  await platform.pass(16_000);
   platform.origins.mayBeNew = true;
   await platform.heal();
   expect(running.filter((process) => process.has("continued"))).toEqual([best]);

@@ -2,7 +2,7 @@
 import { assert } from "@quorate/core";
 import { hasTarget, keepsVotes } from "../../plan/platform-plan.ts";
 import type { Platform } from "../platform.ts";
-import { writeFaults } from "../ports/backup-target.ts";
+import { type TargetFault, writeFaults } from "../ports/backup-target.ts";
 import type { AppProcess } from "../process.ts";
 import { recover } from "./recovery.ts";
 import { addressesOf, restartInPlace, settle } from "./steps.ts";
@@ -63,7 +63,10 @@ export async function putDisksBack(platform: Platform): Promise<void> {
 }
 
 /** All leave, and restart with their directories but without the target, unseen by a set that restores. */
-export async function returnAfterRelease(platform: Platform): Promise<void> {
+export async function returnAfterRelease(
+  platform: Platform,
+  fault: TargetFault = platform.draw.pick(writeFaults),
+): Promise<void> {
   const { dns, draw, plan } = platform;
   if (!hasTarget(plan)) return;
   await settle(platform);
@@ -72,7 +75,7 @@ export async function returnAfterRelease(platform: Platform): Promise<void> {
   const returned = old.map((process) => restartInPlace(platform, process));
   const addresses = addressesOf(returned);
   platform.split(returned);
-  platform.setTargetFault(draw.pick(writeFaults), returned);
+  platform.setTargetFault(fault, returned);
   const [thaw, relist] = [dns.freeze(addresses, addresses), dns.hide(addresses)];
   platform.origins.mayBeContinued = true;
   platform.start(3);
