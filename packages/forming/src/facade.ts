@@ -253,11 +253,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     isHeld: boolean,
     fitsAnyOrigin = false,
   ): Promise<Result> {
+    const calledAt = this.#deps.clock.now();
+    const confirm = (result: Result): Result | Promise<Result> =>
+      this.#confirm(result, options, calledAt);
     if (this.#waiting !== undefined) {
-      return this.#call(options, make, fitsAnyOrigin).then(this.#confirm);
+      return this.#call(options, make, fitsAnyOrigin).then(confirm);
     }
-    if (isHeld) return this.#heldBack(options, make, fitsAnyOrigin);
-    return make(this.#current.replica, options).then(this.#confirm, this.#rethrow);
+    if (isHeld) return this.#heldBack(options, make, fitsAnyOrigin).then(confirm);
+    return make(this.#current.replica, options).then(confirm, this.#rethrow);
   }
 
   async #heldBack<Options extends CallOptions, Result>(
@@ -268,15 +271,21 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     const scope = Scope.ofCall(this.#deps.clock, options, this.#deps.callTimeoutMs);
     await scope.until(permit, this.gate.waiting, () => true);
     const left = { ...options, ...scope.leftToWrite() };
-    return this.#call(left, make, fitsAnyOrigin).then(this.#confirm);
+    return this.#call(left, make, fitsAnyOrigin);
   }
 
   /**
    * Passes on the result of a call once the gate is open. The process may have been paused meanwhile.
    */
-  readonly #confirm = <Result>(result: Result): Result | Promise<Result> => {
+  #confirm<Result>(
+    result: Result,
+    options: CallOptions,
+    calledAt: number,
+  ): Result | Promise<Result> {
     if (this.gate.isOpen) return result;
-    const scope = new Scope(this.#deps.clock, undefined, permitMs);
+    const { clock, callTimeoutMs } = this.#deps;
+    const leftMs = calledAt + (options.timeoutMs ?? callTimeoutMs) - clock.now();
+    const scope = new Scope(clock, undefined, Math.max(0, Math.min(permitMs, leftMs)));
     // The permit of the next replica would say nothing about this result.
     if (this.#waiting !== undefined || this.#isOver) scope.stop();
     return scope
@@ -289,7 +298,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
           throw new RaftError("leadership_lost", reason, { cause });
         },
       );
-  };
+  }
 
   async #later<Options extends CallOptions, Result>(
     waiting: WaitQueue,

@@ -224,3 +224,21 @@ longTest("45: the claim is released only by the last of the voters that leave", 
   await platform.stop([last]);
   expect(checkers.backups.hasReleased(leader.group)).toBe(true);
 });
+
+longTest("a call that is carried out does not wait for a permit beyond its timeout", async () => {
+  const platform = await formed(3, { options: { ...target, lossWaitMs: 12_000 }, delayUs: 40_000 });
+  await settle(platform);
+  platform.conditions.beginOutage();
+  platform.kill(followersOf(platform).slice(1), "power");
+  platform.setTargetFault("unreachable");
+  const { server } = platform.leader;
+  const errors: unknown[] = [];
+  // Writes overlap until the lease has run out, so one of them is committed just after that.
+  for (let count = 0; count < 160; count++) {
+    server?.raw
+      .write({ kind: "put", key: "key", value: "1" }, { timeoutMs: 400 })
+      .catch((error: unknown) => errors.push(error));
+    await platform.pass(50);
+  }
+  expect(errors).toContainEqual(expect.objectContaining({ outcome: "unknown" }));
+});
