@@ -194,7 +194,7 @@ export const arbiterMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [patch("rules/permit", "closing !== undefined && !grounds.mayDrain", "false")],
-    why: "A group restarts from its directories, and serves beside the one that has restored its last backup.",
+    why: "A group restarts from its directories, and serves beside the one that has restored it.",
   },
   {
     id: "F45-first-voter-releases",

@@ -87,8 +87,8 @@ export class RivalChecker {
     this.#begun.set(group, excuses);
     if (event.kind !== "joined") return;
     for (const [earlier, excuse] of excuses) {
-      if (!this.isReplaced(earlier))
-        this.#replaced.set(earlier, { atMs: this.#world.now(), excuse });
+      if (this.isReplaced(earlier)) continue;
+      this.#replaced.set(earlier, { atMs: this.#world.now(), excuse });
     }
     excuses.clear();
   }
