@@ -43,6 +43,8 @@ export class Admissions {
     seen: readonly SeenMember[],
     timeoutMs: number,
   ): Promise<void> {
+    const isWanted = members.list().members.some(({ address }) => this.#waiting.has(address));
+    if (isWanted) await correctAddresses(members, seen, timeoutMs).catch(expected);
     const view = members.list();
     const joiners = new Map<string, Reply>();
     let count = view.members.length;
@@ -59,6 +61,25 @@ export class Admissions {
     for (const [place, reply] of [...joiners.values()].entries()) {
       reply(firstId instanceof RaftError ? firstId : firstId + place);
     }
+  }
+}
+
+/**
+ * Records the addresses that running members have reported. After quick restarts in which addresses were
+ * exchanged, the log may have a member where it no longer is, and that would keep a joiner out for ever.
+ */
+async function correctAddresses(
+  members: ReplicaMembers,
+  seen: readonly SeenMember[],
+  timeoutMs: number,
+): Promise<void> {
+  const running = seen.filter(({ isResponsive }) => isResponsive);
+  for (const { id, address } of running) {
+    const holder = members.list().members.find((member) => member.address === address);
+    // If another running member has the address in the log, that one is corrected first.
+    if (address === undefined || running.some((member) => member.id === holder?.id)) continue;
+    if (holder !== undefined) await members.update({ id: holder.id, address: "" }, { timeoutMs });
+    await members.update({ id, address }, { timeoutMs });
   }
 }
 

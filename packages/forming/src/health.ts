@@ -85,6 +85,7 @@ export class Health {
       healthyMs: watched.healthySince === undefined ? undefined : now - watched.healthySince,
       isLeaving: report?.isLeaving ?? false,
       awaitsReplacement: report?.awaitsReplacement === true,
+      address: report?.address,
       policy: report?.policy,
       lasts: report?.lasts ?? false,
     };

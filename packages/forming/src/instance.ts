@@ -121,6 +121,7 @@ export class Instance<Query, Answer> {
       address: () => endpoint.address,
       about: () => ({
         ...{ zone, host, lasts: policy.dataDirLasts, policy: policy.kind },
+        address: endpoint.address,
         isStarting: this.#state.kind !== "ready",
         isLeaving: this.#departure.isLeaving,
         awaitsReplacement: this.#departure.isEvicted,

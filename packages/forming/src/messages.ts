@@ -61,6 +61,8 @@ export interface Report {
   readonly awaitsReplacement?: boolean | undefined;
   /** Whether the member has yet to report ready, and asks whether it may. */
   readonly isStarting?: boolean | undefined;
+  /** Where the member listens. Versions up to 0.4.0 do not say. */
+  readonly address?: string | undefined;
   /** The kind of the member's policy. Versions up to 0.4.0 send none. */
   readonly policy?: string | undefined;
   /** Whether a person has ordered the member to serve without the backup target. */
@@ -234,6 +236,7 @@ const report = objectOf<Report>({
   lasts: lenientFlag,
   awaitsReplacement: optional(flag),
   isStarting: optional(flag),
+  address: optional(text),
   policy: optional(text),
   isOrdered: optional(flag),
   isReplaced: optional(flag),

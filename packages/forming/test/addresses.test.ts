@@ -1,6 +1,6 @@
 // Instances that discovery names by another address than their own, as behind a port mapping.
 import { expect, test } from "vitest";
-import { kindsOf, World } from "./world.ts";
+import { kindsOf, replicaOf, World } from "./world.ts";
 
 test("nobody founds beside a member whose own address is of no use", async () => {
   const world = new World();
@@ -24,4 +24,17 @@ test("nobody founds beside a member that gives the same address as it does", asy
   expect(fresh?.warnings.map(({ reason }) => reason)).toEqual([
     expect.stringContaining("gives its address as same:7001"),
   ]);
+});
+
+test("an instance joins at an address that the log wrongly has for a running member", async () => {
+  const world = new World();
+  const all = await world.joined(3);
+  const first = all.find((one) => replicaOf(one).status().role === "leader");
+  const dead = all.find((one) => one !== first) ?? expect.unreachable();
+  world.kill(dead.pid);
+  const { id, members } = replicaOf(first);
+  await world.done(members.update({ id, address: "former:7001" }));
+  await world.done(members.update({ id: replicaOf(dead).id, address: first?.address ?? "" }));
+  await world.joined(1, { address: "former:7001" });
+  expect(members.list().members.find((member) => member.id === id)?.address).toBe(first?.address);
 });

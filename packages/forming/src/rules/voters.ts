@@ -26,6 +26,8 @@ export interface SeenMember {
   readonly isLeaving: boolean;
   /** Whether the member, which is leaving, would rather wait for an instance that has yet to start. */
   readonly awaitsReplacement: boolean;
+  /** The address that the member has reported, if any. */
+  readonly address?: string | undefined;
   /** The policy that the member has reported. Versions up to 0.4.0 report none. */
   readonly policy: string | undefined;
   /** Whether the member's data directory outlasts its process, so that it can return with its log. */
