@@ -90,7 +90,7 @@ export class Restorer {
 
   /** Reads all of `source`. Rejects as `read` does. */
   verify(source: ListedFile): Promise<void> {
-    return this.read(source, readThrough);
+    return this.read(source, checkContent);
   }
 
   /**
@@ -198,7 +198,7 @@ export class Restorer {
 }
 
 /** Reads a whole snapshot, which checks its checksums. */
-export async function readThrough(reader: SnapshotReader): Promise<void> {
+export async function checkContent(reader: SnapshotReader): Promise<void> {
   const chunks = reader.chunks()[Symbol.asyncIterator]();
   while ((await chunks.next()).done !== true);
 }

@@ -17,7 +17,7 @@ import {
   lastNumberIn,
   type SavedState,
 } from "./layout.ts";
-import { readThrough } from "./restorer.ts";
+import { checkContent } from "./restorer.ts";
 import { foreignIn, refusalOf, type Service, surplusOf, type Survey } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
@@ -224,7 +224,7 @@ async function verifiedIndexOf(file: DiskFile, name: string, origin: string): Pr
   if (recorded === undefined || hexOf(recorded.id) !== origin) {
     throw new RaftError("unavailable", "this instance has joined another group meanwhile");
   }
-  await readThrough(reader);
+  await checkContent(reader);
   return snapshot.index;
 }
 
