@@ -2,9 +2,14 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { minified, withoutBlanks } from "./compact.ts";
 
-test("withoutBlanks keeps names and lines", () => {
-  const code = "function add(left, right) {\n\treturn left + right;\n}\n";
-  expect(withoutBlanks(code)).toBe("function add(left,right){\nreturn left+right;\n}\n");
+test("withoutBlanks keeps names and the lines of calls", () => {
+  const code = "function add(left, right) {\n\treturn left + abs(right);\n}\n";
+  expect(withoutBlanks(code)).toBe("function add(left,right){\nreturn left+abs(right)}\n");
+});
+
+test("withoutBlanks joins the items of a list, but keeps a line for each call", () => {
+  const code = "x = [\n\ta,\n\tf(),\n\t`;\n}`\n];\nif (x) {\n\twhile (g());\n}\n";
+  expect(withoutBlanks(code)).toBe("x=[a,\nf(),`;\n}`];\nif(x){\nwhile(g());\n}\n");
 });
 
 test.for([

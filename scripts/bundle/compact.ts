@@ -3,22 +3,34 @@ import { minifySync, parseSync, Visitor } from "rolldown/utils";
 /** Two characters that would be read differently without the blank between them. */
 const inseparable = /^(?:[\w$/\P{ASCII}]{2}|\+\+|--|<!|->|\d\.)$/u;
 
+/** The end of a line that is followed by closing brackets, with a semicolon that a brace makes needless. */
+const beforeClosing = String.raw`;?\n(?=\})|\n(?=[\])])`;
+/** The end of a line that is followed by one which calls nothing. */
+const beforePlain = String.raw`(?<=[,;:{[])\n(?!import|export)(?=[^(\n]*\n)`;
+const needlessBreak = new RegExp(`${beforeClosing}|${beforePlain}`, "g");
+
 /**
- * A module without the blanks that mean nothing. Its names and lines stay, so that stack traces can be read
- * without source maps. Throws if the result is not the same program.
+ * A module without the blanks that mean nothing. Its names stay, and so does each line with a call, so that
+ * stack traces can be read without source maps. Throws if the result is not the same program.
  */
 export function withoutBlanks(code: string): string {
+  const tight = replacedInCode(code, /[ \t]+/g, (around) => (inseparable.test(around) ? " " : ""));
+  const compact = replacedInCode(tight, needlessBreak, () => "");
+  if (reprinted(compact) !== reprinted(code)) throw new Error("a blank that matters was removed");
+  return compact;
+}
+
+/** Replaces `pattern` outside literals and empty statements. `by` gets the two characters around a match. */
+function replacedInCode(code: string, pattern: RegExp, by: (around: string) => string): string {
   const isText = new Uint8Array(code.length);
   const mark = ({ start, end }: { readonly start: number; readonly end: number }): void => {
     isText.fill(1, start, end);
   };
-  new Visitor({ Literal: mark, TemplateElement: mark }).visit(parseSync("in.mjs", code).program);
-  const compact = code.replace(/[ \t]+/g, (blanks, at: number) => {
-    if (isText[at] === 1) return blanks;
-    return inseparable.test(code.charAt(at - 1) + code.charAt(at + blanks.length)) ? " " : "";
-  });
-  if (reprinted(compact) !== reprinted(code)) throw new Error("a blank that matters was removed");
-  return compact;
+  const visitor = new Visitor({ Literal: mark, TemplateElement: mark, EmptyStatement: mark });
+  visitor.visit(parseSync("in.mjs", code).program);
+  return code.replace(pattern, (found, at: number) =>
+    isText[at] === 1 ? found : by(code.charAt(at - 1) + code.charAt(at + found.length)),
+  );
 }
 
 /** Any module with shorter statements and names. Classes keep theirs, which errors are known by. */
