@@ -15,8 +15,10 @@ async function afterKill(context: TestContext) {
 
 /** Expects that `pod` names the secret, and gives no advice that would lead to a second group. */
 async function expectRefusal({ expect }: TestContext, pod: Pod): Promise<void> {
-  const advice = /QUORATE_ON_LOSS=continue|QUORATE_IGNORE/;
-  await pod.says(new RegExp(`has another secret.* do not .*QUORATE_ON_LOSS|${advice.source}`));
+  const advice = /quorate continue|QUORATE_ON_LOSS=continue|QUORATE_IGNORE/;
+  await pod.says(
+    new RegExp(`has another secret.* do not order this instance to continue|${advice.source}`),
+  );
   expect(pod.process.output).not.toMatch(advice);
 }
 
