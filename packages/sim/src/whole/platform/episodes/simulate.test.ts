@@ -26,11 +26,27 @@ describe.each([
     expect((await runPlatform(plan)).hash).toBe((await runPlatform(plan)).hash);
   });
 
+  const simulation = platformSimulation(service, membership);
+  const seen = new Map<number, readonly string[]>();
+
+  /** Runs `seed` unless it has run already, and returns the kinds of event that it has met with. */
+  async function kindsOf(seed: number): Promise<readonly string[]> {
+    const kinds = seen.get(seed) ?? [...(await simulation.simulate(seed)).coverage.keys()];
+    seen.set(seed, kinds);
+    return kinds;
+  }
+
+  // On a busy machine, all seeds together would be taken for a test that hangs.
+  for (const seed of varied) {
+    longTest(`holds for the seed ${seed}`, async () => {
+      expect(await kindsOf(seed)).not.toEqual([]);
+    });
+  }
+
   longTest("holds for seeds that meet with everything", async () => {
-    const simulation = platformSimulation(service, membership);
     const unseen = new Set(simulation.coverageKinds);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 100, seedMax: 200 })) {
-      for (const kind of (await simulation.simulate(seed)).coverage.keys()) unseen.delete(kind);
+      for (const kind of await kindsOf(seed)) unseen.delete(kind);
     }
     expect([...unseen]).toEqual([]);
   });
