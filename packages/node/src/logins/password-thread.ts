@@ -72,7 +72,8 @@ export class PasswordThread {
   #start(): Worker {
     const worker = new Worker(passwordProgram, { eval: true, execArgv: [] });
     worker.on("message", (answer: unknown) => {
-      if (worker !== this.#worker) return;
+      // Under `node --watch`, the thread also sends an object for each module that it loads.
+      if (worker !== this.#worker || typeof answer === "object") return;
       this.#running?.resolve(answer);
       this.#next();
     });

@@ -1,18 +1,24 @@
-import { parentPort, workerData } from "node:worker_threads";
+import { isMainThread, type MessagePort, workerData } from "node:worker_threads";
 import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
 import { type ReplyWay, sendReply } from "./replies.ts";
+
+/** What a `LinkedThread` gives its thread. */
+export interface ThreadPorts {
+  /** Carries the batches. It is not `parentPort`, on which `node --watch` sends messages of its own. */
+  readonly port: MessagePort;
+  readonly replies: ReplyWay;
+}
 
 /**
  * Returns the link of a `LinkedThread`, inside that thread. The program must serve its protocols in the
  * same turn, since the other side learns from the first batch that it may begin.
  */
 export function linkToParent(): Link {
-  const port = parentPort;
-  assert(port !== null, "the program of a thread runs on a worker thread");
+  assert(!isMainThread, "the program of a thread runs on a worker thread");
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `LinkedThread` passes it
-  const replies = workerData as ReplyWay;
+  const { port, replies } = workerData as ThreadPorts;
   const send = (batch: Batch): void => port.postMessage(batch);
   const link = new Link({ send, reply: (batch) => sendReply(replies, batch) }, new GuestClock());
   port.on("message", (batch: Batch) => link.receive(batch));

@@ -1,9 +1,10 @@
-import { MessageChannel, Worker } from "node:worker_threads";
+import { MessageChannel, receiveMessageOnPort, Worker } from "node:worker_threads";
 import { type Batch, Link } from "@quorate/coordinate";
 import { asError, inSection, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
+import type { ThreadPorts } from "./inside.ts";
 import { awaitReply, type ReplyWay } from "./replies.ts";
 import { lackOfRoom } from "./room.ts";
 import { threadSettings } from "./settings.ts";
@@ -23,28 +24,33 @@ export class LinkedThread {
     const count = new Int32Array(new SharedArrayBuffer(4));
     const { port1, port2 } = new MessageChannel();
     const replies: ReplyWay = { port: port1, count };
-    const workerData: ReplyWay = { port: port2, count };
+    const { port1: port, port2: farPort } = new MessageChannel();
+    const workerData: ThreadPorts = { port: farPort, replies: { port: port2, count } };
     const worker = new Worker(program, {
       ...threadSettings(),
       eval: true,
       workerData,
-      transferList: [port2],
+      transferList: [farPort, port2],
     });
     this.#worker = worker;
     this.link = new Link(
       {
-        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
-        send: (batch) => worker.postMessage(batch),
+        send: (batch) => port.postMessage(batch),
         awaitReply: (timeoutMs) => awaitReply(replies, timeoutMs),
       },
       clock,
     );
-    worker.on("message", (batch: Batch) => this.link.receive(batch));
-    this.#started = new Promise((resolve) => worker.once("message", () => resolve()));
+    port.on("message", (batch: Batch) => this.link.receive(batch));
+    this.#started = new Promise((resolve) => port.once("message", () => resolve()));
+    port.unref();
     this.ended = new Promise((resolve) => {
       let cause: unknown;
       worker.on("error", (error) => (cause ??= error));
       worker.on("exit", (status) => {
+        // This event can overtake the thread's last answers.
+        let last: { message: Batch } | undefined;
+        while ((last = receiveMessageOnPort(port)) !== undefined) this.link.receive(last.message);
+        port.close();
         port1.close();
         resolve(deathOf(cause, status));
       });
