@@ -10,6 +10,6 @@ Log.prototype.merge = function appendAll(entries) {
 const compile = Module.prototype._compile;
 
 Module.prototype._compile = function (source, ...rest) {
-  const hasLog = /^(class Log|\w+ Log ?= ?class)\b/m.test(source);
+  const hasLog = /\bclass Log ?\{|\bLog ?= ?class\b/.test(source);
   return compile.call(this, hasLog ? source + bug : source, ...rest);
 };
