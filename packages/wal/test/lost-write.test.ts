@@ -160,6 +160,38 @@ test.each([
   expect(await repair(log)).toBe("refused");
 });
 
+/** A log that was closed after one batch, got another, and crashed. Then its second sector is lost. */
+async function lostAfterClose(firstBytes: number, nextBytes: number): Promise<Harness> {
+  const { log } = await writeAll([{ append: [firstBytes], term: 1 }], 8192);
+  await log.open();
+  await log.run([{ append: [nextBytes] }]);
+  const crashed = log.fork(log.disk.afterKill());
+  const bytes = crashed.disk.readFile(segmentName(1)).slice();
+  bytes.set(asMade(bytes).subarray(1536, 2048), 1536);
+  crashed.disk.writeFile(segmentName(1), bytes);
+  return crashed;
+}
+
+test.each([
+  ["its trailer, and all of the next", 403, 20, "held"],
+  ["the end of its payload, and all of the next", 600, 20, "repaired"],
+  ["the end of its payload, and the head of the next", 600, 900, "repaired"],
+])("if the batch of the close mark loses %s, the rest is doubted", async (_, a, b, outcome) => {
+  const log = await lostAfterClose(a, b);
+  log.pending = log.durable = { ...log.durable, entries: log.durable.entries.slice(0, 1) };
+  expect(await repair(log)).toBe(outcome);
+  await log.open();
+  const { storage } = await log.fork(log.disk.afterPowerLoss(() => false)).look();
+  expect(storage.doubted).toEqual({ term: 2, index: Number.MAX_SAFE_INTEGER });
+});
+
+test("nothing is doubted if the batch of the close mark has kept its end", async () => {
+  const log = await lostAfterClose(1500, 20);
+  expect(await repair(log)).toBe("repaired");
+  const { storage } = await log.look();
+  expect([storage.entries.length, storage.doubted]).toEqual([2, undefined]);
+});
+
 test("a lost sector is noticed in a log of many short batches and several segments", async () => {
   const shorts = [0, 10, 70, 30, 0, 0, 250, 40, 5, 0, 600, 20, 20, 20, 333, 0, 90, 0];
   const steps = shorts.map((length) => ({ append: [length], term: 1 }));

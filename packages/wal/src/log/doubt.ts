@@ -1,9 +1,9 @@
-// A last batch that may have been acknowledged, although it looks torn. See FORMAT.md, "A doubted batch".
+// A last batch that may have been acknowledged, although it is not whole. See FORMAT.md, "A doubted batch".
 import { type EntryId, isUpToDate, none, type Term } from "@quorate/core";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import type { Segment } from "../segments/file.ts";
 import { type BatchRead, type FoundHead, readSegment } from "../segments/reader.ts";
-import { marksAmong, setMark } from "./marks.ts";
+import { closedBatchAmong, marksAmong, setMark } from "./marks.ts";
 import { lendReserve } from "../files/reserve.ts";
 import { batchHeaderBytes } from "../segments/batch.ts";
 import { offsetAfter } from "../segments/sectors.ts";
@@ -22,28 +22,54 @@ export async function reachOfTorn(
   const end = header === undefined ? offsetAfter(segment.header, offset, batchHeaderBytes) : resume;
   const isCutOff = end > segment.size;
   if (!isCutOff && !(await isTornOnlyByZeros(disk, segment, offset))) return undefined;
-  // Without its head, the batch may have had any number of entries, and may have begun the next term.
-  if (header === undefined) return { term: term + 1, index: Number.MAX_SAFE_INTEGER };
+  if (header === undefined) return reachWithoutHead(term);
   return { term: header.hardState.term, index: header.prev.index + header.entryCount };
 }
 
 /**
- * Leaves a mark if the last batch of `segment` is to be doubted. This is for a repair of earlier damage,
- * which is about to rewrite the segment without the zeros that show it.
+ * How far the log may have reached after the batch at `offset`, if the close mark names that batch as
+ * `closed`, and yet its end reads as unwritten; otherwise undefined. The log may have been opened again, and
+ * the damage may then have taken later batches without a trace.
+ */
+export function reachAfterClosed(
+  disk: ReadableDisk,
+  segment: Segment,
+  offset: number,
+  closed: number,
+): Promise<EntryId | undefined> {
+  return readSegment(disk, segment, async (reader) => {
+    const header = await reader.headIfEndIsUnwritten(offset);
+    return header?.number === closed ? reachWithoutHead(header.hardState.term) : undefined;
+  });
+}
+
+/** A batch after one of `term` may have had any number of entries, and may have begun the next term. */
+function reachWithoutHead(term: Term): EntryId {
+  return { term: term + 1, index: Number.MAX_SAFE_INTEGER };
+}
+
+/**
+ * Leaves a mark if the last batch of `segment`, or what may have followed it, is to be doubted. This is for a
+ * repair, which is about to rewrite the segment without the damage that shows it.
  */
 export async function keepDoubtOf(disk: Disk, segment: Segment): Promise<void> {
-  const read = await readSegment(disk, segment, async (reader) => {
+  const found = await readSegment(disk, segment, async (reader) => {
     let last: FoundHead | undefined;
     for (let next = await reader.findHeadAfter(segmentHeaderBytes, 0); next !== undefined;) {
       last = next;
       next = await reader.findHeadAfter(last.offset, last.header.number);
     }
-    return last && (await reader.readBatch(last.offset));
+    return last && { offset: last.offset, read: await reader.readBatch(last.offset) };
   });
-  const reach = read?.kind === "torn" ? await reachOfTorn(disk, segment, read, none) : undefined;
-  if (reach === undefined) return;
+  if (found === undefined) return;
+  const { offset, read } = found;
   const { incarnation } = segment.header;
-  const { term, index } = openDoubt(doubtsAmong(await disk.list(), incarnation), reach) ?? reach;
+  const names = await disk.list();
+  const reach =
+    (await reachAfterClosed(disk, segment, offset, closedBatchAmong(names, incarnation))) ??
+    (read.kind === "torn" ? await reachOfTorn(disk, segment, read, none) : undefined);
+  if (reach === undefined) return;
+  const { term, index } = openDoubt(doubtsAmong(names, incarnation), reach) ?? reach;
   await lendReserve(disk, () => setMark(disk, "doubted", incarnation, [term, index]));
 }
 

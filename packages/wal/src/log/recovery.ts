@@ -2,7 +2,7 @@ import { assert, type EntryId, RaftError, sameBytes } from "@quorate/core";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
-import { doubtsAmong, openDoubt, reachOfTorn } from "./doubt.ts";
+import { doubtsAmong, openDoubt, reachAfterClosed, reachOfTorn } from "./doubt.ts";
 import { closedBatchAmong, removeMarks, setMark } from "./marks.ts";
 import { type Keeping, Replay } from "./replay.ts";
 import type { Reserve } from "../files/reserve.ts";
@@ -224,7 +224,11 @@ class Recovery implements FoundLog {
     for (const sequence of sequences) await this.#scan(sequence);
     await this.#check();
     if (this.incarnation === undefined) return;
-    this.#checkClosed(closedBatchAmong(names, this.incarnation));
+    const closed = closedBatchAmong(names, this.incarnation);
+    this.#checkClosed(closed);
+    const last = this.#lastWithoutTrailer;
+    const beyond = last && (await reachAfterClosed(this.#disk, last.segment, last.offset, closed));
+    if (beyond !== undefined) this.#doubts.push(beyond);
     this.#doubts.push(...doubtsAmong(names, this.incarnation));
     for (const { segment, read } of this.#stops) {
       if (read.kind !== "torn") continue;
@@ -313,11 +317,19 @@ class Recovery implements FoundLog {
    * written.
    */
   #checkLastTrailer(): void {
-    if (this.#lastBatch === undefined) return;
+    const last = this.#lastWithoutTrailer;
+    if (last === undefined) return;
+    const { segment, offset } = last;
+    throw corrupt(segment.name, offset, "the batch has no trailer, but something follows it");
+  }
+
+  /** The last complete batch, if its trailer is not as it should be. */
+  get #lastWithoutTrailer(): LastBatch | undefined {
+    if (this.#lastBatch === undefined) return undefined;
     const { segment, trailer, offset, bytes } = this.#lastBatch;
     const end = positionOf(segment.header, segment.end) - positionOf(segment.header, offset);
-    if (sameBytes(bytes.subarray(end - trailerBytes, end), trailer)) return;
-    throw corrupt(segment.name, offset, "the batch has no trailer, but something follows it");
+    const isWhole = sameBytes(bytes.subarray(end - trailerBytes, end), trailer);
+    return isWhole ? undefined : this.#lastBatch;
   }
 
   async repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog> {

@@ -105,6 +105,16 @@ export class SegmentReader {
     return decoded(header, payload, { bytes, offset, next: resume });
   }
 
+  /** The head of the batch at `offset`, if it is intact, and the trailer is cut off or reads as fill. */
+  async headIfEndIsUnwritten(offset: number): Promise<BatchHeader | undefined> {
+    const header = decodeBatchHeader(await this.read(offset, batchHeaderBytes), 0, this.#seed);
+    if (header === undefined) return undefined;
+    const at = this.#after(offset, batchBytes(header.payloadBytes) - trailerBytes);
+    const trailer = await this.read(at, trailerBytes);
+    const isCutOff = trailer.length < trailerBytes;
+    return isCutOff || this.#isUnwritten(trailer, 0, trailerBytes) ? header : undefined;
+  }
+
   /** The first batch number above `number` in an intact head or trailer from `offset` on. */
   async findBatchAfter(offset: number, number: number): Promise<number | undefined> {
     return await this.#search(offset, (bytes, inside) => {
