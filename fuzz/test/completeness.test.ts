@@ -15,7 +15,7 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/runtime/src/explain/node.ts readReason": "explains a status",
   "packages/forming/src/folder.ts readState": "finds the file; `decodeFolderState` reads it",
   "packages/forming/src/logs.ts readLogOwner": "asks `inspectLog`, which reads the files",
-  "packages/forming/src/logs.ts readLogAddresses": "asks `inspectLog`, which reads the files",
+  "packages/forming/src/logs.ts readLogSummary": "asks `inspectLog`, which reads the files",
   "packages/node/src/forming/service-name.ts readResolverText": "finds a file of the system",
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
   "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",

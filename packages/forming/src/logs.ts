@@ -128,21 +128,25 @@ export async function readLogOwner(disk: ReadableDisk): Promise<LogOwner> {
   return { id: identity.nodeId, origin: isWhole ? originIn(lastMembershipOf(log).table) : "" };
 }
 
-/** The addresses that a log has for its own member, and for the other voters. */
-export interface LoggedAddresses {
+/** The addresses that a log has for its own member and for the other voters, and where it ends. */
+export interface LogSummary {
   readonly own: string | undefined;
   readonly voters: readonly string[];
+  readonly lastIndex?: LogIndex;
 }
 
-/** Reads the addresses in a log. A damaged log has none: it is left to the replica, which may repair it. */
-export async function readLogAddresses(disk: ReadableDisk): Promise<LoggedAddresses> {
+/** Summarizes a log. A damaged log tells nothing: it is left to the replica, which may repair it. */
+export async function readLogSummary(disk: ReadableDisk): Promise<LogSummary> {
   const log = await inspectLog(disk, { keepsEntries: true });
   if (log.damages.length > 0 || log.snapshots.length === 0) return { own: undefined, voters: [] };
   const { table, confState } = lastMembershipOf(log);
   const known = table.members.filter(({ address }) => address !== "");
   const own = known.find(({ id }) => id === log.identity?.nodeId);
   const voters = known.filter((member) => member !== own && confState.voters.includes(member.id));
-  return { own: own?.address, voters: voters.map(({ address }) => address) };
+  // A crash may have come between storing a snapshot and resetting the log.
+  const indexes = log.snapshots.map(({ stored }) => stored.snapshot.index);
+  const lastIndex = Math.max(log.last.index, ...indexes);
+  return { own: own?.address, voters: voters.map(({ address }) => address), lastIndex };
 }
 
 /** How a new group takes over the entries of another, up to `lastIndex`. */

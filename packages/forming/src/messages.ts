@@ -32,10 +32,18 @@ import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/
  */
 export type Question = { readonly card: Announcement } & (
   | { readonly kind: "look" }
-  /** An asker that `mayBeCopy` has a log that it would rather not use. */
-  | { readonly kind: "join"; readonly origin: string; readonly mayBeCopy?: boolean | undefined }
+  | ({ readonly kind: "join" } & JoinFields)
   | { readonly kind: "found"; readonly founding: Founding }
 );
+
+/** The group that an asker wants to join, and what it says of a log that it has yet to open. */
+export interface JoinFields {
+  readonly origin: string;
+  /** Whether the asker would rather not use that log. */
+  readonly mayBeCopy?: boolean | undefined;
+  /** Where that log ends, if it was last used at the asker's address. */
+  readonly lastIndex?: number | undefined;
+}
 
 /** The answer to any question. `card` is the announcement of the instance that answers. */
 export interface Answer {
@@ -205,9 +213,10 @@ const questionHead = objectOf<{ kind: string; card: Announcement }>({
   kind: text,
   card: announcement,
 });
-const joinFields = objectOf<{ origin: string; mayBeCopy?: boolean | undefined }>({
+const joinFields = objectOf<JoinFields>({
   origin: text,
   mayBeCopy: optional(flag),
+  lastIndex: optional(whole),
 });
 const foundFields = objectOf<{ founding: Founding }>({ founding });
 

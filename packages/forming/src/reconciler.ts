@@ -236,7 +236,8 @@ export class Reconciler<Query, Reply> {
     if (step.kind === "stay") {
       return this.#exclusively(() => resume(this.#parts)).then(() => undefined);
     }
-    const wait = await this.#join(step);
+    const outcome = await this.#join(step);
+    const wait = step.isCheck === true ? undefined : outcome;
     if (wait === undefined && !returning.isConfirmed) {
       returning.isConfirmed = true;
       this.#parts.wake();

@@ -1,20 +1,21 @@
 import { assert } from "@quorate/core";
-import { type LoggedAddresses, readLogAddresses } from "./logs.ts";
+import { type LogSummary, readLogSummary } from "./logs.ts";
 import type { InstanceParts } from "./parts.ts";
 import { times } from "./rules/limits.ts";
 import { type ReturnerStep, stepOfReturner } from "./rules/returner.ts";
 
 /** Gathers what the rules need to know of an instance that has started with a log, until it opens that. */
 export class Return<Query, Reply> {
-  /** Whether a leader has said that the instance is to keep its id. */
-  isConfirmed = false;
+  /** Whether no leader need be asked any more about the id in the log. */
+  isConfirmed: boolean;
   readonly #parts: InstanceParts<Query, Reply>;
   readonly #since: number;
-  /** Reading these takes as long as opening the log, so it happens only where they are needed. */
-  #logged: LoggedAddresses | undefined;
+  /** Reading this takes as long as opening the log, so it happens only where it is needed. */
+  #logged: LogSummary | undefined;
 
   constructor(parts: InstanceParts<Query, Reply>) {
     this.#parts = parts;
+    this.isConfirmed = parts.policy.kind === "folders";
     this.#since = parts.options.clock.now();
   }
 
@@ -42,7 +43,8 @@ export class Return<Query, Reply> {
       prober.view(),
     );
     if (hasMoved && step.kind === "wait" && waitedMs >= times.returning) await this.#readLog();
-    return step;
+    if (step.kind !== "join" || step.isCheck !== true) return step;
+    return { ...step, lastIndex: (await this.#readLog()).lastIndex };
   }
 
   /** The folders of a pool have a new port at each start, and are never copied from elsewhere. */
@@ -53,7 +55,7 @@ export class Return<Query, Reply> {
     return last !== undefined && last !== "" && last !== options.endpoint.address;
   }
 
-  async #readLog(): Promise<LoggedAddresses> {
-    return (this.#logged ??= await readLogAddresses(this.#parts.options.disk));
+  async #readLog(): Promise<LogSummary> {
+    return (this.#logged ??= await readLogSummary(this.#parts.options.disk));
   }
 }

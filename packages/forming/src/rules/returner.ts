@@ -24,7 +24,7 @@ export interface Returner {
   readonly waitedMs: number;
   /** Whether the directory was last used at another address, as a copy would have been. */
   readonly hasMoved: boolean;
-  /** Whether a leader of its group has said that the instance is to keep the id in the log. */
+  /** Whether no leader need be asked any more about the id in the log. */
   readonly isConfirmed: boolean;
   /** Whether the directory is said to outlast its process. */
   readonly lasts: boolean;
@@ -52,7 +52,8 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
   );
   if (same !== undefined) {
     const mustAsk = twin !== undefined || (hasMoved && !isConfirmed);
-    return mustAsk ? { ...same, mayBeCopy: hasMoved && !lasts } : stay;
+    if (mustAsk) return { ...same, mayBeCopy: hasMoved && !lasts };
+    return lasts || isConfirmed ? stay : stepOfUnmoved(returner, same, view);
   }
   const successor = joins.find(
     (join) => isContinuationOf(join.origin, origin) || prevails(join.origin, origin),
@@ -74,6 +75,16 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
   }
   const isHeard = view.probes.every(({ kind }) => kind !== "silent");
   return isHeard || returner.waitedMs >= times.returning ? stay : asking();
+}
+
+/**
+ * An old copy may start at the very address of its original, and only the leader knows how far that had got.
+ * A leader that does not answer is not waited for, since the next election may need this log.
+ */
+function stepOfUnmoved({ waitedMs }: Returner, join: Join, { probes }: View): ReturnerStep {
+  const probe = probes.find(({ address }) => address === join.address);
+  if (probe?.kind === "answered") return { ...join, isCheck: true };
+  return probe?.kind === "silent" && waitedMs < times.returning ? asking() : stay;
 }
 
 /**

@@ -322,10 +322,16 @@ test.each<[string, Loss, View]>([
 const moved = { hasMoved: true, waitedMs: times.returning };
 const [fellow, twin] = [member("x", { id: 2 }), member("x")];
 const leader = member("y", { id: 3, leader: "y" });
+const follower = member("x", { id: 2, leader: "y" });
 
 test.each<[string, Partial<Returner>, View]>([
   ["stay", {}, viewOf([refused, fellow, led("y", younger)])],
-  ["stay", {}, viewOf([led("x", continued), leader, silent("z", 0)])],
+  ["stay", { lasts: true }, viewOf([led("x", continued), leader, silent("z", 0)])],
+  ["join y", {}, viewOf([led("x", continued), leader])],
+  ["stay", { isConfirmed: true }, viewOf([led("x", continued), leader])],
+  ["wait: returning", {}, viewOf([follower, silent("y", 0)])],
+  ["stay", { waitedMs: times.returning }, viewOf([follower, silent("y", 0)])],
+  ["stay", {}, viewOf([follower])],
   ["join x", {}, viewOf([led("x", continued)])],
   ["join x", {}, viewOf([led("x", older)])],
   ["wait: returning", { waitedMs: times.returning - 1 }, viewOf([silent("x", 0)])],

@@ -158,6 +158,21 @@ longTest("33: an old copy of a dead member does not vote in its place", async ()
   expect(copy.id).toBe(4);
 });
 
+test.each([
+  ["an old copy of its directory gets a new id", true],
+  ["its own directory keeps the id", false],
+])("33: at the address of a killed member, %s", async (_, isOld) => {
+  const platform = await formed(3);
+  const victim = at(followersOf(platform), 0);
+  const { id, address } = victim;
+  const old = copyOf(victim);
+  await writesWithin(platform, 7000);
+  platform.kill([victim]);
+  const next = platform.startOne({ folder: isOld ? old : copyOf(victim), address });
+  await platform.heal();
+  expect(next.id).toBe(isOld ? 4 : id);
+});
+
 longTest("33: an old copy that starts first gives way to the original", async () => {
   const platform = newPlatform();
   const original = platform.startOne({ expect: 1 });
