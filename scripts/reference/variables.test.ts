@@ -35,6 +35,7 @@ test("each variable has the defaults that the code gives it", () => {
     ON_LOSS: [wordIn(options, "onLoss")],
     LOSS_WAIT_MS: [numberIn(options, "lossWaitMs")],
     BACKUP_INTERVAL_MS: [numberIn("packages/forming/src/rules/limits.ts", "backup")],
+    LEAVE_WAIT_MS: [numberIn("packages/forming/src/rules/limits.ts", "leave")],
     HTTP: [wordIn("packages/cli/src/serve/discover-options.ts", '"--http"')],
     // These are compared with one value where they are used, and have no default of their own.
     DIRECT_WRITES: [1],

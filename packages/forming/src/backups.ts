@@ -6,7 +6,7 @@ import { backupTimes } from "./backup/limits.ts";
 import { Restorer } from "./backup/restorer.ts";
 import { showsSuccessor } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
-import { type BackupTarget, GuardedTarget } from "./backup/target.ts";
+import { type BackupTarget, GuardedTarget, isOutage } from "./backup/target.ts";
 import { Watcher } from "./backup/watcher.ts";
 import { BackupWriter } from "./backup/writer.ts";
 import type { Member } from "./member.ts";
@@ -30,6 +30,8 @@ const leaderMs = 250;
 const leavingMs = 25;
 /** The pause between two backups of an instance that is leaving, and may be killed at any moment. */
 const againMs = 1000;
+/** The pause after such a backup has failed for good. */
+const afterFailureMs = 30_000;
 /** How long the snapshot for a backup may take, in milliseconds. */
 const snapshotMs = 300_000;
 
@@ -52,7 +54,7 @@ export class Backups<Query, Answer> {
   #aside: Member<Query, Answer> | undefined;
   /** The backup that a leaving instance has begun, because nobody stays. */
   #atLeave: Promise<unknown> | undefined;
-  /** When that backup may be repeated. It is infinite while one is under way, and after one has failed. */
+  /** When that backup may be repeated. It is infinite while one is under way. */
   #againAt = Number.NEGATIVE_INFINITY;
   #isLeaving = false;
 
@@ -153,11 +155,10 @@ export class Backups<Query, Answer> {
   async finish(): Promise<void> {
     const member = this.#deps.member();
     this.#isLeaving = false;
-    const isClosing = member?.lease.isClosing === true;
+    const mayBeLast = member !== undefined && (member.lease.isClosing || !isRelieved(member));
     // The last backup must have every write that was acknowledged, so none may follow it.
-    if (isClosing) member.end();
-    const isSaved =
-      member !== undefined && (isClosing || !isRelieved(member)) && (await this.#saveLast(member));
+    if (mayBeLast && (member.lease.isClosing || this.#saverOf(member) !== undefined)) member.end();
+    const isSaved = mayBeLast && (await this.#saveLast(member));
     this.#loop.stop();
     if (isSaved && member.lease.isClosing) await this.#end(member);
   }
@@ -167,13 +168,11 @@ export class Backups<Query, Answer> {
    */
   async #end(member: Member<Query, Answer>): Promise<void> {
     const { clock, writer } = this.#saving;
-    // The member may have learned of the closing only while it saved.
-    if (!member.network.isCut) return this.finish();
     const scope = new Scope(clock, this.#deps.signal, backupTimes.release);
     const { commitIndex } = member.replica.status();
     const ending = scope.retry(() => writer.end(member.lease, commitIndex), {
       // The voters end one after another, so each may lose a race against all the others.
-      shouldRetry: (error, count) => hasCode(error, "busy") || count < 3,
+      shouldRetry: (error, count) => hasCode(error, "busy") || isOutage(error) || count < 3,
       firstMs: 5,
       longestMs: 100,
     });
@@ -211,7 +210,7 @@ export class Backups<Query, Answer> {
     if (stayersOf(member).length > 0 && member.reachesMajority) return;
     this.#againAt = Infinity;
     this.#atLeave = this.#saveLast(member).then((isSaved) => {
-      if (isSaved) this.#againAt = clock.now() + againMs;
+      this.#againAt = clock.now() + (isSaved ? againMs : afterFailureMs);
       return isSaved;
     });
   }
@@ -266,6 +265,7 @@ function savingMemberOf<Query, Answer>(member: Member<Query, Answer>): SavingMem
     isLeader: lease.holder?.mayClaim === true,
     owesClaim: lease.holder?.owesClaim === true,
     isNaming: () => lease.holder?.isNaming === true,
+    isRelieved: () => !network.isCut && isRelieved(member),
     takeSnapshot: () =>
       replica.snapshot({ timeoutMs: snapshotMs }).catch((cause: unknown) => {
         const { code, reason } = expected(cause);

@@ -1,5 +1,6 @@
 import { inSection, type NodeId, RaftError } from "@quorate/core";
 import { type Clock, type InstanceLife, Scope } from "@quorate/runtime";
+import { backupTimes } from "./backup/limits.ts";
 import type { Backups } from "./backups.ts";
 import type { Member } from "./member.ts";
 import { stepOfLeaver } from "./rules/leaver.ts";
@@ -25,6 +26,11 @@ type Stage =
   | { readonly kind: "staying" }
   | { readonly kind: "leaving"; readonly left: Promise<void> }
   | { readonly kind: "finishing"; readonly left: Promise<void>; readonly finished: Promise<void> };
+
+/** Returns how long an exit gives an instance to be replaced, save a last backup and release its claim. */
+export function departureMsMax(leaveWaitMs: number = times.leave): number {
+  return leaveWaitMs + backupTimes.lastBackup + backupTimes.release;
+}
 
 /** Carries out `Instance.leave` and `Instance.finish`. */
 export class Departure<Query, Answer> {
@@ -93,24 +99,25 @@ export class Departure<Query, Answer> {
       const { reporter, isVoter, isLeaderless, reachesMajority } = member;
       const step = stepOfLeaver({
         waitedMs: clock.now() - beganAt,
+        leaveWaitMs: policy.leaveWaitMs,
         mayGo: reporter.mayGo,
         isCaughtUp: reporter.isCaughtUp,
         isEvictedForGood: this.isEvicted && !policy.dataDirLasts && !member.isReplaced,
         ...{ desertedMs, isVoter, isLeaderless, reachesMajority },
       });
-      if (step === "overdue") this.#deps.warn(overdue(member.replica.id));
+      if (step === "overdue") this.#deps.warn(overdue(member.replica.id, policy));
       if (step !== "wait") return step === "released";
     }
     return false;
   }
 }
 
-function overdue(id: NodeId): RaftError {
+function overdue(id: NodeId, { leaveWaitMs }: Policy): RaftError {
   return inSection(
     "an-instance-does-not-shut-down-gracefully",
     new RaftError(
       "deadline_exceeded",
-      `node ${id} has waited ${times.leave / 1000} s for another instance to replace it as a voter, ` +
+      `node ${id} has waited ${leaveWaitMs / 1000} s for another instance to replace it as a voter, ` +
         "and now leaves without a replacement. The group may then lack a majority. Stop an instance " +
         "only once its replacement is ready",
     ),

@@ -7,6 +7,7 @@ export {
 } from "./backup/layout.ts";
 export { type BackupTarget, isBackupTarget } from "./backup/target.ts";
 export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
+export { departureMsMax } from "./departure.ts";
 export { Instance } from "./instance.ts";
 export { decodeConfirmation, decodeLeaseRecord, encodeLeaseMessage } from "./lease/messages.ts";
 export {

@@ -85,6 +85,7 @@ export function validateInstanceOptions<Query, Answer>(
 ): FormingSettings {
   const { expect = 3, mayFound = true, zone = "", host = "", dataDirLasts = false } = options;
   const { onLoss = "auto", lossWaitMs = 60_000, onForming = () => {} } = options;
+  const { leaveWaitMs = times.leave } = options;
   if (!isSafe(expect) || expect < 1 || expect > instanceCountMax / 2) {
     refuse(`expect must be an integer from 1 to ${instanceCountMax / 2}: got ${shown(expect)}`);
   }
@@ -105,6 +106,7 @@ export function validateInstanceOptions<Query, Answer>(
     refuse(`onForming must be a function: got ${shown(onForming)}`);
   }
   within(5000, 2 ** 31, "lossWaitMs", lossWaitMs);
+  within(1000, 2 ** 31, "leaveWaitMs", leaveWaitMs);
   within(1000, 2 ** 31, "backupIntervalMs", options.backupIntervalMs ?? 1000);
   if (options.stateMachine.snapshots?.kind !== "memory") {
     refuse(
@@ -118,7 +120,7 @@ export function validateInstanceOptions<Query, Answer>(
     hasTarget: options.backupTarget !== undefined,
     backupIntervalMs: options.backupIntervalMs ?? times.backup,
     mayFound: mayFound !== false,
-    ...{ onLoss, dataDirLasts, lossWaitMs, expect },
+    ...{ onLoss, dataDirLasts, lossWaitMs, leaveWaitMs, expect },
   });
   return { policy, mayFound, zone, host, onLoss, onForming };
 }

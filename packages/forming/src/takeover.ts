@@ -46,8 +46,9 @@ export async function takeOver<Query, Reply>(
   if (result === undefined) backups.watcher.forget();
   if (!(result instanceof RaftError)) return result;
   if (!parts.isRunning()) return undefined;
-  if (result.code === "unavailable" || result.code === "busy") return waitForTarget(result);
-  throw result;
+  if (result.code !== "unavailable" && result.code !== "busy") throw result;
+  const effect = step.from === "log" ? "the group is not continued" : "the backup is not restored";
+  return waitForTarget(result, effect);
 }
 
 /**

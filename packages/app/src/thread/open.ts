@@ -157,7 +157,7 @@ function leaveWithProcess(
 ): () => void {
   const isInstance = discovers(options);
   if (isInstance && options.leavesAtSignal === false) return () => {};
-  const exit = leaveAtExit(connection);
+  const exit = leaveAtExit(connection, isInstance ? options.leaveWaitMs : undefined);
   if (!isInstance) return () => exit.unlisten();
   const unlisten = leaveAtSignals({
     evict: () => void connection.depart("evict"),

@@ -53,6 +53,7 @@ test("variables say where an instance is, and how it leaves", () => {
   vi.stubEnv("QUORATE_HOST", "h");
   vi.stubEnv("QUORATE_DATA_DIR_LASTS", "1");
   vi.stubEnv("QUORATE_LOSS_WAIT_MS", "6000");
+  vi.stubEnv("QUORATE_LEAVE_WAIT_MS", "2000");
   vi.stubEnv("QUORATE_LEAVES_AT_SIGNAL", "0");
   expect(settled("--discover peers:7001")).toMatchObject({
     forming: {
@@ -60,6 +61,7 @@ test("variables say where an instance is, and how it leaves", () => {
       host: "h",
       dataDirLasts: true,
       lossWaitMs: 6000,
+      leaveWaitMs: 2000,
       leavesAtSignal: false,
     },
   });

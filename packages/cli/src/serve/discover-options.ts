@@ -70,6 +70,10 @@ function discoverFlags(): Option[] {
       "how often to save a backup, if the state has changed (default: 60000)",
     ).argParser(integer(1000, 2 ** 31)),
     option(
+      "--leave-wait-ms <ms>",
+      "how long a voter that shuts down waits for a replacement (default: 25000)",
+    ).argParser(integer(1000, 2 ** 31)),
+    option(
       "--no-leaves-at-signal",
       "at a signal, finish the requests of clients first, and then leave",
     ),

@@ -15,6 +15,7 @@ import {
   type SavedState,
   type TargetFiles,
 } from "./layout.ts";
+import { Pruner } from "./pruner.ts";
 import { keptIn, type Service, type Survey } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
@@ -73,6 +74,7 @@ export function holdMsOf({ claim, isDamaged }: Pick<Survey, "claim" | "isDamaged
  */
 export class Claims {
   readonly #deps: ClaimsDeps;
+  readonly #pruner: Pruner;
   /** Whether the target has refused to create a file twice. Undefined until this instance has tried. */
   #isConditional: boolean | undefined;
   /** The newest claim that this instance has seen, and when it first saw that. */
@@ -80,6 +82,7 @@ export class Claims {
 
   constructor(deps: ClaimsDeps) {
     this.#deps = deps;
+    this.#pruner = new Pruner("claims", deps);
   }
 
   /** Reads the target. Rejects as a guarded target does, and with `unsupported_version`. */
@@ -126,10 +129,7 @@ export class Claims {
     }
     wish.onWritten?.({ claim, sentAt, isTested: this.#isConditional ?? isTested });
     this.#warnOfKept(survey, wish);
-    // What is left over is removed with the next claim.
-    for (const { name } of files.claims.slice(keptCount, 4 * keptCount)) {
-      await target.remove(name).catch(expected);
-    }
+    await this.#pruner.prune(files.claims.slice(keptCount));
     return this.#surveyOf(files, claim, false);
   }
 

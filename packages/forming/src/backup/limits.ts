@@ -7,10 +7,13 @@ export const backupTimes = {
   survey: 2000,
   /** How long a backup that was found to be damaged is not read again. */
   damaged: 60_000,
-  /** How long a leaving instance goes on with new attempts at a backup, and waits for another's. */
-  lastAttempts: 3000,
-  /** How long it waits for a backup that is under way. */
+  /** How long a round of removing old files lasts, and how long a claim or a backup waits for it. */
+  pruning: 5000,
+  pruningWait: 1000,
+  /** How long a leaving instance tries to save a backup. */
   lastBackup: 25_000,
+  /** How long it tries again if that has failed, and how long it waits for another's backup. */
+  lastAttempts: 3000,
   /** How long one of the last voters tries to say in the claim that it has ended. */
   release: 10_000,
 } as const;

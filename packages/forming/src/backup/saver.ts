@@ -1,6 +1,7 @@
 import { expected, type LogIndex, RaftError } from "@quorate/core";
 import { Alerts, backoffMs, type Clock, Scope } from "@quorate/runtime";
 import { backupTimes } from "./limits.ts";
+import { isOutage } from "./target.ts";
 import type { BackupWriter, Claimant, SavedGroup } from "./writer.ts";
 
 /** What deciding on backups needs to know of the instance's member. */
@@ -14,6 +15,8 @@ export interface SavingMember extends SavedGroup {
    * have.
    */
   isNaming(): boolean;
+  /** Whether other members have taken over from this one, which then needs no last backup. */
+  isRelieved(): boolean;
   /** Returns how far the member has applied its log, and whether it has applied all that it has. */
   progress(): { readonly appliedIndex: LogIndex; readonly isComplete: boolean };
 }
@@ -125,7 +128,8 @@ export class Saver {
       await scope.sleep(10);
     }
     const { appliedIndex } = member.progress();
-    const attempts = new Scope(clock, undefined, backupTimes.lastAttempts);
+    const quiet = new Scope(clock, undefined, backupTimes.lastAttempts);
+    let refusalCount = 0;
     let failure: RaftError | undefined;
     for (let count = 1; scope.isRunning && !whole.isOverdue(); count++) {
       while (this.#backup.attempt !== undefined && scope.isRunning && !whole.isOverdue()) {
@@ -138,11 +142,21 @@ export class Saver {
         attempt.then((error) => ({ error })),
       );
       if (ended === undefined) break;
-      if (ended.error === undefined) return true;
       failure = ended.error;
-      // Members that end together overtake one another, which is no failure of the target.
-      if (failure.code !== "busy" && (attempts.isOverdue() || count >= failureCountMin)) break;
-      await scope.sleep(backoffMs(count, { firstMs: 25, longestMs: 200 }));
+      if (failure === undefined) {
+        this.#alerts.clear("last");
+        return true;
+      }
+      if (member.isRelieved()) return false;
+      // Members that end together overtake one another, with a claim or with a later state.
+      const isRace = failure.code === "busy" || failure.code === "log_lost";
+      if (isOutage(failure)) {
+        // The platform may kill the process before it gives up.
+        if (quiet.isOverdue() && this.#alerts.note("delayed"))
+          this.#deps.warn(lastDelayed(failure));
+      } else if (!isRace && ++refusalCount >= failureCountMin) break;
+      const longestMs = failure.code === "busy" ? 200 : 500;
+      await scope.sleep(Math.min(whole.leftMs, backoffMs(count, { firstMs: 25, longestMs })));
     }
     if (scope.isRunning && this.#alerts.note("last")) this.#deps.warn(lastFailed(failure));
     return false;
@@ -222,6 +236,11 @@ function newTask(): Task {
 
 function isFailing({ failureCount, failedMs }: Task): boolean {
   return failureCount >= failureCountMin || failedMs >= failedMsMin;
+}
+
+function lastDelayed({ code, reason, cause }: RaftError): RaftError {
+  const delay = "this instance has yet to save its last backup, and keeps trying";
+  return new RaftError(code, `${delay}, because ${reason}`, { cause });
 }
 
 function lastFailed(failure: RaftError | undefined): RaftError {

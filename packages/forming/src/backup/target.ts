@@ -1,4 +1,4 @@
-import { messageOf, RaftError } from "@quorate/core";
+import { hasCode, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import type { DiskFile } from "@quorate/wal";
 import { checkShape, flag, listOf, objectOf, text, whole } from "@quorate/wire";
@@ -35,7 +35,15 @@ export function isBackupTarget(value: unknown): value is BackupTarget {
   );
 }
 
-const listing = listOf(objectOf<ListedFile>({ name: text, bytes: whole }), 100_000);
+const listing = listOf(objectOf<ListedFile>({ name: text, bytes: whole }), 1_000_000);
+
+/** The failure of a call of the target, as opposed to a refusal by the rules for its use. */
+class TargetError extends RaftError {}
+
+/** Whether `error` is an outage, which may pass. A target that is `closed` has ended with its application. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof TargetError && !hasCode(error.cause, "closed");
+}
 
 /**
  * A target whose calls have deadlines, and whose results are checked. Whatever goes wrong in the target
@@ -124,7 +132,7 @@ export class GuardedTarget implements BackupTarget {
     const [scope, beganAt] = [this.#scope, this.#clock.now()];
     const leftMs = (): number => (endAt?.() ?? beganAt + backupTimes.call) - this.#clock.now();
     const failure = (reason: string, cause?: unknown): RaftError =>
-      new RaftError("unavailable", `the backup target cannot ${what}: ${reason}`, { cause });
+      new TargetError("unavailable", `the backup target cannot ${what}: ${reason}`, { cause });
     if (!scope.isRunning) throw closed();
     const working = work().then(
       (result) => ({ result }),

@@ -1,5 +1,4 @@
 import { expected, hexOf, type LogIndex, RaftError } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
 import {
   type DiskFile,
   openSnapshotIn,
@@ -17,14 +16,12 @@ import {
   lastNumberIn,
   type SavedState,
 } from "./layout.ts";
+import { Pruner, type PrunerDeps } from "./pruner.ts";
 import { checkContent } from "./restorer.ts";
 import { foreignIn, refusalOf, type Service, surplusOf, type Survey } from "./rights.ts";
-import type { BackupTarget } from "./target.ts";
 
 /** What writing to a target needs. */
-export interface WriterDeps {
-  readonly clock: Clock;
-  readonly target: BackupTarget;
+export interface WriterDeps extends PrunerDeps {
   readonly claims: Claims;
   readonly service: Service;
   /** The instance's own disk, on which its replica keeps its snapshots. */
@@ -62,11 +59,13 @@ export class BackupWriter {
   /** What the target held when this instance last read it. */
   survey: Survey | undefined;
   readonly #deps: WriterDeps;
+  readonly #pruner: Pruner;
   /** A renewal must not overtake the claim of a backup. At most one of each kind waits here. */
   readonly #turns = new SerialQueue();
 
   constructor(deps: WriterDeps) {
     this.#deps = deps;
+    this.#pruner = new Pruner("backups", deps);
   }
 
   /** Returns the newest backup as of the last survey, if the group `origin` has saved it. */
@@ -202,7 +201,7 @@ export class BackupWriter {
     this.survey &&= { ...this.survey, backups };
     // Backups with higher numbers may be a successor's, and are not this group's to count or to remove.
     const upToOwn = backups.filter(({ number }) => number <= stored.number);
-    for (const file of surplusOf(upToOwn, this.survey?.claim?.kept)) await target.remove(file.name);
+    await this.#pruner.prune(surplusOf(upToOwn, this.survey?.claim?.kept));
   }
 }
 

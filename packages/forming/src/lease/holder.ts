@@ -268,6 +268,7 @@ export class LeaseHolder {
       round: deps.link.node.lastIndex + 1,
       members: deps.members(),
       target: isFailing ? "failing" : usual,
+      awaitsFirstClaim: usual === "untried" && now - this.#startedAt < times.firstClaim,
       hasLease: leaseMs > 0,
       writtenRound: this.#written?.round ?? none,
       waived: this.#waived,

@@ -129,12 +129,12 @@ function claimWait(reason: string, cause = "claim"): Wait {
 }
 
 /** A lost race, or a file that has just turned out to be damaged, is usual. All else is warned of at once. */
-export function waitForTarget({ code, reason }: RaftError): Wait {
+export function waitForTarget({ code, reason }: RaftError, effect = "no group is founded"): Wait {
   return {
     kind: "wait",
     cause: `backup ${code}`,
     code: code === "busy" ? "unavailable" : code,
-    reason: `no group is founded, because ${reason}`,
+    reason: `${effect}, because ${reason}`,
     usualMs: code === "busy" ? 10_000 : 0,
   };
 }

@@ -5,6 +5,7 @@ import { policyOf } from "./policy.ts";
 import type { SeenMember } from "./voters.ts";
 
 const policy = policyOf({
+  leaveWaitMs: 25_000,
   ...{ hasPool: false, hasTarget: true, onLoss: "auto", dataDirLasts: false },
   ...{ lossWaitMs: 60_000, backupIntervalMs: 1000, expect: 3, mayFound: true },
 });

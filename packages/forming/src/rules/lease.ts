@@ -72,6 +72,8 @@ export interface LeaderFacts {
   readonly members: readonly SeenMember[];
   /** What this leader has found out about its target. An `unconditional` one creates a file twice. */
   readonly target: "untried" | "working" | "unconditional" | "failing";
+  /** Whether a `failing` target may only be slow: the leader is new, and has yet to write a claim. */
+  readonly awaitsFirstClaim?: boolean;
   /** Whether the lease holds, which may be that of an earlier leader. */
   readonly hasLease: boolean;
   /** The round of the last claim that this leader has written. */
@@ -125,9 +127,14 @@ export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord
 }
 
 /** Completes the sentence "the group has no arbiter, because …", or returns undefined if it can have one. */
-export function noArbiterIn({ policy, target, members }: LeaderFacts): string | undefined {
+export function noArbiterIn(facts: LeaderFacts): string | undefined {
+  const { policy, target, members, awaitsFirstClaim = false } = facts;
   if (policy.kind !== "target") return policy.noArbiter;
-  if (target === "failing") return "its backup target fails";
+  if (target === "failing") {
+    return awaitsFirstClaim
+      ? "its new leader is still waiting for the backup target"
+      : "its backup target fails";
+  }
   if (target === "unconditional") return "its backup target has no conditional writes";
   const other = members.find((one) => isPresent(one) && one.policy !== "target");
   if (other === undefined) return undefined;

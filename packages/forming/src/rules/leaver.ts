@@ -1,8 +1,7 @@
-import { times } from "./limits.ts";
-
 /** A member that has asked its leader to let it go. */
 export interface Leaver {
   readonly waitedMs: number;
+  readonly leaveWaitMs: number;
   /** After this long, the wait goes on only while a majority of the voters is connected. */
   readonly desertedMs: number;
   readonly mayGo: boolean;
@@ -27,5 +26,5 @@ export function stepOfLeaver(leaver: Leaver): "wait" | "released" | "futile" | "
   // On a machine that is being drained, the others may only be slow. The data must not end with this voter.
   const mustStay = leaver.isEvictedForGood && isVoter;
   if (isDeserted || (leaver.isLeaderless && !mustStay)) return "futile";
-  return waitedMs >= times.leave ? "overdue" : "wait";
+  return waitedMs >= leaver.leaveWaitMs ? "overdue" : "wait";
 }

@@ -35,6 +35,8 @@ export const times = {
   unnamed: 3000,
   /** How long a leader may owe a claim before the target counts as failing. */
   target: 5000,
+  /** For how long the status of a new leader does not say so, since its first claim takes five calls. */
+  firstClaim: 30_000,
   /** How often the leader renews its claim at most and at least. */
   renewalMin: 2000,
   renewalMax: 10_000,
@@ -60,7 +62,7 @@ export const times = {
   regroup: 2000,
   /** How long a leaving member with a folder from a pool waits while it cannot reach a majority. */
   deserted: 500,
-  /** How long a leaving voter waits to be replaced. Most supervisors kill a process after 30 s. */
+  /** How long a leaving voter waits to be replaced, by default. Most supervisors kill a process after 30 s. */
   leave: 25_000,
   /** How long an ending instance waits for its jobs to stop, and then for its sessions to close. */
   lastWork: 500,

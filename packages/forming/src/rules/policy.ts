@@ -7,6 +7,7 @@ export interface PolicyOptions {
   readonly onLoss: "auto" | "stop" | "continue";
   readonly dataDirLasts: boolean;
   readonly lossWaitMs: number;
+  readonly leaveWaitMs: number;
   readonly backupIntervalMs: number;
   readonly expect: number;
   /** Whether the option `mayFound` is anything but false. */
@@ -42,7 +43,7 @@ export function policyOf(options: PolicyOptions): Policy {
     Math.floor(Math.min(Math.max(times.renewalMin, ms), times.renewalMax));
   const periodMs = periodOf(lossWaitMs / 2 / renewalCount);
   // If a voter's log ends with it, absent voters may never have a majority again. So it waits for them.
-  const desertedMs = hasPool ? times.deserted : times.leave;
+  const desertedMs = hasPool ? times.deserted : given.leaveWaitMs;
   return {
     ...given,
     ...arbiterOf(options),

@@ -83,6 +83,7 @@ function lossOf(chosen: Partial<PolicyOptions> = {}): Loss {
     mayFound: true,
   };
   const policy = policyOf({
+    leaveWaitMs: 25_000,
     ...usual,
     onLoss: "auto",
     lossWaitMs,

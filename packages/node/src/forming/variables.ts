@@ -54,6 +54,7 @@ export function discoverOptionsIn(
     dataDirLasts: flag("DATA_DIR_LASTS"),
     onLoss: choice("ON_LOSS", { auto: undefined, stop: "stop", continue: "continue" } as const),
     lossWaitMs: number("LOSS_WAIT_MS"),
+    leaveWaitMs: number("LEAVE_WAIT_MS"),
     backup: valueOf("BACKUP"),
     backupIntervalMs: number("BACKUP_INTERVAL_MS"),
     leavesAtSignal: flag("LEAVES_AT_SIGNAL"),

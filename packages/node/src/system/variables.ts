@@ -26,6 +26,7 @@ const settings = [
   "JOIN",
   "KEY",
   "LEAVES_AT_SIGNAL",
+  "LEAVE_WAIT_MS",
   "LISTEN",
   "LOSS_WAIT_MS",
   "MAY_FOUND",

@@ -2,13 +2,15 @@
 import { performance } from "node:perf_hooks";
 import { exitPollMs, type ExitStage, type MemberConnection, stageMsMax } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
-import { formingTimes } from "@quorate/forming";
+import { departureMsMax } from "@quorate/forming";
 import { isDeno } from "../system/host.ts";
 import { signalExitCount } from "../system/signal-exit.ts";
 import { watchDenoEnds } from "./deno-exit.ts";
 
 /** The connection to a member on another thread. Copies of other versions call these methods too. */
-type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited">;
+type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited"> & {
+  readonly leaveWaitMs?: number | undefined;
+};
 
 /** All copies of the library share two listeners, of which one stays the last of all. */
 const shared = processWide("exiting", () => ({
@@ -24,7 +26,15 @@ const shared = processWide("exiting", () => ({
  * Makes the process wait for `member` when it exits: by `process.exit`, an uncaught exception, an unhandled
  * rejection, or for want of work. The returned object undoes that, or does the last stage at once.
  */
-export function leaveAtExit(member: Exiting): { unlisten(): void; giveUp(): void } {
+export function leaveAtExit(
+  connection: Exiting,
+  leaveWaitMs?: number,
+): { unlisten(): void; giveUp(): void } {
+  const member: Exiting = {
+    beginExit: (stage) => connection.beginExit(stage),
+    hasExited: () => connection.hasExited(),
+    leaveWaitMs,
+  };
   if (shared.members.size === 0) {
     process.prependListener("exit", shared.onExit);
     process.on("exit", shared.atLast);
@@ -84,10 +94,11 @@ function onNewListener(event: string | symbol, listener: unknown): void {
 }
 
 function runStage(stage: ExitStage, members: readonly Exiting[]): void {
-  const endMs = performance.now() + stageMsMax(stage, formingTimes.leave);
+  const beganMs = performance.now();
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
   for (const member of members) member.beginExit(stage);
   for (const member of members) {
+    const endMs = beganMs + stageMsMax(stage, departureMsMax(member.leaveWaitMs));
     while (!member.hasExited() && performance.now() < endMs) {
       Atomics.wait(sleeper, 0, 0, exitPollMs);
     }

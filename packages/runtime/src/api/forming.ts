@@ -65,6 +65,14 @@ export interface FormingOptions {
   readonly lossWaitMs?: number | undefined;
 
   /**
+   * How long a voter that shuts down waits for another instance to replace it, in milliseconds. Its last
+   * backup follows, so keep this a few seconds below the platform's grace period. The minimum is 1000.
+   *
+   * @default 25000
+   */
+  readonly leaveWaitMs?: number | undefined;
+
+  /**
    * How often the leader saves the state to the `backup` target if it has changed, in milliseconds.
    * If all instances are killed at once, the writes of about this long are lost. The minimum is 1000.
    *

@@ -1,8 +1,9 @@
 // The numbers are those of the table of scenarios in docs/internals/simulator.md.
-import { at } from "@quorate/core";
+import { at, expected } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import type { PlatformPlan } from "../../src/whole/plan/platform-plan.ts";
+import { keyPrefix } from "../../src/whole/platform/checkers/origins.ts";
 import { endAll, startAfresh } from "../../src/whole/platform/episodes/backups.ts";
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import { targetFaults } from "../../src/whole/platform/ports/backup-target.ts";
@@ -13,7 +14,10 @@ async function backedUp(
   backupIntervalMs: number,
   plan: Partial<PlatformPlan> = {},
 ): Promise<Platform> {
-  const platform = await formed(3, { ...plan, options: { backupIntervalMs, lossWaitMs: 20_000 } });
+  const platform = await formed(3, {
+    ...plan,
+    options: { backupIntervalMs, lossWaitMs: 20_000, ...plan.options },
+  });
   await platform.pass(6000);
   return platform;
 }
@@ -42,6 +46,52 @@ test.each(
   const beganMs = platform.now();
   await startAfresh(platform, 1, keys);
   expect(at(platform.running, 0).readyMs - beganMs).toBeLessThan(10_000);
+});
+
+/** Stops all instances, which write until they end. Returns the keys that were acknowledged. */
+async function stopWhileWriting(
+  platform: Platform,
+  onTime: (ms: number) => void,
+): Promise<string[]> {
+  const [all, keys]: [Platform["running"], string[]] = [platform.running, []];
+  for (const process of all) process.stop();
+  for (let ms = 0; all.some(({ life }) => life.isAlive); ms += 100) {
+    onTime(ms);
+    for (const { name, life, application, isExiting } of all) {
+      if (!life.isAlive || isExiting) continue;
+      const key = `${keyPrefix}${name}/last-${ms}`;
+      application?.store.put(key, ms).then(() => keys.push(key), expected);
+    }
+    await platform.pass(100);
+  }
+  platform.origins.mayBeNew = true;
+  return keys;
+}
+
+test.each(
+  sized([false], [false, true]).flatMap((hasThread) =>
+    sized([2000], [2000, 10_000]).map((leaveWaitMs) => ({ hasThread, leaveWaitMs })),
+  ),
+)(
+  "34: the last backup has every write after an outage of 8 s: %j",
+  async ({ hasThread, leaveWaitMs }) => {
+    const platform = await backedUp(3_600_000, { hasThread, options: { leaveWaitMs } });
+    platform.setTargetFault("refusing");
+    const keys = await stopWhileWriting(platform, (ms) => {
+      if (ms === 8000) platform.setTargetFault(undefined);
+    });
+    platform.setTargetFault(undefined);
+    expect(keys.length).toBeGreaterThan(10);
+    await startAfresh(platform, 3, keys);
+  },
+);
+
+test("34: with a short leaveWaitMs, the claim is released within a grace period of 5 s", async () => {
+  const platform = await backedUp(3_600_000, { options: { leaveWaitMs: 2000 } });
+  const { group } = platform.leader;
+  const keys = await stopWhileWriting(platform, (ms) => expect(ms).toBeLessThan(5000));
+  expect(platform.checkers.backups.hasReleased(group)).toBe(true);
+  await startAfresh(platform, 1, keys);
 });
 
 longTest(

@@ -460,6 +460,7 @@ export class AppProcess implements Running {
   async #exit(stages: readonly ExitStage[]): Promise<void> {
     const world = this.#world;
     const { application, member } = this.loops;
+    const [{ timeline }, { leaveWaitMs }] = [world, world.plan.options];
     if (this.isExiting || !this.life.isAlive) return;
     world.tell(() => `${this.name} exits`);
     this.isExiting = true;
@@ -469,7 +470,7 @@ export class AppProcess implements Running {
     for (const stage of stages) {
       // Until the last stage, the application's own listeners for the exit may rely on its locks.
       if (stage === "leases") application.life.isAlive = false;
-      await runExitStage({ timeline: world.timeline, connection: this.#connection, member }, stage);
+      await runExitStage({ timeline, connection: this.#connection, member, leaveWaitMs }, stage);
     }
     world.count("process-exited");
     this.hasExited = true;

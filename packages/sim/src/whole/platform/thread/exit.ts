@@ -5,7 +5,7 @@ import {
   replyMsMax,
   stageMsMax,
 } from "@quorate/coordinate";
-import { formingTimes } from "@quorate/forming";
+import { departureMsMax } from "@quorate/forming";
 import { type Timeline, usPerMs } from "../../ports/timeline.ts";
 import type { EventLoop } from "./event-loop.ts";
 
@@ -15,6 +15,7 @@ interface ExitDeps {
   readonly connection: Pick<MemberConnection<never>, "beginExit" | "hasExited">;
   /** The event loop of the member's thread. */
   readonly member: EventLoop;
+  readonly leaveWaitMs: number | undefined;
 }
 
 /**
@@ -23,7 +24,7 @@ interface ExitDeps {
  */
 export function runExitStage(deps: ExitDeps, stage: ExitStage): Promise<void> {
   const { timeline, connection, member } = deps;
-  const endAt = timeline.now + stageMsMax(stage, formingTimes.leave) * usPerMs;
+  const endAt = timeline.now + stageMsMax(stage, departureMsMax(deps.leaveWaitMs)) * usPerMs;
   connection.beginExit(stage);
   return new Promise((resolve) => {
     const poll = (): void => {
