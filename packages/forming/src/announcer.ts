@@ -17,15 +17,16 @@ export class Announcer<Query, Reply> {
   readonly #options: InstanceOptions<Query, Reply>;
   readonly #folder: Folder;
   readonly #replicas: Replicas<Query, Reply>;
-  readonly #prober: () => Pick<Prober, "known" | "seed">;
+  readonly #prober: () => Pick<Prober, "known" | "service">;
   readonly #startedAt: number;
+  readonly #since: number;
   #token: string;
 
   constructor(
     options: InstanceOptions<Query, Reply>,
     folder: Folder,
     replicas: Replicas<Query, Reply>,
-    prober: () => Pick<Prober, "known" | "seed">,
+    prober: () => Pick<Prober, "known" | "service">,
     watch: () => Watch | undefined,
   ) {
     this.#watch = watch;
@@ -34,6 +35,7 @@ export class Announcer<Query, Reply> {
     this.#replicas = replicas;
     this.#prober = prober;
     this.#startedAt = Math.max(0, Math.floor(options.clock.wall()));
+    this.#since = options.clock.now();
     this.#token =
       folder.state.kind === "accepted" ? folder.state.token : randomHex(options.random, 16);
   }
@@ -43,16 +45,15 @@ export class Announcer<Query, Reply> {
   }
 
   get announcement(): Announcement {
-    const { clusterId, names, endpoint, onLoss } = this.#options;
+    const { clock, endpoint, onLoss } = this.#options;
     const { state } = this.#folder;
     const { member } = this.#replicas;
     return {
-      clusterId,
-      names,
-      seed: this.#prober().seed,
+      ...this.#prober().service,
       token: this.#token,
       address: endpoint.address,
       startedAt: this.#startedAt,
+      ageMs: Math.floor(clock.now() - this.#since),
       hasMoved: this.hasMoved,
       format: formatsOf(this.#options).newest,
       continues: onLoss === "continue" || this.order === "continue",

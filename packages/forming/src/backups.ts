@@ -4,7 +4,7 @@ import { SerialQueue } from "@quorate/wal";
 import { Claims, toRead } from "./backup/claims.ts";
 import { backupTimes } from "./backup/limits.ts";
 import { Restorer } from "./backup/restorer.ts";
-import { showsSuccessor } from "./backup/rights.ts";
+import { type Service, showsSuccessor } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
 import { type BackupTarget, GuardedTarget, isOutage } from "./backup/target.ts";
 import { Watcher } from "./backup/watcher.ts";
@@ -15,6 +15,7 @@ import type { Policy } from "./rules/policy.ts";
 
 /** What the backups need from their instance. */
 export interface BackupsDeps<Query, Answer> {
+  readonly service: Service;
   /** Aborts when the instance stops. */
   readonly signal: AbortSignalLike;
   readonly policy: Policy;
@@ -71,11 +72,11 @@ export class Backups<Query, Answer> {
     options: InstanceOptions<Query, Answer>,
     deps: BackupsDeps<Query, Answer>,
   ) {
-    const { clock, disk, clusterId, names = [] } = options;
+    const { clock, disk } = options;
     const warn = (error: RaftError): void => options.warn(inSection("backups-fail", error));
-    const { policy } = deps;
+    const { policy, service } = deps;
     const target = new GuardedTarget(given, clock, deps.signal);
-    const common = { clock, target, service: { clusterId, names }, policy, warn };
+    const common = { clock, target, service, policy, warn };
     const claims = new Claims(common);
     const formatNewest = (): number => formatsOf(options).newest;
     const formatUsed = (): number => formatsOf(options).used;

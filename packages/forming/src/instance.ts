@@ -25,6 +25,7 @@ import type { InstanceParts } from "./parts.ts";
 import { carryOutOrder, planOf } from "./order.ts";
 import { Replicas } from "./replicas.ts";
 import { checkService } from "./rules/service.ts";
+import { ServiceNames } from "./rules/service-names.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Prober } from "./prober.ts";
 import { arbiterStatusOf, backupStatusOf } from "./status.ts";
@@ -84,6 +85,7 @@ export class Instance<Query, Answer> {
   readonly #notices: Notices;
   readonly #departure: Departure<Query, Answer>;
   readonly #backups: Backups<Query, Answer> | undefined;
+  readonly #service: ServiceNames;
   readonly #scope: Scope;
   /** Aborts what the current step waits for, which is an answer or the start of a replica. */
   readonly #stopped = new StopSignal();
@@ -97,7 +99,9 @@ export class Instance<Query, Answer> {
     const scope = (this.#scope = new Scope(clock, this.#stopped));
     const member = (): Member<Query, Answer> | undefined => this.#replicas.member;
     const common = { clock, policy, member, onBroken: (error: unknown) => this.#fail(error) };
+    this.#service = new ServiceNames(options.clusterId, options.names);
     const backups = Backups.of(options, {
+      service: this.#service,
       signal: this.#stopped,
       onWatched: () => scope.wake(),
       ...common,
@@ -272,6 +276,7 @@ export class Instance<Query, Answer> {
       clock,
       endpoint,
       own,
+      service: this.#service,
       trustsDiscovery: policy.kind !== "folders",
       signal: this.#stopped,
       onChanged: () => scope.wake(),

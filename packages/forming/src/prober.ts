@@ -5,12 +5,14 @@ import { type Answer, decodeAnswer, encodeMessage, type Question } from "./messa
 import type { Endpoint } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import { mismatchOf } from "./rules/service.ts";
+import type { ServiceNames } from "./rules/service-names.ts";
 import type { Announcement, ProbeOutcome, View } from "./rules/view.ts";
 
 /** What a prober needs from its instance. */
 export interface ProberDeps {
   readonly clock: Clock;
   readonly endpoint: Endpoint;
+  readonly service: ServiceNames;
   /** The token and the current announcement of this instance. */
   readonly own: { readonly token: string; readonly announcement: Announcement };
   /** Whether discovery is a platform's word on its instances. The folders of a pool are not. */
@@ -118,10 +120,11 @@ export class Prober {
     return answering.slice(0, instanceCountMax).map(([address]) => address);
   }
 
-  /** The address that discovery gives, if it gives just one, and that is not this instance's. */
-  get seed(): string | undefined {
+  /** What this instance announces about its service, and about how it finds that. */
+  get service(): ServiceNames["announced"] & Pick<Announcement, "seed"> {
     const [first, second] = this.#discovered;
-    return second === undefined && first !== this.#deps.endpoint.address ? first : undefined;
+    const seed = second === undefined && first !== this.#deps.endpoint.address ? first : undefined;
+    return { seed, ...this.#deps.service.announced };
   }
 
   view(): View {
@@ -188,6 +191,7 @@ export class Prober {
   /** Records the announcement of an instance of the same cluster and service. */
   receive(announcement: Announcement): void {
     if (announcement.token === this.#deps.own.token) return;
+    this.#deps.service.onHeard(announcement);
     for (const [address, { outcome }] of this.#candidates) {
       const hasMoved =
         outcome.kind === "answered" && outcome.announcement.token === announcement.token;
@@ -203,7 +207,7 @@ export class Prober {
     question: Question,
     timeoutMs: number = times.answer,
   ): Promise<Answer> {
-    const { endpoint, signal } = this.#deps;
+    const { endpoint, signal, service } = this.#deps;
     let unlisten = (): void => {};
     const bytes = await new Promise<Uint8Array>((resolve, reject) => {
       const end = (): void => reject(new RaftError("deadline_exceeded", "this instance is closed"));
@@ -212,16 +216,18 @@ export class Prober {
       endpoint.ask(address, encodeMessage(question), timeoutMs).then(resolve, reject);
     }).finally(() => unlisten());
     const answer = decodeAnswer(bytes);
-    const mismatch = mismatchOf(question.card, answer.card);
+    service.onAnswer(address, question.card, answer.card);
+    const mismatch = mismatchOf({ ...question.card, names: service.names }, answer.card);
     if (mismatch !== undefined) throw new RaftError("wrong_identity", mismatch);
     return answer;
   }
 
   async #discover(): Promise<void> {
-    const { clock, endpoint, trustsDiscovery } = this.#deps;
+    const { clock, endpoint, service, trustsDiscovery } = this.#deps;
     this.#isDiscovering = true;
     try {
       this.#discovered = await endpoint.discover();
+      service.onDiscovered(this.#discovered, endpoint.address);
       if (trustsDiscovery) {
         this.#listing.onAnswer(this.#discovered, endpoint.isPartial?.() === true);
       }
@@ -358,7 +364,8 @@ function isOver({ outcome: { kind }, quietMs }: Candidate): boolean {
 
 function outcomeOf(error: RaftError): ProbeOutcome {
   if (error.code === "unavailable") return { kind: "refused" };
-  return error.code === "deadline_exceeded" ? { kind: "silent" } : { kind: "stranger", error };
+  if (error.code === "deadline_exceeded") return { kind: "silent", failure: error.reason };
+  return { kind: "stranger", error };
 }
 
 function twin(address: string): RaftError {

@@ -38,3 +38,12 @@ test("an instance joins at an address that the log wrongly has for a running mem
   await world.joined(1, { address: "former:7001" });
   expect(members.list().members.find((member) => member.id === id)?.address).toBe(first?.address);
 });
+
+test("the warning about a silent address says how the last probe has failed", async () => {
+  const world = new World();
+  world.discover = () => ["far:7001"];
+  world.split(["far:7001"]);
+  const [fresh] = world.add(1, { expect: 1 });
+  await world.run(7000);
+  expect(fresh?.warnings[0]?.reason).toMatch(/far:7001 does not answer.*attempt failed: silence/);
+});

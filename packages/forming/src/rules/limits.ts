@@ -15,6 +15,8 @@ export const times = {
   silentCandidate: 30_000,
   /** How long discovery may take to name an instance that has started. */
   unlisted: 30_000,
+  /** How long discovery may go on naming an address that has passed to another service. */
+  staleAnswer: 60_000,
   /**
    * How long a founder waits for a silent proposer, and how long a member with an empty log waits for a
    * majority.

@@ -15,6 +15,7 @@ import { times } from "./limits.ts";
 import { isOlder, isSuccessorOf } from "./origin.ts";
 import type { Policy } from "./policy.ts";
 import {
+  failureAt,
   type Announcement,
   announcementsIn,
   electionOf,
@@ -309,7 +310,7 @@ function silenceIn(view: View, { lossWaitMs }: Policy): Wait | undefined {
     "silent",
     5000,
     `the majority is lost, but ${silent.address} does not answer, and may have later writes: the group ` +
-      `continues once that has been silent for ${waitMs / 1000} s`,
+      `continues once that has been silent for ${waitMs / 1000} s${failureAt(view, silent.address)}`,
   );
 }
 

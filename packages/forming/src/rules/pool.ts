@@ -1,5 +1,6 @@
 import { times } from "./limits.ts";
 import {
+  failureAt,
   awaitsFounder,
   hasMajority,
   type Join,
@@ -45,7 +46,8 @@ function silenceIn(view: View): Wait | undefined {
     waitFor(
       "suspended",
       5000,
-      `the group has no leader, and the process at ${silent.address} does not answer: resume it, or end it`,
+      `the group has no leader, and the process at ${silent.address} does not answer: resume it, or end it` +
+        failureAt(view, silent.address),
     )
   );
 }

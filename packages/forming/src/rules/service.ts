@@ -1,4 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
+import { times } from "./limits.ts";
 import type { Announcement } from "./view.ts";
 
 type Named = Pick<Announcement, "clusterId" | "names" | "address" | "seed">;
@@ -16,7 +17,7 @@ export function isOneService(
 }
 
 /**
- * Returns why the instance that announces `theirs` can never be in a group with this one, or undefined if it
+ * Returns why the instance that announces `theirs` cannot be in a group with this one, or undefined if it
  * can. The reason completes the sentence "discovery names ADDRESS, but …".
  */
 export function mismatchOf(ours: Named, theirs: Named): string | undefined {
@@ -31,9 +32,10 @@ export function mismatchOf(ours: Named, theirs: Named): string | undefined {
   if (ours.seed === theirs.address && theirs.seed === ours.address) return undefined;
   return (
     `that belongs to the service ${shown(theirs.names?.join())}, not to ${shown(ours.names?.join())}. ` +
-    "If the address has passed from one service to the other, this ends by itself. If the service was " +
-    "renamed, deploy it once with both names in QUORATE_DISCOVER. If its instances need different names, " +
-    "set QUORATE_CLUSTER_ID=default"
+    "If the address has passed from one service to the other, this ends by itself. If it is the seed of a " +
+    `new instance, that joins once the seed has run for ${times.staleAnswer / 1000} s. If the service was ` +
+    "renamed, deploy it once with both names in QUORATE_DISCOVER. To have no names compared, set " +
+    "QUORATE_CLUSTER_ID=default"
   );
 }
 

@@ -17,6 +17,14 @@ export interface Announcement {
   readonly names?: readonly string[] | undefined;
   /** The address that the instance's discovery gives, if that is just one other instance's. */
   readonly seed?: string | undefined;
+  /** Whether `names` includes those by which other instances discover the same service. */
+  readonly hasLearned?: boolean | undefined;
+  /** The lowest few addresses that the instance's discovery gives. */
+  readonly found?: readonly string[] | undefined;
+  /** The announced address of the instance at `seed`, followed by the `seeds` of that instance. */
+  readonly seeds?: readonly string[] | undefined;
+  /** For how long the instance has been running, in milliseconds. */
+  readonly ageMs?: number | undefined;
   /** A random name for the instance. A new one is drawn when it starts, and when it gives up a log. */
   readonly token: string;
   readonly address: string;
@@ -81,8 +89,8 @@ export type ProbeOutcome =
   | { readonly kind: "answered"; readonly announcement: Announcement }
   /** Nothing listens at the address. */
   | { readonly kind: "refused" }
-  /** The candidate has neither answered nor refused the connection so far. */
-  | { readonly kind: "silent" }
+  /** The candidate has neither answered nor refused so far. `failure` says how the last attempt ended. */
+  | { readonly kind: "silent"; readonly failure?: string }
   /** The candidate has another secret or another cluster id, or is not an instance at all. */
   | { readonly kind: "stranger"; readonly error: RaftError };
 
@@ -213,6 +221,14 @@ export function silentIn(
   return probes.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
 }
 
+/** Returns a further sentence that says how the last probe of `address` has failed, if it has. */
+export function failureAt({ probes }: View, address: string): string {
+  const probe = probes.find((each) => each.address === address);
+  if (probe?.kind === "refused") return ". The last attempt to connect was refused";
+  const failure = probe?.kind === "silent" ? probe.failure : undefined;
+  return failure === undefined ? "" : `. The last attempt failed: ${failure}`;
+}
+
 /**
  * Returns the wait of an instance that cannot rule out a group which it does not see, or undefined if it can.
  * `consequence` says what does not happen meanwhile.
@@ -226,7 +242,7 @@ export function unseenIn(view: View, consequence: string): Wait | undefined {
       5000,
       `${listed} does not answer, and may belong to a group: ${consequence} while discovery names ` +
         "it. If it runs, let the instances reach one another's port. If it is gone for good, take it out " +
-        `of discovery, or set QUORATE_IGNORE=${listed} on all instances`,
+        `of discovery, or set QUORATE_IGNORE=${listed} on all instances${failureAt(view, listed)}`,
     );
     return refusalIn(view) ?? wait;
   }
@@ -236,7 +252,8 @@ export function unseenIn(view: View, consequence: string): Wait | undefined {
     "silent",
     5000,
     `${silent.address} does not answer, and may belong to a group: ${consequence} until it has been ` +
-      `silent for ${times.silentCandidate / 1000} s. If it runs, let the instances reach one another's port`,
+      `silent for ${times.silentCandidate / 1000} s. If it runs, let the instances reach one another's port` +
+      failureAt(view, silent.address),
   );
 }
 
