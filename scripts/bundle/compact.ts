@@ -42,6 +42,12 @@ export function minified(code: string): string {
   });
 }
 
+/** An ES module on one line, with the same statements. Only its functions and classes keep their names. */
+export function withShortNames(code: string): string {
+  const mangle = { toplevel: true, keepNames: true };
+  return printed("chunk.mjs", code, { module: true, compress: false, mangle });
+}
+
 /** V8 keeps every source, and takes two bytes for each character if it has a single one beyond Latin-1. */
 export function inAscii(text: string): string {
   return text.replaceAll(/[\u0080-\uffff]/g, (unit) => {

@@ -9,7 +9,7 @@ import { root } from "../tree.ts";
 import { bundle } from "./bundler.ts";
 import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
-import { inAscii, minified, withoutBlanks } from "./compact.ts";
+import { inAscii, minified, withoutBlanks, withShortNames } from "./compact.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
 import {
   builtTexts,
@@ -140,7 +140,10 @@ function requireAnywhere(): Plugin {
   };
 }
 
-/** Minifies the libraries. Our own code loses only its blanks. */
+/**
+ * Minifies the libraries, and the simulator's copy for bundlers, which no service runs. The rest of our code
+ * loses only its blanks.
+ */
 function compact(): Plugin {
   return {
     name: "compact",
@@ -150,7 +153,9 @@ function compact(): Plugin {
     },
     generateBundle(_, files) {
       for (const file of Object.values(files)) {
-        if (file.type === "chunk") file.code = inAscii(withoutBlanks(file.code));
+        if (file.type !== "chunk") continue;
+        const shorten = file.fileName === "sim.js" ? withShortNames : withoutBlanks;
+        file.code = inAscii(shorten(file.code));
       }
     },
   };
