@@ -113,6 +113,7 @@ export const instanceDecoders: Readonly<Record<Name | "backupFilesIn", Target>> 
     [
       encode({ kind: "look", card }),
       encode({ kind: "join", card: empty, origin }),
+      encode({ kind: "check", card: empty, lastIndex: 7 }),
       encode({ kind: "found", card: { ...empty, accepted: origin }, founding }),
     ],
     { codes: ["malformed", "unknown_message"], encode },

@@ -58,7 +58,7 @@ export const doubtMutants: readonly Mutant[] = [
     patches: [
       {
         file: recovery,
-        find: "    this.#checkClosed(closedBatchAmong(names, this.incarnation));\n",
+        find: "    this.#checkClosed(closed);\n",
         replace: "",
       },
     ],

@@ -99,7 +99,7 @@ export class Instance<Query, Answer> {
     const scope = (this.#scope = new Scope(clock, this.#stopped));
     const member = (): Member<Query, Answer> | undefined => this.#replicas.member;
     const common = { clock, policy, member, onBroken: (error: unknown) => this.#fail(error) };
-    this.#service = new ServiceNames(options.clusterId, options.names);
+    this.#service = new ServiceNames(options.clusterId, options.names, endpoint.namesService);
     const backups = Backups.of(options, {
       service: this.#service,
       signal: this.#stopped,

@@ -3,7 +3,7 @@
 import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { writeJoinerLog } from "./logs.ts";
 import type { Member } from "./member.ts";
-import type { Answer, JoinFields, Question } from "./messages.ts";
+import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
 import { prevails } from "./rules/origin.ts";
@@ -22,13 +22,13 @@ import {
  */
 export async function join<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
-  { address, origin, mayBeCopy, lastIndex }: Join,
+  { address, origin, mayBeCopy }: Join,
   timeoutMs: number,
 ): Promise<Wait | undefined> {
   const { options, folder, replicas, prober, own } = parts;
   const { announcement } = own;
   const answer = await prober
-    .ask(address, { kind: "join", card: announcement, origin, mayBeCopy, lastIndex }, timeoutMs)
+    .ask(address, { kind: "join", card: announcement, origin, mayBeCopy }, timeoutMs)
     .catch(expected);
   if (answer instanceof RaftError) {
     // A leader that is still a fixed member answers no question, and its members keep their ids.
@@ -73,9 +73,8 @@ export async function join<Query, Reply>(
 /** Answers the question `join` with the asker's id in this instance's group, or with a refusal. */
 export async function admit<Query, Reply>(
   { options, replicas }: InstanceParts<Query, Reply>,
-  question: Question & { readonly kind: "join" },
+  { card: announcement, origin: wanted, mayBeCopy = false }: Question & { readonly kind: "join" },
 ): Promise<NodeId | RaftError> {
-  const { card: announcement, origin: wanted } = question;
   const { member } = replicas;
   const origin = member?.network.origin ?? "";
   // The address may have passed to another group since the asker chose it.
@@ -88,7 +87,7 @@ export async function admit<Query, Reply>(
   const asker = announcement.member;
   const claimed = asker && isOneGroup(asker.origin, origin) ? asker.id : undefined;
   const isUnopened = claimed !== undefined && asker?.confState === undefined;
-  const needsNewId = isUnopened && (await isDispensable(member, claimed, question));
+  const needsNewId = isUnopened && (await isDispensable(member, claimed, mayBeCopy));
   const id = await member.admit(announcement.address, needsNewId ? undefined : claimed);
   // The announcement in the answer must be that of the group which gave out the id.
   return member === replicas.member ? id : elsewhere();
@@ -97,20 +96,15 @@ export async function admit<Query, Reply>(
 /**
  * Whether an asker that has yet to open the log of the member `id` is to join anew instead. A log that may be
  * an old copy would break that member's promises, so it is used only if the group has no majority without it.
- * And any log is a copy if the member goes on answering, or has acknowledged more than the log has.
+ * And any log is a copy if the member goes on answering.
  */
 async function isDispensable<Query, Reply>(
   leader: Member<Query, Reply>,
   id: NodeId,
-  { mayBeCopy = false, lastIndex }: JoinFields,
+  mayBeCopy: boolean,
 ): Promise<boolean> {
-  if (lastIndex === undefined) {
-    if (await leader.keepsHearing(id)) return true;
-    if (!mayBeCopy || !leader.hearsMajority) return false;
-  } else {
-    const progress = leader.replica.status().progress.find((peer) => peer.id === id);
-    if (lastIndex >= (progress?.matchIndex ?? none)) return false;
-  }
+  if (await leader.keepsHearing(id)) return true;
+  if (!mayBeCopy || !leader.hearsMajority) return false;
   leader.network.noteEnded(id);
   return true;
 }

@@ -32,18 +32,12 @@ import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/
  */
 export type Question = { readonly card: Announcement } & (
   | { readonly kind: "look" }
-  | ({ readonly kind: "join" } & JoinFields)
+  /** An asker that `mayBeCopy` has a log that it would rather not use. */
+  | { readonly kind: "join"; readonly origin: string; readonly mayBeCopy?: boolean | undefined }
+  /** Asks whether the unopened log of the asker is outdated. Versions before 0.5.0 do not know this. */
+  | { readonly kind: "check"; readonly lastIndex: number }
   | { readonly kind: "found"; readonly founding: Founding }
 );
-
-/** The group that an asker wants to join, and what it says of a log that it has yet to open. */
-export interface JoinFields {
-  readonly origin: string;
-  /** Whether the asker would rather not use that log. */
-  readonly mayBeCopy?: boolean | undefined;
-  /** Where that log ends, if it was last used at the asker's address. */
-  readonly lastIndex?: number | undefined;
-}
 
 /** The answer to any question. `card` is the announcement of the instance that answers. */
 export interface Answer {
@@ -217,15 +211,16 @@ const questionHead = objectOf<{ kind: string; card: Announcement }>({
   kind: text,
   card: announcement,
 });
-const joinFields = objectOf<JoinFields>({
+const joinFields = objectOf<{ origin: string; mayBeCopy?: boolean | undefined }>({
   origin: text,
   mayBeCopy: optional(flag),
-  lastIndex: optional(whole),
 });
+const checkFields = objectOf<{ lastIndex: number }>({ lastIndex: whole });
 const foundFields = objectOf<{ founding: Founding }>({ founding });
 
 const question: Shape<Question> = (value, name) => {
   const { kind, ...head } = questionHead(value, name);
+  if (kind === "check") return { kind, ...head, ...checkFields(value, name) };
   if (kind === "look") return { kind, ...head };
   if (kind === "join") return { kind, ...head, ...joinFields(value, name) };
   if (kind === "found") return { kind, ...head, ...foundFields(value, name) };

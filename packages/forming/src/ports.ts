@@ -19,6 +19,8 @@ export interface Endpoint {
    * remedy.
    */
   discover(): Promise<readonly string[]>;
+  /** Whether discovery is known to look up a platform's service, and not the names of other machines. */
+  readonly namesService?: boolean;
   /** Whether the last answer of `discover` is known to lack candidates, because a part of it has failed. */
   isPartial?(): boolean;
   /**

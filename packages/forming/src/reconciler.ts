@@ -4,7 +4,7 @@ import { admit, giveUp, join } from "./joining.ts";
 import type { Member } from "./member.ts";
 import { decodeQuestion, encodeMessage, type Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
-import { Return } from "./return.ts";
+import { checkLog, Return, verdictOn } from "./return.ts";
 import { times } from "./rules/limits.ts";
 import { stepOfMember } from "./rules/member.ts";
 import { isSuccessorOf } from "./rules/origin.ts";
@@ -236,8 +236,9 @@ export class Reconciler<Query, Reply> {
     if (step.kind === "stay") {
       return this.#exclusively(() => resume(this.#parts)).then(() => undefined);
     }
-    const outcome = await this.#join(step);
-    const wait = step.isCheck === true ? undefined : outcome;
+    const wait = await (step.isCheck === true
+      ? this.#exclusively(() => checkLog(this.#parts, step))
+      : this.#join(step));
     if (wait === undefined && !returning.isConfirmed) {
       returning.isConfirmed = true;
       this.#parts.wake();
@@ -257,6 +258,7 @@ export class Reconciler<Query, Reply> {
   async #resultOf(question: Question): Promise<NodeId | RaftError | undefined> {
     const parts = this.#parts;
     if (question.kind === "look") return undefined;
+    if (question.kind === "check") return verdictOn(parts, question);
     if (question.kind === "join") return admit(parts, question);
     // Local work, such as withdrawing from the last proposal, ends soon. An attempt of this instance is not
     // awaited, since it may itself be waiting for the asker. More work may begin during any wait.

@@ -28,11 +28,7 @@ test.each<[string, Answers, number]>([
   ["names that give the same addresses", { a: "abc", b: "cba", c: "bac" }, 5000],
   ["a ring of seeds", { a: "b", b: "c", c: "d", d: "a" }, 5000],
   ["a chain of seeds", { a: "a", b: "a", c: "b" }, times.staleAnswer + 5000],
-  [
-    "the names of each other's zone",
-    { a: "cd", b: "cd", c: "ab", d: "ab" },
-    times.staleAnswer + 5000,
-  ],
+  ["the names of each other's zone", { a: "cd", b: "cd", c: "ab", d: "ab" }, 5000],
 ])("instances form one group through %s", async (_, answers, withinMs) => {
   const world = worldOf(answers);
   const all = start(world, Object.keys(answers).join(""), { expect: 3 });
@@ -89,4 +85,24 @@ test("a lone instance does not take the heir of its predecessor's address for a 
   answers.a = "a";
   await world.run(20_000);
   expect(groupCountOf(all)).toBe(2);
+});
+
+test("a newcomer that takes another service for its seed does not merge the two", async () => {
+  const answers = { a: "x", b: "b", x: "x" };
+  const world = worldOf(answers);
+  const all = start(world, "bx", { expect: 1 });
+  start(world, "a", { names: ["name-b"] });
+  await world.run(times.staleAnswer + 5000);
+  answers.a = answers.b = "ab";
+  await world.run(30_000);
+  expect(groupCountOf(all)).toBe(2);
+});
+
+test("a newcomer joins the leader of a seed that has no names, as during an upgrade", async () => {
+  const world = worldOf({ a: "a", b: "a", c: "b" });
+  const leader = start(world, "a", { expect: 1 });
+  await world.run(3000);
+  const others = [...start(world, "b", { names: [] }), ...start(world, "c", {})];
+  await world.run(8000);
+  expect(groupCountOf([...leader, ...others])).toBe(1);
 });

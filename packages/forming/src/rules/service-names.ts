@@ -1,5 +1,6 @@
 // Two names may be of one service, or of two whose addresses a stale answer of DNS has mixed up. So names
-// count as different services until there is evidence that one reused address cannot produce.
+// count as different services until there is evidence to the contrary. See "The name of a service" in
+// docs/internals/forming.md.
 import { times } from "./limits.ts";
 import { isOneService } from "./service.ts";
 import type { Announcement } from "./view.ts";
@@ -13,19 +14,28 @@ const foundCountMax = 8;
 export class ServiceNames {
   readonly clusterId: string;
   #names: readonly string[];
-  #hasLearned = false;
+  /**
+   * Whether the names are just the `given` ones, are `shared` with instances that were given others, or are
+   * `borrowed` from a seed in place of the given ones. A borrower that errs thus connects no two services.
+   */
+  #source: "given" | "shared" | "borrowed" = "given";
+  readonly #mayHaveSeeds: boolean;
   /** The last answer of discovery, sorted. */
   #found: readonly string[] = [];
-  /** Whether discovery has ever led to this instance. If not, it names *seeds*, which are other instances. */
+  /** Whether discovery has ever led to this instance. If not, it may name *seeds*, which are other ones. */
   #wasFound = false;
   /** The only seed of this instance, then the only seed of that one, and so on. */
   #seeds: readonly string[] = [];
-  /** The discovered addresses whose instances have run for longer than an answer can be stale. */
-  #established: readonly string[] = [];
+  /** The seeds that have this instance as a seed in turn. */
+  #mutual: readonly string[] = [];
+  /** The group of the last seed that was no stranger. */
+  #seedOrigin: string | undefined;
 
-  constructor(clusterId: string, names: readonly string[] = []) {
+  /** `namesService` says that discovery is known to name a platform's service, and so no seeds. */
+  constructor(clusterId: string, names: readonly string[] = [], namesService = false) {
     this.clusterId = clusterId;
     this.#names = names;
+    this.#mayHaveSeeds = !namesService;
   }
 
   get names(): readonly string[] {
@@ -35,15 +45,15 @@ export class ServiceNames {
   /** What the instance tells others about its service. */
   get announced(): Pick<Announcement, "clusterId" | "names" | "hasLearned" | "found" | "seeds"> {
     const { clusterId, names } = this;
-    if (names.length === 0) return { clusterId, names };
+    if (names.length === 0 || this.#source === "borrowed") return { clusterId, names };
     const found = this.#found.slice(0, foundCountMax);
-    return { clusterId, names, hasLearned: this.#hasLearned, found, seeds: this.#seeds };
+    return { clusterId, names, hasLearned: this.#source === "shared", found, seeds: this.#seeds };
   }
 
   /** Records an answer of discovery to the instance at the address `own`. */
   onDiscovered(addresses: readonly string[], own: string): void {
     const found = addresses.toSorted();
-    if (found.join() !== this.#found.join()) this.#seeds = this.#established = [];
+    if (found.join() !== this.#found.join()) this.#seeds = this.#mutual = [];
     this.#found = found;
     this.#wasFound ||= found.includes(own);
   }
@@ -52,43 +62,57 @@ export class ServiceNames {
   onHeard({ clusterId, names = [], hasLearned }: Announcement): void {
     const isShared = names.some((name) => this.#names.includes(name));
     if (hasLearned === true && isShared && clusterId === this.clusterId) {
-      this.#learn([...this.#names, ...names]);
+      this.#learn("shared", names);
     }
   }
 
   /** Learns the names of the instance that has answered at `address`, if they are of this service. */
   onAnswer(address: string, ours: Announcement, theirs: Announcement): void {
     if (theirs.clusterId !== this.clusterId) return;
-    if (this.#found.includes(address)) {
-      this.#wasFound ||= theirs.token === ours.token;
-      const isOnlySeed = !this.#wasFound && this.#found.length === 1;
-      const seeds = isOnlySeed ? [theirs.address, ...(theirs.seeds ?? [])] : [];
-      this.#seeds = [...new Set(seeds)].slice(0, countMax);
-      const others = this.#established.filter((other) => other !== address);
-      this.#established = (theirs.ageMs ?? 0) >= times.staleAnswer ? [...others, address] : others;
-    }
+    const isFound = this.#found.includes(address);
+    this.#wasFound ||= isFound && theirs.token === ours.token;
+    if (isFound && this.#hasSeeds) this.#noteSeed(address, ours, theirs);
     if (isOneService(this.#names, theirs.names)) this.onHeard(theirs);
-    else if (this.#isFellow(address, ours, theirs)) {
-      this.#learn([...(theirs.names ?? []), ...this.#names]);
-    }
+    else if (isFound && this.#isFoundInTurn(ours, theirs)) this.#learn("shared", theirs.names);
+    else if (this.#isOfSeed(isFound, ours, theirs)) this.#learn("borrowed", theirs.names);
   }
 
-  #isFellow(address: string, ours: Announcement, theirs: Announcement): boolean {
-    const found = this.#found;
-    const origin = ours.member?.origin ?? "";
-    const isSameGroup = origin !== "" && origin === theirs.member?.origin;
-    if (isSameGroup && theirs.known.includes(ours.address)) return true;
-    if (!found.includes(address)) return false;
-    // Both names lead to the same instances.
-    if (found.length > 1 && theirs.found?.join() === this.announced.found?.join()) return true;
-    if (this.#wasFound) return false;
-    if (isSameGroup || this.#seeds.includes(ours.address)) return true;
+  get #hasSeeds(): boolean {
+    return this.#mayHaveSeeds && !this.#wasFound;
+  }
+
+  #noteSeed(address: string, ours: Announcement, theirs: Announcement): void {
+    const { found = [], seeds = [] } = theirs;
+    const chain = this.#found.length === 1 ? [theirs.address, ...seeds] : [];
+    this.#seeds = [...new Set(chain)].slice(0, countMax);
+    const others = this.#mutual.filter((other) => other !== address);
+    const isMutual = found.includes(ours.address) && !found.includes(address);
+    this.#mutual = isMutual ? [...others, address] : others;
+    if (isOneService(this.#names, theirs.names)) this.#seedOrigin = theirs.member?.origin;
+  }
+
+  /** Whether the discovery of a discovered instance leads back here, as one reused address cannot make it. */
+  #isFoundInTurn(ours: Announcement, theirs: Announcement): boolean {
+    const { found = [] } = this.announced;
+    if (found.length === 0) return false;
+    if (this.#wasFound) return found.length > 1 && theirs.found?.join() === found.join();
+    return this.#seeds.includes(ours.address) || this.#mutual.length === this.#found.length;
+  }
+
+  /** Whether an instance is a seed that no answer of DNS should be stale about, or is in a seed's group. */
+  #isOfSeed(isFound: boolean, ours: Announcement, { member, ageMs = 0 }: Announcement): boolean {
+    if (!this.#hasSeeds) return false;
+    const origin = member?.origin ?? "";
+    if (origin !== "" && origin === this.#seedOrigin) return true;
+    if (!isFound) return false;
     // Time is the weakest evidence, so no instance gives up a log because of it.
-    return ours.member === undefined && this.#established.length === found.length;
+    if (ours.member !== undefined) return origin !== "" && origin === ours.member.origin;
+    return this.#found.length === 1 && ageMs >= times.staleAnswer;
   }
 
-  #learn(names: readonly string[]): void {
-    this.#names = [...new Set(names)].slice(0, countMax);
-    this.#hasLearned = true;
+  #learn(source: "shared" | "borrowed", names: readonly string[] = []): void {
+    const kept = source === "borrowed" && this.#source === "given" ? [] : this.#names;
+    this.#names = [...new Set([...names, ...kept])].slice(0, countMax);
+    if (this.#source === "given") this.#source = source;
   }
 }

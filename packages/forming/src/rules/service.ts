@@ -2,7 +2,7 @@ import { RaftError, shown } from "@quorate/core";
 import { times } from "./limits.ts";
 import type { Announcement } from "./view.ts";
 
-type Named = Pick<Announcement, "clusterId" | "names" | "address" | "seed">;
+type Named = Pick<Announcement, "clusterId" | "names" | "address" | "seed"> & Partial<Announcement>;
 
 /**
  * Whether two instances belong to one service, judging by the names that their discovery looks up. Names
@@ -30,6 +30,11 @@ export function mismatchOf(ours: Named, theirs: Named): string | undefined {
   if (isOneService(ours.names, theirs.names)) return undefined;
   // Two machines may each be given the name of the other.
   if (ours.seed === theirs.address && theirs.seed === ours.address) return undefined;
+  // Members of one group may have been given different names, and forget at a restart what they learned.
+  const origin = ours.member?.origin ?? "";
+  const isKnown =
+    ours.known?.includes(theirs.address) === true || theirs.known?.includes(ours.address) === true;
+  if (isKnown && origin !== "" && origin === theirs.member?.origin) return undefined;
   return (
     `that belongs to the service ${shown(theirs.names?.join())}, not to ${shown(ours.names?.join())}. ` +
     "If the address has passed from one service to the other, this ends by itself. If it is the seed of a " +

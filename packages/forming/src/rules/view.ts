@@ -128,7 +128,7 @@ export interface Join {
   readonly origin: string;
   /** Whether the instance has a log that may be an old copy, and so prefers a new id. */
   readonly mayBeCopy?: boolean;
-  /** Whether the instance only asks if its log is outdated, and opens that unless it gets a new id. */
+  /** Whether the instance only asks if its log is outdated, and opens that unless the leader says so. */
   readonly isCheck?: boolean;
   /** The index at which that log ends. */
   readonly lastIndex?: number | undefined;

@@ -14,6 +14,7 @@ import { PeerTls, type PeerTlsOptions } from "../tls/peers.ts";
 import type { Discovery } from "./discovery.ts";
 import { OwnAddress } from "./own-host.ts";
 import { answer, ask, type Asker, questionFrameBytesMax } from "./questions.ts";
+import { isKubernetesService } from "./service-name.ts";
 
 /** The options of a `TcpEndpoint`. */
 export interface TcpEndpointOptions {
@@ -117,6 +118,10 @@ export class TcpEndpoint implements Endpoint {
     return found.filter(
       (one) => !isOtherKind(one) || this.#options.discovery.isDoubled?.(one) !== true,
     );
+  }
+
+  get namesService(): boolean {
+    return this.#options.discovery.names?.some((name) => isKubernetesService(name)) === true;
   }
 
   isPartial(): boolean {

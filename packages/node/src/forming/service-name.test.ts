@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { serviceNameOf } from "./service-name.ts";
+import { isKubernetesService, serviceNameOf } from "./service-name.ts";
 
 const pod =
   "nameserver 10.96.0.10\nsearch shop.svc.cluster.local svc.cluster.local cluster.local\n";
@@ -19,4 +19,12 @@ test.each([
   ["localhost", pod, undefined],
 ])("the service at %s (%#)", (host, resolverText, expected) => {
   expect(serviceNameOf(host, () => resolverText)).toBe(expected);
+});
+
+test.each([
+  ["app.shop", "search shop.svc.cluster.local", true],
+  ["app-0.app.shop", "search shop.svc.cluster.local", false],
+  ["first.lan", "search lan", false],
+])("%s with %j is a service of Kubernetes: %s", (name, text, expected) => {
+  expect(isKubernetesService(name, () => text)).toBe(expected);
 });

@@ -14,8 +14,20 @@ export function serviceNameOf(
   if (isIP(name) !== 0 || name === "localhost") return undefined;
   const service = name.replace(/^(_[^.]*\.)+/, "").replace(/^(.+\.[^.]+)\.svc(\..*)?$/, "$1");
   if (service.includes(".")) return service;
-  const [, namespace] = /^search\s+([^\s.]+)\.svc\./m.exec(resolverText()) ?? [];
+  const namespace = namespaceIn(resolverText());
   return namespace === undefined ? service : `${service}.${namespace}`;
+}
+
+/** Whether a result of `serviceNameOf` is `SERVICE.NAMESPACE` on Kubernetes. A pod's name has more parts. */
+export function isKubernetesService(
+  name: string,
+  resolverText: () => string = readResolverText,
+): boolean {
+  return name.split(".").length === 2 && namespaceIn(resolverText()) !== undefined;
+}
+
+function namespaceIn(resolverText: string): string | undefined {
+  return /^search\s+([^\s.]+)\.svc\./m.exec(resolverText)?.[1];
 }
 
 function readResolverText(): string {
