@@ -4,9 +4,11 @@ import type { Link } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/node";
 
+type ListedFile = Awaited<ReturnType<BackupTarget["list"]>>[number];
+
 /** What the member's thread calls on the application's. */
 interface TargetProtocol {
-  listBackups(): Awaited<ReturnType<BackupTarget["list"]>>;
+  listBackups(): readonly ListedFile[];
   readBackup(name: string, offset: number, length: number): Uint8Array;
   createBackup(name: string, upload: number, bytes: number): boolean;
   removeBackup(name: string): void;
@@ -27,13 +29,21 @@ export function serveTarget(link: Link, target: BackupTarget): void {
     }
   }
   link.serve<TargetProtocol>({
-    listBackups: () => target.list(),
+    listBackups: async () => {
+      const files = await target.list();
+      // A library's objects may have getters and methods, which are not copied. The member checks the rest.
+      return Array.isArray(files) ? files.map(plainFile) : files;
+    },
     readBackup: ([name, offset, length]) => target.read(name, offset, length),
     createBackup: ([name, upload, bytes]) => target.create(name, chunksOf(upload), bytes),
     removeBackup: async ([name]) => {
       await target.remove(name);
     },
   });
+}
+
+function plainFile({ name, bytes }: ListedFile): ListedFile {
+  return { name, bytes };
 }
 
 /** Returns the target that the other side of `link` serves. */

@@ -1,12 +1,12 @@
 // The program of the store's thread. The bundle holds it as a text: see program.ts.
 import { type Link, MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
-import { discovers, GuestClock, linkToParent, storePlatform } from "@quorate/node";
+import { GuestClock, linkToParent, storePlatform } from "@quorate/node";
 import { runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { remoteTarget } from "./backup.ts";
 import { forwardingObserver } from "./observations.ts";
 import { serveOverview } from "./overview.ts";
-import type { FilesProtocol, HookName, HooksProtocol, ThreadRequest } from "./protocol.ts";
+import type { FilesProtocol, HooksProtocol, SentOption, ThreadRequest } from "./protocol.ts";
 
 const clock = new GuestClock();
 const link = linkToParent();
@@ -16,11 +16,9 @@ async function start(
   request: ThreadRequest,
   { signal, warn, ...offered }: MemberStart,
 ): Promise<RunningMember> {
-  const { applicationId, claimedPath, hooks, observed, programPath } = request;
+  const { applicationId, claimedPath, options, observed, programPath } = request;
   const given = {
-    ...request.options,
-    ...Object.fromEntries(hooks.map((name) => [name, hookOf(link, name)])),
-    ...(discovers(request.options) && request.servesBackup && { backup: remoteTarget(link) }),
+    ...Object.fromEntries(options.map((option) => [option[0], valueOf(link, option)])),
     observer: forwardingObserver(link, clock, observed),
     onError: warn,
     signal,
@@ -43,11 +41,20 @@ async function start(
   return running;
 }
 
-/** Returns the function that calls the option `name` on the application's thread. */
-function hookOf(to: Link, name: HookName): (...args: unknown[]) => unknown {
+/** Returns what stands for an option on this thread. */
+function valueOf(to: Link, [name, way, value]: SentOption): unknown {
   const remote = to.remote<HooksProtocol>();
-  if (name === "discover" || name === "mayFound") {
-    return (...args) => remote.waitFor("callHook", [name, args]);
-  }
-  return (...args) => remote.notify("callHook", [name, args]);
+  const makers: Record<typeof way, () => unknown> = {
+    copied: () => value,
+    asked:
+      () =>
+      (...args: unknown[]) =>
+        remote.waitFor("callHook", [name, args]),
+    told:
+      () =>
+      (...args: unknown[]) =>
+        remote.notify("callHook", [name, args]),
+    target: () => remoteTarget(to),
+  };
+  return makers[way]();
 }

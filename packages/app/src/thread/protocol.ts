@@ -1,20 +1,57 @@
 // What `openStore` adds to the protocol between an application and its member.
 import type { ReplicaObserver } from "@quorate/runtime";
 import type { SentView } from "@quorate/server/internal";
+import type { InstanceStoreOptions, OpenStoreOptions } from "../start/options.ts";
 
-/** The options that are functions, and that the member's thread can call on the application's. */
-export const hookNames = [
-  "discover",
-  "mayFound",
-  "onForming",
-  "onRefused",
-  "onFlightRecord",
-  "onMissing",
-  "onMended",
-] as const;
+/** How an option reaches the member's thread, if its value is not plain data. Plain data is copied. */
+export type Crossing =
+  /** It is a function on the application's thread, whose answer the member waits for. */
+  | "asked"
+  /** It is a function on the application's thread, which the member only notifies. */
+  | "told"
+  /** It is a backup target, which the application's thread serves. */
+  | "target"
+  /** The member's thread has a counterpart of its own, whatever the value is. */
+  | "replaced"
+  /** It cannot cross, so the member stays on the application's thread. */
+  | "stays";
 
-/** The name of such an option. */
-export type HookName = (typeof hookNames)[number];
+/** The functions anywhere in `Value`. */
+type FunctionsIn<Value> = Value extends (...args: never) => unknown
+  ? Value
+  : Value extends Uint8Array | string | number | boolean | undefined
+    ? never
+    : Value extends Iterable<infer Item>
+      ? FunctionsIn<Item>
+      : { [Name in keyof Value]-?: FunctionsIn<Value[Name]> }[keyof Value];
+
+/** The names of those `Options` that a copy may not do justice to. */
+type NotData<Options> = {
+  [Name in keyof Options]-?: [FunctionsIn<Options[Name]>] extends [never] ? never : Name;
+}[keyof Options];
+
+/** A new option that can hold a function does not compile until it is listed here. */
+export const crossings: Readonly<Record<string, Crossing>> = {
+  discover: "asked",
+  mayFound: "asked",
+  onForming: "told",
+  onRefused: "told",
+  onFlightRecord: "told",
+  onMissing: "told",
+  onMended: "told",
+  backup: "target",
+  onError: "replaced",
+  signal: "replaced",
+  observer: "replaced",
+  isMemoryFull: "stays",
+  onMemoryUse: "stays",
+  tls: "stays",
+} satisfies Record<NotData<InstanceStoreOptions> | NotData<OpenStoreOptions>, Crossing>;
+
+/** One option on its way to the member's thread. */
+export type SentOption =
+  | readonly [name: string, way: "copied", value: unknown]
+  | readonly [name: string, way: "asked" | "told" | "target"];
 
 /** The methods of an observer. */
 export const observerNames = ["onPersisted", "onApplied", "onCommitted", "onProposal"] as const;
@@ -24,14 +61,10 @@ export type Observation = readonly [name: keyof ReplicaObserver, measurement: ob
 
 /** Says what member a thread is to run. */
 export interface ThreadRequest {
-  /** The options of `openStore` that are plain data. */
-  readonly options: object;
-  /** The options that are functions. */
-  readonly hooks: readonly HookName[];
+  /** The options of `openStore`, except for those that the member's thread replaces. */
+  readonly options: readonly SentOption[];
   /** The methods that the option `observer` has. */
   readonly observed: readonly (keyof ReplicaObserver)[];
-  /** Whether the option `backup` is an object, which the application's thread serves. */
-  readonly servesBackup: boolean;
   /** The application's main file, which a thread cannot see for itself. */
   readonly programPath: string | undefined;
   readonly applicationId: number;
@@ -41,7 +74,7 @@ export interface ThreadRequest {
 
 /** What the member's thread calls on the application's. */
 export interface HooksProtocol {
-  callHook(name: HookName, args: readonly unknown[]): unknown;
+  callHook(name: string, args: readonly unknown[]): unknown;
   observe(observations: readonly Observation[]): void;
 }
 

@@ -1,12 +1,17 @@
 import type { Link } from "@quorate/coordinate";
-import { type BackupTarget, isBackupTarget, type Warn } from "@quorate/node";
+import { assert } from "@quorate/core";
+import { isBackupTarget, type Warn } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { serveTarget } from "./backup.ts";
-import { hookNames, type HooksProtocol, observerNames, type ThreadRequest } from "./protocol.ts";
-
-/** The options that the application's thread handles itself. */
-const handledHere: ReadonlySet<string> = new Set(["onError", "signal", "observer", "thread"]);
+import {
+  type Crossing,
+  crossings,
+  type HooksProtocol,
+  observerNames,
+  type SentOption,
+  type ThreadRequest,
+} from "./protocol.ts";
 
 /** Returns the name of an option that cannot cross to another thread, if there is one. */
 export function uncrossableOption(options: AnyStoreOptions): string | undefined {
@@ -14,18 +19,21 @@ export function uncrossableOption(options: AnyStoreOptions): string | undefined 
   if (observer !== undefined && (typeof observer !== "object" || observer === null)) {
     return "observer";
   }
-  return dataOf(options).find(([, value]) => !isData(value))?.[0];
+  return Object.entries(options).find(([name, value]) => wayOf(name, value) === "stays")?.[0];
 }
 
 /** Returns what the member's thread needs to know of `options`. */
 export function requestOf(
   options: AnyStoreOptions,
-): Pick<ThreadRequest, "options" | "hooks" | "observed" | "servesBackup" | "programPath"> {
+): Pick<ThreadRequest, "options" | "observed" | "programPath"> {
   return {
-    options: Object.fromEntries(dataOf(options)),
-    hooks: hookNames.filter((name) => isHook(options, name)),
+    options: Object.entries(options).flatMap(([name, value]): SentOption[] => {
+      const way = wayOf(name, value);
+      assert(way !== "stays", "a member has a thread only if all its options can cross");
+      if (way === "replaced") return [];
+      return [way === "copied" ? [name, way, value] : [name, way]];
+    }),
     observed: observerNames.filter((name) => typeof options.observer?.[name] === "function"),
-    servesBackup: targetIn(options) !== undefined,
     programPath: process.argv[1],
   };
 }
@@ -39,14 +47,14 @@ export function serveHooks(link: Link, options: AnyStoreOptions, warn: Warn): vo
       warn(error);
     }
   };
-  const target = targetIn(options);
-  if (target !== undefined) serveTarget(link, target);
+  const target: unknown = Reflect.get(options, "backup");
+  if (isBackupTarget(target)) serveTarget(link, target);
   link.serve<HooksProtocol>({
     callHook: ([name, args]): unknown => {
       const hook: unknown = Reflect.get(options, name);
-      const isAnswered = name === "discover" || name === "mayFound";
-      if (isAnswered && typeof hook === "function") return Reflect.apply(hook, undefined, args);
-      return callSafely(hook, undefined, args);
+      if (crossings[name] === "told" || typeof hook !== "function")
+        return callSafely(hook, undefined, args);
+      return Promise.resolve(Reflect.apply(hook, undefined, args)).then(plainAnswer);
     },
     observe: ([observations]) => {
       const { observer = {} } = options;
@@ -57,24 +65,18 @@ export function serveHooks(link: Link, options: AnyStoreOptions, warn: Warn): vo
   });
 }
 
-function dataOf(options: AnyStoreOptions): [name: string, value: unknown][] {
-  return Object.entries(options).filter(
-    ([name, value]) =>
-      !handledHere.has(name) &&
-      !isHook(options, name) &&
-      !(name === "backup" && isBackupTarget(value)),
-  );
+/** The member takes each address of `discover` as a text, and a copy would lose an object's `toString`. */
+function plainAnswer(answer: unknown): unknown {
+  return Array.isArray(answer) ? answer.map(String) : answer;
 }
 
-function targetIn(options: AnyStoreOptions): BackupTarget | undefined {
-  const backup: unknown = Reflect.get(options, "backup");
-  return isBackupTarget(backup) ? backup : undefined;
-}
-
-function isHook(options: AnyStoreOptions, name: string): boolean {
-  return (
-    hookNames.some((hook) => hook === name) && typeof Reflect.get(options, name) === "function"
-  );
+/** Each option is judged alone, so that none depends on how another crosses. */
+function wayOf(name: string, value: unknown): Crossing | "copied" {
+  const way = crossings[name];
+  if (way === "replaced") return way;
+  if (way === "target" && isBackupTarget(value)) return way;
+  if ((way === "asked" || way === "told") && typeof value === "function") return way;
+  return isData(value) ? "copied" : "stays";
 }
 
 function isData(value: unknown): boolean {
