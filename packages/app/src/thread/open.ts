@@ -57,7 +57,11 @@ export async function runOnThread(
   const { signal } = options;
   checkWanted(signal);
   const program = loadProgram();
-  const starting = program.then((text) => LinkedThread.start(text, ports.platform.clock, signal));
+  const usesS3 =
+    discovers(options) && typeof options.backup === "string" && /^s3:/i.test(options.backup);
+  const starting = program.then((text) =>
+    LinkedThread.start(text, ports.platform.clock, signal, usesS3),
+  );
   // This thread has nothing else to do while the other starts.
   const preparing = Promise.allSettled([program]).then(() => prepare(options));
   const [started, prepared] = await Promise.allSettled([starting, preparing]);

@@ -20,14 +20,14 @@ export class LinkedThread {
   readonly #worker: Worker;
   readonly #started: Promise<void>;
 
-  private constructor(program: string, clock: Clock) {
+  private constructor(program: string, clock: Clock, loadsPackages: boolean) {
     const count = new Int32Array(new SharedArrayBuffer(4));
     const { port1, port2 } = new MessageChannel();
     const replies: ReplyWay = { port: port1, count };
     const { port1: port, port2: farPort } = new MessageChannel();
     const workerData: ThreadPorts = { port: farPort, replies: { port: port2, count } };
     const worker = new Worker(program, {
-      ...threadSettings(),
+      ...threadSettings(loadsPackages),
       eval: true,
       workerData,
       transferList: [farPort, port2],
@@ -65,10 +65,11 @@ export class LinkedThread {
     program: string,
     clock: Clock,
     signal: AbortSignalLike | undefined,
+    loadsPackages = false,
   ): Promise<LinkedThread> {
     const lack = lackOfRoom();
     if (lack !== undefined) throw new Error(lack);
-    const thread = new LinkedThread(program, clock);
+    const thread = new LinkedThread(program, clock, loadsPackages);
     try {
       const scope = new Scope(new UnfakedClock(), signal, startMsMax);
       const death = await scope.wait(

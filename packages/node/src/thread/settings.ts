@@ -30,14 +30,30 @@ export function inheritedOptions(words: readonly string[]): string[] {
 }
 
 /**
- * Returns the options with which a thread runs only its own program, on a heap of its own. Throws if the
- * thread would be less restricted than the process.
+ * Returns those of the command-line `words` that load Yarn's Plug'n'Play, without which no package can be
+ * found. The client for S3 needs both of its hooks, since it imports its sources of credentials late.
  */
-export function threadSettings(): WorkerOptions {
+function yarnOptions(words: readonly string[]): string[] {
+  return words.flatMap((word) => {
+    const path = word.replace(/^--[\w-]+=/, "");
+    if (/[/\\]\.pnp\.c?js$/.test(path)) return ["--require", path];
+    // The process has already warned that loaders are experimental.
+    return path.endsWith("/.pnp.loader.mjs")
+      ? ["--experimental-loader", path, "--no-warnings"]
+      : [];
+  });
+}
+
+/**
+ * Returns the options with which a thread runs only its own program, on a heap of its own. If that program
+ * `loadsPackages`, it finds them as the application does. Throws if the thread would be less restricted than
+ * the process.
+ */
+export function threadSettings(loadsPackages = false): WorkerOptions {
   const given = environmentVariable("NODE_OPTIONS")?.match(/("[^"]*"|\S)+/g) ?? [];
   const words = [...given.map((word) => word.replaceAll('"', "")), ...process.execArgv];
   const variables = unlessRefused(() => Object.entries(process.env)) ?? [];
-  const execArgv = inheritedOptions(words);
+  const execArgv = [...inheritedOptions(words), ...(loadsPackages ? yarnOptions(words) : [])];
   return {
     execArgv: process.permission === undefined ? execArgv : restricted(execArgv),
     env: Object.fromEntries(variables.filter(([name]) => name !== "NODE_OPTIONS")),
