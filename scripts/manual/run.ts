@@ -33,9 +33,10 @@ export async function runBlock(
     port === undefined ? {} : { 8001: port, 8002: port, 8003: port },
   );
   saveFiles(files, folder, edit);
+  const opensOwn = /\b(openStore|startReplica|startHost)\(/.test(block.code);
   const env =
     port === undefined
-      ? { QUORATE_DISCOVER: "local" }
+      ? { QUORATE_DISCOVER: opensOwn ? "" : "local" }
       : { QUORATE_ENDPOINTS: `http://127.0.0.1:${port}` };
   const program = processes.node(["program-of-the-page.js"], inProject(folder, env));
 

@@ -7,6 +7,7 @@ import {
   networkInterfaces,
   orTemporary,
   UnfakedClock,
+  warnOfSetting,
   warnOfUnknownVariables,
   warnThrough,
 } from "@quorate/node";
@@ -26,6 +27,7 @@ import { type MemberStore, openMemberStore, type OpenStoreOptions } from "./open
 import { visit } from "./scripts/visitor.ts";
 import { openServed } from "./served-member.ts";
 import { onError, shared } from "./shared.ts";
+import { warnOfLateOptions, warnOfOtherOptions, warnOfUnplanned } from "./unused-settings.ts";
 import { misconfigured, type ProcessEnvironment, variable } from "./variables.ts";
 
 /** How long `defaultStore` waits for a directory, which the process that this one replaces may still have. */
@@ -36,7 +38,7 @@ export const claimWaitMs = 30_000;
  *
  * `discover` is used only if the variables name no group, `mayFound` only if they do not forbid
  * founding one, and `backup` and `backupIntervalMs` only if their variables are not set. These must
- * be given before the store begins to open.
+ * be given before the store begins to open. A warning names each option that is not used.
  */
 export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
   Partial<
@@ -82,7 +84,17 @@ export async function defaultStore(options?: DefaultStoreOptions): Promise<Store
 
 /** Throws `invalid_options`. A module that is evaluated again may repeat what it has said. */
 function adopt(options: DefaultStoreOptions): void {
-  const { onError: handler, onForming, discover, mayFound, backup, backupIntervalMs } = options;
+  const {
+    onError: handler,
+    onForming,
+    discover,
+    mayFound,
+    backup,
+    backupIntervalMs,
+    ...others
+  } = options;
+  if (typeof options === "object") warnOfOtherOptions(others);
+  else warnOfSetting("defaultStore ignores its argument, which must be an object of options");
   const warn = handler === undefined ? shared.warn : warnThrough(handler);
   if (onForming !== undefined && typeof onForming !== "function") {
     throw misconfigured("onForming must be a function");
@@ -97,6 +109,7 @@ function adopt(options: DefaultStoreOptions): void {
   if (added !== undefined && shared.opening !== undefined) {
     throw misconfigured(`give ${added} to defaultStore before any other call of it or of schedule`);
   }
+  if (shared.opening !== undefined) warnOfLateOptions(hooks, shared.hooks ?? {});
   shared.warn = warn;
   shared.onForming = onForming ?? shared.onForming;
   shared.hooks = { ...shared.hooks, ...hooks };
@@ -141,6 +154,7 @@ function forget(): void {
 
 async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
+  warnOfUnplanned(plan, shared.hooks);
   if ("client" in plan) {
     if (tokenFile === undefined) return connectStore({ ...plan.client, onError });
     const tokens = parseTokens(contentOf("TOKEN_FILE", tokenFile) ?? "", tokenFile);

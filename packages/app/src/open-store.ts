@@ -17,6 +17,7 @@ import {
   checkStoreOptions,
   type InstanceStoreOptions,
   type OpenStoreOptions,
+  warnOfUnusedSettings,
 } from "./start/options.ts";
 import { runOnThread, wantsThread } from "./thread/open.ts";
 
@@ -67,7 +68,9 @@ export function openStore(options: OpenStoreOptions | InstanceStoreOptions): Pro
  * from `openStore`, such as `Parameters<typeof openStore>`, refer to this overload.
  */
 export function openStore(options: OpenStoreOptions): Promise<MemberStore>;
-export function openStore(options: AnyStoreOptions): Promise<MemberStore> {
+export async function openStore(options: AnyStoreOptions): Promise<MemberStore> {
+  checkStoreOptions(options);
+  warnOfUnusedSettings(options);
   return openMemberStore(options, discovers(options));
 }
 
@@ -79,7 +82,6 @@ export async function openMemberStore(
   options: AnyStoreOptions,
   isOfService: boolean,
 ): Promise<MemberStore> {
-  checkStoreOptions(options);
   if (!isOfService) return (await openOver(options, false)).store;
   const listener = new MemberListener(options);
   try {

@@ -34,6 +34,14 @@ export { leaveAtExit } from "./thread/exit.ts";
 export { linkToParent } from "./thread/inside.ts";
 export { LinkedThread } from "./thread/linked-thread.ts";
 export { discovers, startReplica } from "./forming/start-replica.ts";
+export { givenIn, type OptionNames, warnOfUnusedOptions } from "./forming/unused-options.ts";
+export {
+  fixedMemberVariables,
+  variablesFor,
+  variableUse,
+  warnOfUnreadVariables,
+  warnOfUnusedVariables,
+} from "./forming/unused-variables.ts";
 export { discoverOptionsIn } from "./forming/variables.ts";
 export type { HostOptions } from "./host/options.ts";
 export { startHost } from "./host/start-host.ts";
@@ -78,7 +86,7 @@ export {
 } from "./recovery/snapshot-archive.ts";
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
-export { openInDirectory, openOnDisk, startGuest } from "./replica/start.ts";
+export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
@@ -97,6 +105,7 @@ export {
   booleanOf,
   environmentVariable,
   type VariableName,
+  warnOfSetting,
   warnOfUnknownVariables,
 } from "./system/variables.ts";
 export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";

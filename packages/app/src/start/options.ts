@@ -1,6 +1,13 @@
 import type { JobTrouble } from "@quorate/coordinate";
 import { checkFlag, type NodeId, RaftError, shown } from "@quorate/core";
-import { type DiscoverOptions, discovers, type StartOptions } from "@quorate/node";
+import {
+  type DiscoverOptions,
+  discovers,
+  type OptionNames,
+  type StartOptions,
+  warnOfUnreadVariables,
+  warnOfUnusedOptions,
+} from "@quorate/node";
 import type { HistoryLimits, KvAnswer, KvQuery } from "@quorate/store";
 
 /** The options of a replica that runs a store. */
@@ -80,6 +87,20 @@ export function checkStoreOptions(options: AnyStoreOptions): void {
   const problem = problemOf(options);
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   checkFlag("thread", options.thread ?? false);
+}
+
+/** Warns of the options and variables that `openStore` ignores. */
+export function warnOfUnusedSettings(options: AnyStoreOptions): void {
+  const history: OptionNames<HistoryLimits> = { countMax: true, bytesMax: true };
+  const own: OptionNames<Omit<OpenStoreOptions, keyof ReplicaSettings>> = {
+    history,
+    formatMax: true,
+    thread: true,
+    inMemory: true,
+  };
+  warnOfUnusedOptions("openStore", options, own);
+  // The variables of a deployment are not meant for the store of a test.
+  if (options.dataDir !== undefined) warnOfUnreadVariables("openStore", options);
 }
 
 function problemOf(options: Partial<Record<keyof OpenStoreOptions, unknown>>): string | undefined {

@@ -1,5 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { booleanOf, defaultDataDir, type DiscoverOptions, discoverOptionsIn } from "@quorate/node";
+import {
+  booleanOf,
+  defaultDataDir,
+  type DiscoverOptions,
+  discoverOptionsIn,
+  warnOfUnusedVariables,
+} from "@quorate/node";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
 import { integer } from "../shell/options.ts";
@@ -96,11 +102,19 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     requireFixed(command);
     const stray = given(discoverFlags().map(({ long = "" }) => long));
     if (stray !== undefined) command.error(`error: ${stray} needs --discover`);
+    warnOfUnusedVariables("a server with --id", "It takes such settings from flags only", (name) =>
+      isGiven(command, attributeOf(name.toLowerCase().replaceAll("_", "-"))),
+    );
     return undefined;
   }
   if (fixed !== undefined) {
     command.error(`error: ${fixed} is for fixed members, and cannot be used with --discover`);
   }
+  warnOfUnusedVariables(
+    "a server that discovers its group",
+    "Such settings are for fixed members",
+    (name) => !["CLUSTER", "ID", "JOIN"].includes(name),
+  );
   for (const flag of sharedFlags) fillIn(command, flag);
   try {
     return discoverOptionsIn((name) => valueOf(command, name));

@@ -1,5 +1,5 @@
 import { hasCode } from "@quorate/core";
-import { type StartOptions, startReplica } from "@quorate/node";
+import { type StartOptions, startMember } from "@quorate/node";
 import type { KvReplica } from "@quorate/server";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import { dataDirError } from "../shell/data-dir-error.ts";
@@ -22,7 +22,7 @@ export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<nu
   const parts = await NodeParts.create(plan, self);
   let replica: KvReplica;
   try {
-    replica = await startReplica({
+    replica = await startMember({
       ...plan.replica,
       ...parts.replicaOptions,
       // The log has all this, as events and findings.

@@ -2,6 +2,8 @@ import type { Replica } from "@quorate/runtime";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { startMember } from "../replica/start.ts";
 import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "./start.ts";
+import { warnOfUnusedOptions } from "./unused-options.ts";
+import { warnOfUnreadVariables } from "./unused-variables.ts";
 
 /**
  * Starts one replica of `options.stateMachine` in this process: locks the data directory, reads the
@@ -59,6 +61,8 @@ export function startReplica<Query, Answer>(
 export async function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
+  warnOfUnusedOptions("startReplica", options);
+  warnOfUnreadVariables("startReplica", options);
   if (!discovers(options)) return startMember(options);
   return (await startInstance(options)).instance.joined;
 }

@@ -7,6 +7,12 @@ import { openNodeDisk } from "../disk/disk.ts";
 import { hideFromGit } from "../disk/git-ignore.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
+import {
+  memberOptionNames,
+  type OptionNames,
+  warnOfUnknownOptions,
+} from "../forming/unused-options.ts";
+import { warnOfUnreadVariables } from "../forming/unused-variables.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
 import {
@@ -34,11 +40,37 @@ function aboutGroups(error: unknown): unknown {
   return inSection("a-host-is-down-or-its-groups-do-not-run", error);
 }
 
+function warnOfUnusedSettings(options: HostOptions): void {
+  const { tls, connections } = memberOptionNames;
+  const names: OptionNames<HostOptions> = {
+    id: true,
+    cluster: true,
+    clusterId: true,
+    join: true,
+    dataDir: true,
+    listen: true,
+    advertise: true,
+    tickMs: true,
+    memoryBytesMax: true,
+    groups: true,
+    signal: true,
+    onError: true,
+    onRefused: true,
+    onFlightRecord: true,
+    tls,
+    connections,
+    limits: memberOptionNames,
+  };
+  warnOfUnknownOptions("startHost", options, names);
+  warnOfUnreadVariables("startHost", options);
+}
+
 /** See `startHost`. */
 export async function openInProcess(options: HostOptions): Promise<Host> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
+  warnOfUnusedSettings(options);
   const { id, dataDir, clusterId = "default", join, connections, limits = {} } = options;
   const addresses = validateCluster(options.cluster);
   const own = ownAddressIn(addresses, id);

@@ -1,11 +1,12 @@
 import { dirname, join } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
-import { entryMemoryBytes } from "@quorate/core";
+import { entryMemoryBytes, RaftError, shortened } from "@quorate/core";
 import type { CompleteMemoryOptions } from "@quorate/runtime";
 import { isBun } from "./host.ts";
 import { containerMemoryBytes, machineMemoryBytes } from "./machine.ts";
 import { heapSettings, oldGenerationBytes } from "./old-generation.ts";
 import { contentOf } from "./system-file.ts";
+import { environmentVariable } from "./variables.ts";
 
 const mebi = 1024 * 1024;
 
@@ -36,10 +37,10 @@ const workingShareMax = 0.4;
 /** How much of its memory a process may occupy in Bun, whose heap grows until the system ends the process. */
 const residentShare = 0.85;
 
-/** Limits on memory for a replica that has this process for itself. */
+/** Limits on memory for a replica that has this process for itself. Throws `invalid_options`. */
 export function limitsOfProcess(): CompleteMemoryOptions {
   const bytes = processBytesMax();
-  const memoryBytesMax = stateBytesWithin(bytes);
+  const memoryBytesMax = bytesOfVariable() ?? stateBytesWithin(bytes);
   // Bun answers `node:v8` by visiting every object, and gives a multiple of what is in use as the limit.
   if (isBun()) {
     return {
@@ -57,6 +58,16 @@ export function limitsOfProcess(): CompleteMemoryOptions {
     logCountMax: Math.floor((oldBytes * logShare) / entryMemoryBytes),
     isMemoryFull: () => oldObjectsExceed(usedBytesMax),
   };
+}
+
+function bytesOfVariable(): number | undefined {
+  const text = environmentVariable("QUORATE_MEMORY_BYTES")?.trim() ?? "";
+  if (text === "") return undefined;
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new RaftError(
+    "invalid_options",
+    `QUORATE_MEMORY_BYTES must be a number of bytes, such as 268435456: got ${shortened(text)}`,
+  );
 }
 
 function stateBytesWithin(processBytes: number): number {

@@ -30,6 +30,7 @@ const settings = [
   "LISTEN",
   "LOSS_WAIT_MS",
   "MAY_FOUND",
+  "MEMORY_BYTES",
   "ON_LOSS",
   "PASSWORD",
   "PEER_TLS_CA",
@@ -71,21 +72,30 @@ export function booleanOf(text: string | undefined): boolean | undefined {
   return word === "0" || word === "false" ? false : undefined;
 }
 
+/** Returns the names of all variables that a user can set. */
+export function variableNames(): readonly VariableName[] {
+  return settings;
+}
+
 /**
- * Prints a line on standard error for each variable that looks like one of Quorate's and is none, once in a
- * process. No `onError` hears of them, since a handler may end a program that works.
+ * Prints on standard error that a setting has no effect, once in a process. No `onError` hears of it, since a
+ * handler may end a program that works.
  */
-export function warnOfUnknownVariables(): void {
+export function warnOfSetting(warning: string): void {
   const told = processWide("unknownVariables", () => new Set<string>());
-  for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? []) {
-    if (told.has(warning)) continue;
-    told.add(warning);
-    // oxlint-disable-next-line no-console -- a setting that has no effect must not be silent
-    console.error(
-      "%s",
-      `quorate: ${warning}. See ${pointerTo("quorate-warns-about-the-platform-or-a-variable")}`,
-    );
-  }
+  if (told.has(warning)) return;
+  told.add(warning);
+  // oxlint-disable-next-line no-console -- a setting that has no effect must not be silent
+  console.error(
+    "%s",
+    `quorate: ${warning}. See ${pointerTo("quorate-warns-about-the-platform-or-a-variable")}`,
+  );
+}
+
+/** Warns of each variable that looks like one of Quorate's and is none. */
+export function warnOfUnknownVariables(): void {
+  for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? [])
+    warnOfSetting(warning);
 }
 
 /** A warning for each of `variables` that begins with `QUORATE_` and means nothing. None shows a value. */
@@ -100,7 +110,7 @@ export function unknownVariables(variables: Variables): string[] {
     .map((name) => {
       // After a space or a colon, the name may go on with what was meant as its value.
       const word = shortened(name.replace(/\W.*/s, "…"), nameLengthMax);
-      const nearest = nearestTo(word.toUpperCase().slice(prefix.length));
+      const nearest = nearestTo(word.toUpperCase().slice(prefix.length), settings);
       return (
         `the variable ${word} is unknown, and has no effect. ` +
         `The nearest known one is ${prefix}${nearest}`
@@ -115,10 +125,10 @@ function isInjected(name: string, variables: Variables): boolean {
   return service !== undefined && /^(tcp|udp|sctp):\/\//.test(variables[`${service}_PORT`] ?? "");
 }
 
-/** The setting that has the greatest share of its characters, and of those of `name`, in common with it. */
-function nearestTo(name: string): string {
-  const shares = settings.map((one) => commonLength(name, one) / (name.length + one.length));
-  return settings[shares.indexOf(Math.max(...shares))] ?? "";
+/** Which of `names` has the greatest share of its characters, and of those of `name`, in common with it. */
+export function nearestTo(name: string, names: readonly string[]): string {
+  const shares = names.map((one) => commonLength(name, one) / (name.length + one.length));
+  return names[shares.indexOf(Math.max(...shares))] ?? "";
 }
 
 /** The length of the longest sequence of characters that both texts contain in the same order. */
