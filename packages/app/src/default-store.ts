@@ -24,7 +24,7 @@ import {
 import { openMember } from "./member.ts";
 import { absentStore, isBuilding } from "./next.ts";
 import { type MemberStore, openMemberStore, type OpenStoreOptions } from "./open-store.ts";
-import { visit } from "./scripts/visitor.ts";
+import { visit, type Visitor } from "./scripts/visitor.ts";
 import { openServed } from "./served-member.ts";
 import { onError, shared } from "./shared.ts";
 import { warnOfLateOptions, warnOfOtherOptions, warnOfUnplanned } from "./unused-settings.ts";
@@ -164,10 +164,12 @@ async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const hasBackup = (variable(here, "BACKUP") ?? shared.hooks?.backup) !== undefined;
   if (hasBackup && "candidates" in plan) onError(backupUnused());
   const configs = "instance" in plan ? [await placed(plan.instance)] : plan.candidates;
-  const openOwn = (signal?: AbortSignal): Promise<MemberStore> =>
-    openFirstFree(here, configs, tokenFile, signal);
+  const openOwn: Visitor["openOwn"] = (directory, signal, isStandIn) => {
+    const own = configs.filter(({ options }) => options.dataDir === directory);
+    return openFirstFree(here, own, tokenFile, { signal, isStandIn });
+  };
   try {
-    return await openOwn();
+    return await openFirstFree(here, configs, tokenFile, {});
   } catch (refusal) {
     if (!(refusal instanceof RaftError) || refusal.code !== "locked") throw refusal;
     const places = configs.map(({ options }) => options);
@@ -189,18 +191,18 @@ async function openFirstFree(
   here: ProcessEnvironment,
   configs: readonly (InstanceConfig | MemberConfig)[],
   tokenFile: string | undefined,
-  signal: AbortSignal | undefined,
+  added: Pick<OpenStoreOptions, "signal" | "isStandIn">,
 ): Promise<MemberStore> {
   const onForming: DiscoverOptions["onForming"] = (event) => shared.onForming?.(event);
   for (const config of configs) {
     if ("isAnyDirectoryRight" in config) {
       return openServed(config, tokenFile, ({ options }) =>
-        openMemberStore({ ...options, signal, onError, onForming }, true),
+        openMemberStore({ ...options, ...added, onError, onForming }, true),
       );
     }
     try {
       return await openServed(config, tokenFile, (own) =>
-        openMember(here, { ...own, options: { ...own.options, signal } }, onError),
+        openMember(here, { ...own, options: { ...own.options, ...added } }, onError),
       );
     } catch (error) {
       if (!hasCode(error, "locked")) throw error;

@@ -1,5 +1,5 @@
 // Real processes that find their data directory in use: scripts, commands, successors and mistakes.
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts, newSecret } from "@quorate/node";
@@ -93,7 +93,7 @@ describe.concurrent("a script inside an instance", { timeout: 360_000 }, () => {
     context.expect((await pod.command("get a")).stdout).toContain("value");
   });
 
-  test("says that its instance has ended, leaves the directory to the next, and goes on", async (context) => {
+  test("stands in for its instance, gives the directory back to the next, and goes on", async (context) => {
     const { expect } = context;
     const pod = await newPod(context);
     const first = await pod.instance().ready();
@@ -101,15 +101,18 @@ describe.concurrent("a script inside an instance", { timeout: 360_000 }, () => {
     await repl.printed(/^client$/m, timeoutMs);
     await watcher.printed(/^watching$/m, timeoutMs);
     await first.process.kill();
-    await repl.printed(/a client of the instance in .*quorate-data, which has ended/);
-    repl.write("a 1000\n");
-    await repl.printed(/unavailable: .*no running instance has a socket/, timeoutMs);
+    const told = (): string => repl.output + watcher.output;
+    await until("one takes over", () => told().includes("is now the instance"), timeoutMs);
+    expect(told()).toMatch(/a client of the instance in .*quorate-data, which has ended/);
+    repl.write("a\n");
+    await repl.printed(/^put a$/m, timeoutMs);
 
     const second = await pod.instance().ready();
-    expect(await readdir(join(pod.directory, "quorate-data", ".sockets"))).toEqual([
-      expect.stringContaining(`-${second.process.pid}-`),
-      expect.stringContaining(`-${second.process.pid}-`),
-    ]);
+    const hasAllSockets = async (): Promise<boolean> => {
+      const names = await readdir(join(pod.directory, "quorate-data", ".sockets"));
+      return names.length === 2 && names.every((name) => name.includes(`-${second.process.pid}-`));
+    };
+    await until("the only sockets are those of the new instance", hasAllSockets, timeoutMs);
     repl.write("b\n");
     await watcher.printed(/^saw b$/m, timeoutMs);
     repl.endInput();
@@ -168,6 +171,34 @@ describe.concurrent("another process with the directory", { timeout: 360_000 }, 
     await service.printed(/^put b$/m, timeoutMs);
     expect((await pod.command("list")).stdout).toMatch(/^a\b.*\nb\b/);
     expect(await service.stop()).toEqual({ status: null, signal: "SIGTERM" });
+  });
+
+  test("takes over without jobs or a port, serves scripts, and still ends by itself", async (context) => {
+    const pod = await newPod(context);
+    const old = await pod.instance().ready();
+    const worker = pod.script("repl");
+    await worker.printed(/^client$/m, timeoutMs);
+    await old.process.stop();
+    worker.write("a\n");
+    await worker.printed(/^put a$/m, timeoutMs);
+    context.expect(await pod.run("put b")).toBe("client\n");
+    worker.endInput();
+    context.expect(await worker.exited).toEqual(ended);
+  });
+
+  test("ends by itself while it takes over, if it finds no group", async (context) => {
+    const pod = await newPod(context);
+    const old = await pod.instance().ready();
+    const script = pod.script("repl", { QUORATE_MAY_FOUND: "0" });
+    await script.printed(/^client$/m, timeoutMs);
+    script.signal("SIGSTOP");
+    await old.process.kill();
+    const dataDir = join(pod.directory, "quorate-data");
+    for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true });
+    script.signal("SIGCONT");
+    await script.printed(/MAY_FOUND|mayFound/, timeoutMs);
+    script.endInput();
+    context.expect(await script.exited).toEqual(ended);
   });
 
   test("takes over if it has jobs", async (context) => {

@@ -5,9 +5,10 @@ import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, Store } from "@quorate/coordinate";
 import { assert, hasCode, inSection, messageOf, RaftError } from "@quorate/core";
 import { connectInDirectory, GuestClock, unlessRefused, type Warn } from "@quorate/node";
-import { Alerts, Scope, whenChanged } from "@quorate/runtime";
+import { Alerts, Scope, whenAborted, whenChanged } from "@quorate/runtime";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { kinshipOf, labelOf } from "./label.ts";
+import { dismissStandIn, listenForReturn } from "./stand-in.ts";
 
 /** How long an instance has to say that it is ready, and not leaving, in milliseconds. */
 const answerMs = 2000;
@@ -24,8 +25,8 @@ export interface Visitor {
   readonly refusal: RaftError;
   /** As whom it logs in, as a client. Throws `invalid_options`. */
   readonly user: () => ConnectStoreOptions["user"];
-  /** Tries again to be a member. */
-  readonly openOwn: (signal: AbortSignal) => Promise<Store>;
+  /** Tries again to be the member in `directory`. That of a stand-in lets the process end. */
+  readonly openOwn: (directory: string, signal: AbortSignal, isStandIn: boolean) => Promise<Store>;
   readonly hasJobs: () => boolean;
   readonly warn: Warn;
   /** How long a process waits for a directory before it says so, in milliseconds. */
@@ -40,9 +41,7 @@ export async function visit(visitor: Visitor): Promise<Store> {
   let reason = "";
   for (const place of visitor.places) {
     try {
-      const store = await clientOf(place, visitor);
-      follow(store, place.dataDir, visitor).catch(visitor.warn);
-      return store;
+      return await clientOf(place, visitor);
     } catch (error) {
       if (hasCode(error, "invalid_options")) throw error;
       reason = error instanceof RaftError ? error.reason : messageOf(error);
@@ -55,7 +54,9 @@ export async function visit(visitor: Visitor): Promise<Store> {
   throw new RaftError("locked", message, { cause: refusal });
 }
 
-async function clientOf(place: Visitor["places"][number], { user, warn }: Visitor): Promise<Store> {
+async function clientOf(place: Visitor["places"][number], visitor: Visitor): Promise<Store> {
+  const { user, warn } = visitor;
+  await dismissStandIn(place.dataDir, labelOf(place));
   const { socket, label } = await connectInDirectory(place.dataDir);
   socket.destroy();
   const kinship = kinshipOf(label, labelOf(place));
@@ -72,6 +73,7 @@ async function clientOf(place: Visitor["places"][number], { user, warn }: Visito
   const store = await connectStore({ endpoints, user: user(), onError: warn });
   try {
     await checkReady(store);
+    follow(store, place.dataDir, label, visitor).catch(warn);
     return store;
   } catch (error) {
     await store.close();
@@ -92,19 +94,24 @@ async function checkReady({ raw }: Store): Promise<void> {
 }
 
 /**
- * Looks after a client until it closes, without keeping the process alive. If the instance ends, a process
- * that is a service itself takes its place, as it would have if it had waited for the directory.
+ * Looks after a client until it closes, without keeping the process alive. If the instance ends, this
+ * process takes its place, as it would have if it had waited for the directory. `label` is the instance's.
  */
-async function follow(store: Store, directory: string, visitor: Visitor): Promise<void> {
-  const { openOwn, warn, claimWaitMs } = visitor;
+async function follow(
+  store: Store,
+  directory: string,
+  label: string,
+  visitor: Visitor,
+): Promise<void> {
+  const { warn, claimWaitMs } = visitor;
   const { closeHooks }: Partial<HookedRawStore> = store.raw;
   assert(closeHooks !== undefined, "a client has close hooks");
   const closing = new AbortController();
-  let own: Promise<Store> | undefined;
+  let own: Promise<void> | undefined;
   // The client gives up its locks through its own member, so that closes last.
   closeHooks.append(async () => {
     closing.abort();
-    await (await own?.catch(() => undefined))?.close();
+    await own?.catch(() => {});
   });
   const clock = new GuestClock();
   const scope = new Scope(clock, closing.signal);
@@ -120,10 +127,10 @@ async function follow(store: Store, directory: string, visitor: Visitor): Promis
       gone.clear("");
       if (lasting.note("")) warn(stillClient(directory, found.pid));
     } else if (gone.note("")) warn(instanceGone(directory));
-    if (missCount < goneLookCount || !isService(visitor)) continue;
+    if (missCount < goneLookCount) continue;
     try {
-      await (own = openOwn(closing.signal));
-      return warn(tookOver(directory));
+      await (own = takeOver(directory, label, visitor, closing.signal));
+      missCount = 0;
     } catch (error) {
       const isNews = scope.isRunning && !hasCode(error, "locked") && failures.note(String(error));
       if (isNews) warn(error);
@@ -131,7 +138,34 @@ async function follow(store: Store, directory: string, visitor: Visitor): Promis
   }
 }
 
-/** Whether this process would not end by itself anyway. A member never does, and a script must. */
+/** Runs the member in `directory` until `closing` aborts, or until a stand-in is no longer needed. */
+async function takeOver(
+  directory: string,
+  label: string,
+  visitor: Visitor,
+  closing: AbortSignal,
+): Promise<void> {
+  const ending = new AbortController();
+  const end = (): void => ending.abort();
+  const ended = new Promise((resolve) => ending.signal.addEventListener("abort", resolve));
+  const unlisten = whenAborted(closing, end);
+  const isStandIn = !isService(visitor);
+  let removeSocket: (() => Promise<void>) | undefined;
+  try {
+    if (isStandIn) removeSocket = await listenForReturn(directory, label, end);
+    const own = await visitor.openOwn(directory, ending.signal, isStandIn);
+    visitor.warn(tookOver(directory));
+    await ended;
+    await own.close().catch(visitor.warn);
+  } catch (error) {
+    if (!ending.signal.aborted) throw error;
+  } finally {
+    unlisten();
+    await removeSocket?.();
+  }
+}
+
+/** Whether this process is surely meant to go on running, and so keeps a directory that it has taken. */
 function isService({ hasJobs }: Visitor): boolean {
   const resources = unlessRefused(() => process.getActiveResourcesInfo()) ?? [];
   return hasJobs() || resources.includes("TCPServerWrap");
@@ -151,8 +185,8 @@ function instanceGone(directory: string): RaftError {
     "the-data-directory-is-in-use",
     new RaftError(
       "unavailable",
-      `this process is a client of the instance in ${directory}, which has ended. Calls fail until ` +
-        "an instance runs there again: start one, or run this script again in another instance",
+      `this process is a client of the instance in ${directory}, which has ended. This process tries ` +
+        "to take its place, and calls wait until an instance runs there again",
     ),
   );
 }

@@ -47,6 +47,13 @@ export interface StoreSettings extends Omit<
    */
   readonly thread?: boolean | undefined;
   /**
+   * Whether a member on a thread lets its process end, as the client did that this process was before.
+   *
+   * @default false
+   * @internal
+   */
+  readonly isStandIn?: boolean | undefined;
+  /**
    * Receives a warning when something makes no progress. Each warning comes once, and says what to
    * do. Also receives the errors of every job that has no `onError` of its own, with `job` naming
    * the job.
@@ -97,6 +104,7 @@ export function warnOfUnusedSettings(options: AnyStoreOptions): void {
     formatMax: true,
     thread: true,
     inMemory: true,
+    isStandIn: true,
   };
   warnOfUnusedOptions("openStore", options, own);
   // The variables of a deployment are not meant for the store of a test.

@@ -141,6 +141,7 @@ function connect(
     newAbortController: () => platform.newAbortController(),
     warn,
     mayEnd: !discovers(options) && countOf(options.cluster) <= 1,
+    isStandIn: options.isStandIn,
     onCollected: (owner, drop) => abandoned.register(owner, drop),
     async release() {
       unlisten();

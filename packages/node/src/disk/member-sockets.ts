@@ -1,6 +1,7 @@
 // Each running member of an application has a socket in the folder `.sockets` of its data directory, for
 // scripts and commands. Only the folder's owner can enter it, so a socket is private from its first moment.
 // Each instance of a group that forms itself also has a control socket there: see forming/control.ts.
+// A process that stands in for an instance has a third: see app/src/scripts/stand-in.ts.
 //
 // As with the lock, no name is used twice, so it is always safe to remove a socket that refuses. On Windows,
 // the file is empty, and only tells the name of a pipe.
@@ -23,7 +24,7 @@ export const socketsFolderName = ".sockets";
 export const controlLabel = "control";
 
 /** The time at which it was made, by which names are sorted; a process id; a label; and a random part. */
-const socketName = /^[0-9a-z]{9}-(\d{1,10})-([0-9a-f]{0,24}|control)-[0-9a-f]{8}$/;
+const socketName = /^[0-9a-z]{9}-(\d{1,10})-([0-9a-f]{0,24}|control|standin)-[0-9a-f]{8}$/;
 const nameBytesMax = 54;
 const isWindows = (): boolean => process.platform === "win32";
 
@@ -37,7 +38,7 @@ export interface MemberSocket {
 
 /**
  * Listens at a new socket in `directory`, and removes those of processes that are gone. `label` has up to 24
- * hexadecimal digits, or is `controlLabel`. The socket keeps no process alive. Resolves with the function
+ * hexadecimal digits, or names its kind. The socket keeps no process alive. Resolves with the function
  * that removes it, which never rejects. Rejects if the directory cannot hold a socket, or cannot keep it from
  * other users.
  */
@@ -77,7 +78,7 @@ export async function listenInDirectory(
  */
 export async function connectInDirectory(
   directory: string,
-  kind: "http" | "control" = "http",
+  kind: "http" | "control" | "standin" = "http",
 ): Promise<MemberSocket> {
   const folder = join(directory, socketsFolderName);
   let reason = "no running instance has a socket in this data directory";
@@ -85,7 +86,7 @@ export async function connectInDirectory(
   try {
     for (const name of await namesIn(folder)) {
       const [, pid, label = ""] = socketName.exec(name) ?? [];
-      if ((label === controlLabel) !== (kind === "control")) continue;
+      if ((/^[0-9a-f]*$/.test(label) ? "http" : label) !== kind) continue;
       if (nearby === undefined && !(await isPrivate(folder))) {
         reason = `${folder} is not a directory of this user alone, so its sockets are not trusted`;
         break;
