@@ -1,4 +1,4 @@
-// A client without jobs or a port may be a worker that succeeds its instance, or a script that merely outlives
+// A client without jobs or a port may be a worker that succeeds its instance, or a script that outlives
 // it. Nothing tells the two apart, so it takes the directory, and gives that back if the instance's program
 // returns. That program sends its label to the stand-in's socket, and any answer means that it should wait.
 import { RaftError } from "@quorate/core";
@@ -28,7 +28,7 @@ export function listenForReturn(
   });
 }
 
-/** Asks for `directory` back. Rejects with `locked` if its holder may stand in for the program with `label`. */
+/** Reclaims `directory`. Rejects with `locked` if its holder stands in for the program with `label`. */
 export async function dismissStandIn(directory: string, label: string): Promise<void> {
   const { socket, pid } =
     (await connectInDirectory(directory, "standin").catch(() => undefined)) ?? {};

@@ -90,9 +90,9 @@ export function refusalCases(check: Check): void {
   );
 
   check("waits in vain for a revision that is not reached", ["get"], async (store) => {
-    await store.put("a", 1);
+    const { revision } = await store.put("a", 1);
     await refused(
-      store.get("a", { consistency: "local", atLeast: 1000, timeoutMs: 50 }),
+      store.get("a", { consistency: "local", atLeast: revision + 1000, timeoutMs: 50 }),
       "unavailable",
     );
   });

@@ -53,19 +53,21 @@ const rawCalls: Record<Exclude<keyof RawStore, "takesTtl">, true> = {
 };
 
 /** Registers what every `Store` must do, whether it is a member or a client. */
-export function storeSuite(name: string, openEmpty: () => Promise<Store>): void {
-  const open = async (): Promise<Store> => {
-    const store = await openEmpty();
+export function storeSuite(name: string, openEmpty: (caseNumber: number) => Promise<Store>): void {
+  const open = async (caseNumber: number): Promise<Store> => {
+    const store = await openEmpty(caseNumber);
     onTestFinished(() => store.close());
     return store;
   };
   describe(`the store of ${name}`, () => {
     const checked = new Set<string>();
+    let caseCount = 0;
     const check: Check = (title, calls, run) => {
       for (const call of calls) checked.add(call);
+      const caseNumber = caseCount++;
       test(title, async () => {
         const made = new Set<string>();
-        await run(recorded(await open(), "", made));
+        await run(recorded(await open(caseNumber), "", made));
         expect([...made]).toEqual(expect.arrayContaining([...calls]));
       });
     };
@@ -73,7 +75,7 @@ export function storeSuite(name: string, openEmpty: () => Promise<Store>): void 
 
     test("has a case for every call", async () => {
       // A view has the calls of every store, and none that only a member has.
-      const view = (await open()).as("json");
+      const view = (await open(caseCount)).as("json");
       const keys = [view, Reflect.getPrototypeOf(view) ?? {}].flatMap((each) =>
         Reflect.ownKeys(each),
       );

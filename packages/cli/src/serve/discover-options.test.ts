@@ -1,7 +1,7 @@
 import { at } from "@quorate/core";
 import { discoverOptionsIn } from "@quorate/node";
 import { Command } from "commander";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { addServe } from "./command.ts";
 import { settleOptions } from "./discover-options.ts";
 
@@ -100,10 +100,15 @@ test("an instance is told what to ignore, and what to do at a loss, by variables
   });
 });
 
-test("a fixed member reads no variables", () => {
+test("a fixed member reads no variables, and names those that no flag replaces", () => {
+  const print = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => print.mockRestore());
   const variables = { DISCOVER: "local", INSECURE: "1", CLUSTER_ID: "shop", HTTP: "?" };
   const expected = { forming: undefined, insecure: false, clusterId: "default" };
   expect(settled(fixed, variables)).toMatchObject(expected);
+  expect(print.mock.calls.join()).toContain(
+    "ignores QUORATE_CLUSTER_ID, QUORATE_DISCOVER, QUORATE_INSECURE.",
+  );
 });
 
 test.each([

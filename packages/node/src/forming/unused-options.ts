@@ -126,6 +126,7 @@ const instanceOptionNames: OptionNames<Omit<DiscoverOptions, keyof MemberOptions
   backup: true,
   backupIntervalMs: true,
   leavesAtSignal: true,
+  leaveWaitMs: true,
   onForming: true,
 };
 
