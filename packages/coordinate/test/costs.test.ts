@@ -1,8 +1,8 @@
 // What the calls that replace Redis cost in entries and memory, and what protects locks and jobs from the
 // rest.
-import type { RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import type { RawStore, StoreMember } from "@quorate/store";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -112,6 +112,16 @@ test("in format 3, keys expire through leases that are granted for them", async 
   expect(members.leader.store.status()).toMatchObject({ keyCount: 2, leaseCount: 2 });
   await members.run(1200);
   expect(members.leader.store.status()).toMatchObject({ keyCount: 0, leaseCount: 0 });
+});
+
+test("a put that falls back on a granted lease remembers that its first attempt may have applied", async () => {
+  const members = await Members.ready();
+  const store = storeOfMember(members, members.leader);
+  vi.spyOn(store.raw, "write")
+    .mockRejectedValueOnce(new RaftError("unsupported_version", "", { outcome: "unknown" }))
+    .mockRejectedValueOnce(new RaftError("idempotency_conflict", ""));
+  const putting = members.done(store.put("k", 1, { ttlMs, idempotencyKey: "once" }));
+  await expect(putting).rejects.toMatchObject({ code: "idempotency_conflict", outcome: "unknown" });
 });
 
 test("after a refusal, a store only probes until its group has switched", async () => {

@@ -1,5 +1,6 @@
 import { at, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
+import { CompactedError } from "@quorate/store";
 import { expect, test, vi } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
@@ -118,6 +119,60 @@ test("work that has not read its signal loses the lock in a pause, before any ti
     vi.spyOn(members.clock, "wall").mockReturnValue(members.clock.wall() + 8200);
   });
   await expect(done(holding)).rejects.toThrow("was not renewed in time");
+});
+
+test("withLock says that nothing was applied only until its work has begun", async () => {
+  const { members, a, b, done } = await group();
+  const { runs, by } = works();
+  const holding = a.withLock("x", by("a"));
+  await members.until(() => runs.length === 1);
+  const waiting = b.withLock("x", by("b"), { timeoutMs: 100 });
+  await expect(done(waiting)).rejects.toMatchObject({
+    code: "unavailable",
+    outcome: "not-applied",
+  });
+  cutOff(a);
+  await members.run(9000);
+  at(runs, 0).end();
+  await expect(done(holding)).rejects.toMatchObject({ code: "unavailable", outcome: "unknown" });
+  await expect(holding).rejects.toBe(at(runs, 0).signal.reason);
+});
+
+test.for(["withLock", "lead"] as const)(
+  "%s is not safe to repeat after a call in its work was refused",
+  async (call) => {
+    const { a, done } = await group();
+    const failWith = (error: Error): Promise<unknown> =>
+      done(
+        a[call]("x", () => {
+          throw error;
+        }),
+      );
+    const [refusal, own] = [new CompactedError(7), new Error("a bug")];
+    const { message, stack } = refusal;
+    const failing = failWith(refusal);
+    await expect(failing).rejects.toBeInstanceOf(CompactedError);
+    await expect(failing).rejects.toMatchObject({
+      outcome: "unknown",
+      compactedRevision: 7,
+      message,
+      stack,
+    });
+    expect(refusal.outcome).toBe("not-applied");
+    await expect(failWith(own)).rejects.toBe(own);
+  },
+);
+
+test("lead is not safe to repeat if it has led before its campaign is refused", async () => {
+  const { members, a, done } = await group();
+  const leading = a.lead("x", () => {
+    vi.spyOn(members.clock, "wall").mockReturnValue(members.clock.wall() + 5000);
+    vi.spyOn(a.raw, "grant").mockRejectedValue(new RaftError("permission_denied", ""));
+  });
+  await expect(done(leading)).rejects.toMatchObject({
+    code: "permission_denied",
+    outcome: "unknown",
+  });
 });
 
 test("a release wakes one waiter of many", async () => {

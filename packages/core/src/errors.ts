@@ -277,6 +277,21 @@ export function isError(value: unknown): value is Error {
   return tag === "[object Error]" || tag === "[object DOMException]";
 }
 
+/**
+ * Returns the error for a call in which one step has failed with `error`, after another may have taken
+ * effect. If `error` says "not-applied", that is a copy of the same class with an unknown outcome: other calls
+ * may have got the same object.
+ */
+export function withUnknownOutcome(error: unknown): unknown {
+  if (!isError(error) || Reflect.get(error, "outcome") !== "not-applied") return error;
+  const copy = Object.defineProperties(
+    new Error(error.message),
+    Object.getOwnPropertyDescriptors(error),
+  );
+  Object.setPrototypeOf(copy, Reflect.getPrototypeOf(error));
+  return Object.assign(copy, { outcome: "unknown", stack: error.stack });
+}
+
 /** Whatever was thrown, as an error. */
 export function asError(thrown: unknown): Error {
   return isError(thrown) ? thrown : new Error(String(thrown));

@@ -16,6 +16,7 @@ export {
   isTransient,
   messageOf,
   transienceOf,
+  withUnknownOutcome,
 } from "./errors.ts";
 export {
   inSection,

@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { type NodeId, RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -111,6 +111,25 @@ test("a call whose change of hosts has succeeded at once does not say that it ha
   const added = cluster.node(1).members.add({ id: 4, address: "" }, { timeoutMs: 10_000 });
   await expect(cluster.done(added)).rejects.toMatchObject({ outcome: "unknown" });
   expect(spy).toHaveResolvedTimes(1);
+});
+
+test("a change of hosts that is refused after its first step does not say that it had no effect", async () => {
+  const cluster = await Cluster.start(3);
+  const host = cluster.node(1);
+  const { members } = host.inspector.catalog as Replica<unknown, unknown>;
+  const change = members.change.bind(members);
+  vi.spyOn(members, "change").mockImplementation(async (wish) => {
+    if (wish.kind === "add") await change({ ...wish, as: "learner" });
+    throw new RaftError("invalid_change", "refused");
+  });
+  const unknown = { code: "invalid_change", outcome: "unknown" };
+  await expect(cluster.done(host.members.add({ id: 4, address: "" }))).rejects.toMatchObject(
+    unknown,
+  );
+  await expect(cluster.done(host.members.remove(3))).rejects.toMatchObject(unknown);
+  await expect(cluster.done(host.members.remove(9))).rejects.toMatchObject({
+    outcome: "not-applied",
+  });
 });
 
 longTest("a plain state machine gets no entry twice when its copy returns", async () => {

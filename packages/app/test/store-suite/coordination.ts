@@ -33,7 +33,7 @@ export function lockCases(check: Check): void {
       },
       { ttlMs },
     );
-    await refused(lost, "lease_not_found");
+    await expect(lost).rejects.toMatchObject({ code: "lease_not_found", outcome: "unknown" });
   });
 }
 

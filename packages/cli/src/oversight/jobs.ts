@@ -1,4 +1,5 @@
 import type { JobAttempt, JobStatus, Store } from "@quorate/coordinate";
+import { withUnknownOutcome } from "@quorate/core";
 import { NodeClock } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { Command } from "commander";
@@ -96,7 +97,11 @@ async function run(store: Store<Uint8Array>, name: string, settings: Settings): 
   }
   const scope = new Scope(new NodeClock(), undefined, settings.waitMs);
   for (; ; await scope.sleep(lookMs)) {
-    const ended = (await store.job(name))?.recent.find((attempt) => attempt.slot === slot);
+    const job = await store.job(name).catch((error: unknown) => {
+      // The run has been requested, so the command is not safe to repeat.
+      throw withUnknownOutcome(error);
+    });
+    const ended = job?.recent.find((attempt) => attempt.slot === slot);
     if (ended !== undefined) {
       await report(settings, attemptText(ended), { name, ...ended });
       return ended.outcome === "succeeded" ? exitStatus.ok : exitStatus.failed;

@@ -1,4 +1,4 @@
-import { assert, hasCode, RaftError } from "@quorate/core";
+import { assert, hasCode, RaftError, withUnknownOutcome } from "@quorate/core";
 import {
   type ByteString,
   checkWhole,
@@ -190,7 +190,10 @@ export class KeyWriter {
     return this.#write(put, expected, options).catch((error: unknown) => {
       const mayDiffer = isNamed && hasCode(error, "idempotency_conflict");
       if (!mayDiffer && !implicitLeases.wasRefused(error, isNamed)) throw error;
-      return withGrant();
+      const mayHaveApplied = error instanceof RaftError && error.outcome === "unknown";
+      return withGrant().catch((later: unknown) => {
+        throw mayHaveApplied ? withUnknownOutcome(later) : later;
+      });
     });
   }
 

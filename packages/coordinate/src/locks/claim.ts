@@ -1,4 +1,4 @@
-import { assert, at, hasCode, isTransient, RaftError } from "@quorate/core";
+import { assert, at, hasCode, isTransient, RaftError, withUnknownOutcome } from "@quorate/core";
 import type { AbortSignalLike, Scope } from "@quorate/runtime";
 import {
   type Activity,
@@ -49,6 +49,8 @@ export class Claim {
   readonly scope: Scope;
   /** The revision at which the key was put, or 0 before that. It serves as the fencing token. */
   revision: Revision = 0;
+  /** Whether the user's function has been called. From then on, a loss has an unknown outcome. */
+  hasRun = false;
   /** Called, possibly more than once, when the claim has been released or lost. */
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
@@ -167,7 +169,7 @@ export class Claim {
 
   #end(makeReason: () => unknown): void {
     for (const end of this.#endings.splice(0)) end();
-    this.signal.abort(makeReason);
+    this.signal.abort(this.hasRun ? () => withUnknownOutcome(makeReason()) : makeReason);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { isDiskFull, isError, RaftError, shown } from "@quorate/core";
+import { isDiskFull, isError, RaftError, shown, withUnknownOutcome } from "@quorate/core";
 import {
   type AbortSignalLike,
   type CallOptions,
@@ -104,10 +104,15 @@ export class Claims {
     return `_quorate/${kind}/${escapedName(bytes)}/`;
   }
 
-  /** Runs `work`, which should end once its claim aborts, and lets a closing store wait for it. */
-  async run<T>({ subject, signal }: Claim, work: () => T | PromiseLike<T>): Promise<T> {
+  /**
+   * Runs `work`, which should end once its claim aborts, and lets a closing store wait for it. No error says
+   * "not-applied", not even that of a call which `work` has made, since `work` may have done more than that.
+   */
+  async run<T>(claim: Claim, work: () => T | PromiseLike<T>): Promise<T> {
+    const { subject, signal } = claim;
     const { platform } = this.connection;
-    const working = Promise.resolve(work());
+    claim.hasRun = true;
+    const working = new Promise<T>((resolve) => resolve(work()));
     const leave = this.#working.add(working);
     let endHold: (() => void) | undefined;
     let timer: Timer | undefined;
@@ -119,6 +124,8 @@ export class Claims {
     });
     try {
       return await working;
+    } catch (error) {
+      throw withUnknownOutcome(error);
     } finally {
       leave();
       unlisten();

@@ -145,8 +145,8 @@ export interface Coordination {
 
   /**
    * Holds the lock `name` while `work` runs. If the lock was lost in the meantime, rejects with the
-   * reason of the lock's signal. A call for the same lock from within `work` waits like any other
-   * call.
+   * reason of the lock's signal. Once `work` has begun, the `outcome` of an error is "unknown". A call
+   * for the same lock from within `work` waits like any other call.
    */
   withLock<T>(name: string, work: Work<T>, options?: LockOptions): Promise<T>;
 

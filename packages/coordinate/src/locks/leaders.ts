@@ -1,4 +1,4 @@
-import { assert, RaftError, shown } from "@quorate/core";
+import { assert, RaftError, shown, withUnknownOutcome } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
 import { prefixRange, type Revision } from "@quorate/store";
 import { checkFields, type Fields, invalid } from "../front/checks.ts";
@@ -52,13 +52,13 @@ export class Leaders {
       note,
     };
     const challengers = new Challengers(priority);
-    for (;;) {
+    for (let hasRun = false; ;) {
       let claim: Claim | undefined;
       try {
         claim = await this.#queues.take(request, { signal });
       } catch (error) {
         if (closing.aborted || signal?.aborted === true) return undefined;
-        throw error;
+        throw hasRun ? withUnknownOutcome(error) : error;
       }
       assert(claim !== undefined, "who waits is not turned away");
       const unlisten = onAbort(signal, (reason) => claim.abort(reason));
@@ -66,11 +66,12 @@ export class Leaders {
         await this.#giveWay(claim, request, challengers);
         checkSignal(claim.signal);
         const tenure = tenureOf(connection.platform, claim);
+        hasRun = true;
         const result = await this.#claims.run(claim, () => work(tenure));
         checkSignal(claim.signal);
         return result;
       } catch (error) {
-        if (!claim.signal.aborted) throw error;
+        if (!claim.signal.aborted) throw hasRun ? withUnknownOutcome(error) : error;
       } finally {
         unlisten();
         await claim.release();

@@ -1,3 +1,4 @@
+import { withUnknownOutcome } from "@quorate/core";
 import { type CallOptions, type Clock, Scope, type StopSignal } from "@quorate/runtime";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Change } from "../catalog/changes.ts";
@@ -17,11 +18,20 @@ const timeoutMsDefault = 60_000;
 const noMajority = "a majority of the hosts: start them, or add this one if it was started to join";
 
 /**
- * Starts the scope of a call to a host, which also ends when the host does. Throws
- * `invalid_argument`, `aborted` or `closed`.
+ * Runs the `steps` of a call to a host, in a scope that also ends when the host does. Once one step may
+ * have taken effect, the outcome is unknown, whatever the error of a later step says.
  */
-export function beginCall({ clock, signal }: CallDeps, options: CallOptions): Scope {
-  return Scope.ofCall(clock, options, timeoutMsDefault, { name: "the host", signal });
+export async function runCall<T>(
+  { clock, signal }: CallDeps,
+  options: CallOptions,
+  steps: (call: Scope) => Promise<T>,
+): Promise<T> {
+  const call = Scope.ofCall(clock, options, timeoutMsDefault, { name: "the host", signal });
+  try {
+    return await steps(call);
+  } catch (error) {
+    throw call.mayHaveApplied ? withUnknownOutcome(error) : error;
+  }
 }
 
 /** Catches up with the catalog, trying for as long as `call` lasts. */

@@ -17,7 +17,7 @@ import { Inspector } from "../observe/inspector.ts";
 import type { Journals } from "../observe/journals.ts";
 import type { Router } from "../routing/router.ts";
 import { shardsOf } from "../routing/shards.ts";
-import { beginCall, type CallDeps, catchUp, submit, untilHolds } from "./call.ts";
+import { type CallDeps, catchUp, runCall, submit, untilHolds } from "./call.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
@@ -85,26 +85,27 @@ export class RunningHost implements Host {
     return shardsOf(await this.#open<Query, Answer>(name, options, true));
   }
 
-  async remove(name: string, options: CallOptions = {}): Promise<void> {
+  remove(name: string, options: CallOptions = {}): Promise<void> {
     const { catalog, copies } = this.#parts;
-    const call = beginCall(this.#parts, options);
-    checkName(name);
-    await catchUp(call, this.#parts);
-    const named = catalog.state.names.get(name);
-    if (named === undefined) return;
-    const group = named.first;
-    await submit(
-      call,
-      catalog,
-      ...retirementSignature.map((host) => ({ kind: "decline", group, host }) as const),
-    );
-    await this.#untilFree(named, call);
-    const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
-    // The group is removed even if the disk here fails or takes too long.
-    await call.within(
-      Infinity,
-      Promise.all(reviews).catch(() => {}),
-    );
+    return runCall(this.#parts, options, async (call) => {
+      checkName(name);
+      await catchUp(call, this.#parts);
+      const named = catalog.state.names.get(name);
+      if (named === undefined) return;
+      const group = named.first;
+      await submit(
+        call,
+        catalog,
+        ...retirementSignature.map((host) => ({ kind: "decline", group, host }) as const),
+      );
+      await this.#untilFree(named, call);
+      const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
+      // The group is removed even if the disk here fails or takes too long.
+      await call.within(
+        Infinity,
+        Promise.all(reviews).catch(() => {}),
+      );
+    });
   }
 
   status(): HostStatus {
@@ -141,29 +142,34 @@ export class RunningHost implements Host {
     checkObject(options);
     const wish = wishOf(name, options, isShards);
     const definition = definitions.of(options, isShards);
-    const call = beginCall(this.#parts, options);
-    // Without a majority, the groups that exist must work all the same.
-    await catalog.catchUp(call.left);
-    for (;;) {
-      const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
-      call.checkOpen();
-      if (named === undefined) continue;
-      if (isRetired(catalog.state, named)) {
-        await this.#untilFree(named, call);
-        continue;
+    return runCall(this.#parts, options, async (call) => {
+      // Without a majority, the groups that exist must work all the same.
+      await catalog.catchUp(call.left);
+      for (;;) {
+        const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
+        call.checkOpen();
+        if (named === undefined) continue;
+        if (isRetired(catalog.state, named)) {
+          await this.#untilFree(named, call);
+          continue;
+        }
+        checkFits(wish, named);
+        copies.checkOwner(named.first, definition);
+        const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
+        for (const group of groups) {
+          await untilHolds(
+            call,
+            catalog,
+            () => group.record === undefined || group.hosts.length > 0,
+          );
+        }
+        const saved = call.within(Infinity, Promise.allSettled([catalog.save(groupIdsOf(named))]));
+        await Promise.all([saved, this.#opened(groups, call)]);
+        call.checkOpen();
+        // Otherwise somebody has removed it meanwhile.
+        if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
       }
-      checkFits(wish, named);
-      copies.checkOwner(named.first, definition);
-      const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
-      for (const group of groups) {
-        await untilHolds(call, catalog, () => group.record === undefined || group.hosts.length > 0);
-      }
-      const saved = call.within(Infinity, Promise.allSettled([catalog.save(groupIdsOf(named))]));
-      await Promise.all([saved, this.#opened(groups, call)]);
-      call.checkOpen();
-      // Otherwise somebody has removed it meanwhile.
-      if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
-    }
+    });
   }
 
   async #create(

@@ -6,7 +6,7 @@ import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
-import { beginCall, type CallDeps, catchUp, submit, untilHolds } from "./call.ts";
+import { type CallDeps, catchUp, runCall, submit, untilHolds } from "./call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([
@@ -23,37 +23,40 @@ export class Members implements HostMembers {
     this.#deps = deps;
   }
 
-  async add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
-    const call = beginCall(this.#deps, options);
-    const id = checkedId(host?.id);
-    await catchUp(call, this.#deps);
-    await this.#change(call, ({ confState: { voters } }) => {
-      const as = voters.includes(id) || voters.length < voterCountMax ? "voter" : "learner";
-      return { kind: "add", id, address: host.address, as };
+  add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
+    return runCall(this.#deps, options, async (call) => {
+      const id = checkedId(host?.id);
+      await catchUp(call, this.#deps);
+      await this.#change(call, ({ confState: { voters } }) => {
+        const as = voters.includes(id) || voters.length < voterCountMax ? "voter" : "learner";
+        return { kind: "add", id, address: host.address, as };
+      });
+      // So that the status here has it.
+      await catchUp(call, this.#deps);
+      if (this.#deps.catalog.state.drains.has(id)) {
+        await submit(call, this.#deps.catalog, { kind: "drain", host: id, drain: undefined });
+      }
     });
-    // So that the status here has it.
-    await catchUp(call, this.#deps);
-    if (this.#deps.catalog.state.drains.has(id)) {
-      await submit(call, this.#deps.catalog, { kind: "drain", host: id, drain: undefined });
-    }
   }
 
-  async drain(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = beginCall(this.#deps, options);
-    if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
+  drain(id: NodeId, options: CallOptions = {}): Promise<void> {
+    return runCall(this.#deps, options, async (call) => {
+      if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
+    });
   }
 
-  async remove(id: NodeId, options: CallOptions = {}): Promise<void> {
-    const call = beginCall(this.#deps, options);
-    if (!(await this.#isMember(call, id))) return;
-    await this.#empty(call, id, "leaving");
-    try {
-      await this.#change(call, () => ({ kind: "remove", id }));
-    } catch (error) {
-      // A host that removes itself may end before it has the answer.
-      const { replica } = this.#deps.catalog;
-      if (id !== replica.id || replica.status().state !== "removed") throw error;
-    }
+  remove(id: NodeId, options: CallOptions = {}): Promise<void> {
+    return runCall(this.#deps, options, async (call) => {
+      if (!(await this.#isMember(call, id))) return;
+      await this.#empty(call, id, "leaving");
+      try {
+        await this.#change(call, () => ({ kind: "remove", id }));
+      } catch (error) {
+        // A host that removes itself may end before it has the answer.
+        const { replica } = this.#deps.catalog;
+        if (id !== replica.id || replica.status().state !== "removed") throw error;
+      }
+    });
   }
 
   /** Whether `id` is a host, rather than one that was removed. Rejects if it never was one. */
@@ -101,7 +104,8 @@ export class Members implements HostMembers {
     const { catalog, electionMs } = this.#deps;
     const { members } = catalog.replica;
     for (;;) {
-      const wish = wishFor(members.list());
+      const before = members.list();
+      const wish = wishFor(before);
       try {
         await members.change(wish, call.left);
         call.mayHaveApplied = true;
@@ -113,6 +117,10 @@ export class Members implements HostMembers {
         const mayCatchUp = code === "catch_up_failed" && call.left.timeoutMs > electionMs;
         if (!passing.has(code) && !mayCatchUp) throw error;
         await catchUp(call, this.#deps);
+        // A host is added as a learner first, and stays one if it is refused as a voter.
+        const hasJoined =
+          wish.kind === "add" && !isIn(before, wish.id) && isIn(members.list(), wish.id);
+        if (hasJoined) call.mayHaveApplied = true;
         // The planner may have promoted the host meanwhile.
         const isSame = JSON.stringify(wish) === JSON.stringify(wishFor(members.list()));
         if (code === "invalid_change" && isSame) throw error;
@@ -120,6 +128,10 @@ export class Members implements HostMembers {
       }
     }
   }
+}
+
+function isIn({ confState }: MembersView, id: NodeId): boolean {
+  return membersOf(confState).includes(id);
 }
 
 function checkedId(id: NodeId): NodeId {
