@@ -34,7 +34,7 @@ async function outcomeOf(app: App) {
 
 describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
   test.for(ends)(
-    "by $name does so as without a store, and hands over its vote, lock and lead",
+    "by $name does so as without a store, hands over its vote and lead, and keeps a lock with a ttlMs",
     async ({ name, exit }, context) => {
       const { expect } = context;
       const { start } = await newMachine(context);
@@ -56,55 +56,56 @@ describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
       await leader.takeOver();
 
       expect(await outcomeOf(leader)).toEqual(usual);
-      await third.ask("lock a");
       await third.says(/^leads$/m);
       expect(await outcomeOf(second)).toEqual(usual);
       await third.ask("put written");
       await third.seesVoters(1);
       expect(third.origins).toEqual(leader.origins);
-      // Only closing the store revokes a lease of the application.
+      // Only closing the store revokes a lease of the application, or one with such a lock.
+      expect(await third.ask("isFree a")).toBe(String(name === "store.close"));
       expect((await third.ask("keys")).includes("leased")).toBe(name !== "store.close");
     },
   );
 
   test.for(["exit", "exception"])(
-    "by %s keeps its lock and its lead while a later listener of the exit runs",
+    "by %s keeps its lead while a later listener of the exit runs",
     async (END, context) => {
       const { start, directory } = await newMachine(context);
       const holder = await start({ ...local, END }, "hidden", "gate").ready();
       const other = await start(local).ready();
-      await holder.ask("lock a");
       await holder.ask("lead b");
       await holder.says(/^leads$/m);
       await other.ask("lead b");
+      await other.answers("candidates b", "2");
       await other.getsSecondVoter(start(local));
       const ended = holder.end();
       await holder.says(/^the last listener/m);
       await other.seesVoters(1);
-      context.expect(await other.ask("isFree a")).toBe("false");
+      context.expect(await other.ask("candidates b")).toBe("2");
       context.expect(other.process.output).not.toMatch(/^leads$/m);
       await writeFile(join(directory, String(holder.process.pid)), "");
       await ended;
-      await other.ask("lock a");
       await other.says(/^leads$/m);
     },
   );
 
-  test("keeps its lock if the package signal-exit has callbacks, which run last", async (context) => {
+  test("keeps its lead if the package signal-exit has callbacks, which run last", async (context) => {
     const { start } = await newMachine(context);
     const holder = await start({ ...local, END: "exit" }, "hidden", "passive").ready();
     const other = await start(local).ready();
-    await holder.ask("lock a");
+    await holder.ask("lead b");
+    await holder.says(/^leads$/m);
     await holder.end();
-    context.expect(await other.ask("isFree a")).toBe("false");
+    context.expect(await other.ask("candidates b")).toBe("1");
   });
 
   test("only in an event that it emits itself keeps its store", async (context) => {
     const { start } = await newMachine(context);
     const app = await start(local).ready();
-    await app.ask("lock a");
+    await app.ask("lead b");
+    await app.says(/^leads$/m);
     await app.ask("emitExit");
-    context.expect([await app.ask("isFree a"), await app.ask("put b")]).toEqual(["false", "b"]);
+    context.expect([await app.ask("candidates b"), await app.ask("put b")]).toEqual(["1", "b"]);
   });
 
   test("while it seeks its group does not wait for one", async (context) => {
@@ -150,13 +151,14 @@ describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
     context.expect(other.origins).toEqual(leaver.origins);
   });
 
-  test("keeps its vote and its lock if it is told not to leave", async (context) => {
+  test("keeps its vote and its lead if it is told not to leave", async (context) => {
     const machine = await newMachine(context);
     const [first, second, third] = await startThree(machine, { QUORATE_LEAVES_AT_SIGNAL: "0" });
-    await first.ask("lock a");
+    await first.ask("lead b");
+    await first.says(/^leads$/m);
     await third.takeOver();
     context.expect(await first.end()).toEqual(exited);
-    context.expect(await third.ask("isFree a")).toBe("false");
+    context.expect(await third.ask("candidates b")).toBe("1");
     context.expect(await second.end()).toEqual(exited);
     context.expect(Number(await third.ask("voters"))).toBeGreaterThan(1);
   });

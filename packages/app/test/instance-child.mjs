@@ -154,6 +154,7 @@ function holdingCommands(store) {
       return name;
     },
     isFree: async (name) => (await store.tryLock(name, { ttlMs })) !== undefined,
+    candidates: (name) => store.count(`_quorate/leaders/${name}/`, patiently),
     lead: (name) => void store.lead(name, lead, { ttlMs }).catch(() => {}),
     lease: async (key) => {
       const lease = await store.lease({ ttlMs, ...patiently });

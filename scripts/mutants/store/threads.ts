@@ -47,7 +47,13 @@ export const threadMutants: readonly Mutant[] = [
     rows: ["K45"],
     property: "AVAIL",
     ...threaded,
-    patches: [{ file: leasePool, find: "this.#revokeAtExit(lease, lost);", replace: "" }],
+    patches: [
+      {
+        file: leasePool,
+        find: "if (!lost.aborted) this.#revokeAtExit(pooled, lost);",
+        replace: "",
+      },
+    ],
     why: "The locks of a process that has exited stay taken until its lease expires.",
   },
   {

@@ -21,7 +21,7 @@ if (process.versions.bun !== undefined) {
   const narrow = ["--allow-read=.", "--allow-write=.", "--allow-net"];
   const variables = "--allow-env=QUORATE_*,WITNESS_*";
   const confined = [program, "run", "--no-prompt", ...narrow, variables, "application.mjs"];
-  await witnessEnds(confined, ["exit", "throw", "reject"], { freesLock: true });
+  await witnessEnds(confined, ["exit", "throw", "reject"], { freesLead: true });
   await witnessEnds(withFlags(), ["survive", "unload"]);
 } else {
   const agents = ["--require", "./agent.cjs", "--import", "./agent.mjs"];

@@ -1,5 +1,5 @@
 // Proves that the member of an application runs on a thread of its own, and leaves when the application ends.
-// The application calls witnessed.cjs. It is the only voter of its group, and holds a lock for an hour.
+// The application calls witnessed.cjs. It is the only voter of its group, and holds a lead for an hour.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -30,9 +30,9 @@ export function start([program, ...words], { env, cwd } = {}) {
 /**
  * Runs `command`, whose application ends by `end`, and resolves with its outcome. `prompt` is called until
  * the application blocks, and `finish` when it has stopped blocking. Both get the application's variables.
- * Only with `freesLock` must the lock be free afterwards: an exiting process waits just a moment for that.
+ * Only with `freesLead` must the lead be free afterwards: an exiting process waits just a moment for that.
  */
-export async function witness(command, end, { prompt, finish, freesLock, env: own, cwd } = {}) {
+export async function witness(command, end, { prompt, finish, freesLead, env: own, cwd } = {}) {
   const folder = resolve(mkdtempSync("data-"));
   const [port, httpPort] = await freePorts(2);
   const [discover, secret] = [`127.0.0.1:${port}`, randomBytes(32).toString("hex")];
@@ -70,9 +70,12 @@ export async function witness(command, end, { prompt, finish, freesLock, env: ow
     rmSync(env.WITNESS_GATE);
     await finish?.(env, child);
     const outcome = await ended;
-    // Only a member that has left lets the group go on, and only a revoked lease frees the lock.
+    // Only a member that has left lets the group go on, and only a revoked lease frees the lead.
     await store.put("alone", true, patiently);
-    if (freesLock) await store.withLock("held", () => {}, patiently);
+    const signal = AbortSignal.timeout(patiently.timeoutMs);
+    const isHeld = async () =>
+      (await store.count("_quorate/leaders/held/", { signal, ...patiently })) > 0;
+    if (freesLead) while (await isHeld()) await sleep(50);
     return outcome;
   } catch (error) {
     rmSync(env.WITNESS_GATE, { force: true });

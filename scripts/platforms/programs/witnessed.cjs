@@ -53,11 +53,22 @@ const ends = {
   wait() {},
 };
 
-/** Takes a lock, blocks, and ends as the witness asks. Without a gate, it ends so without any store. */
+/** Resolves once this process leads. Unlike a lock, a lead passes on at an exit whatever its `ttlMs`. */
+function lead(store) {
+  return new Promise((resolve, reject) => {
+    const work = ({ signal }) => {
+      resolve();
+      return new Promise((end) => signal.addEventListener("abort", end));
+    };
+    store.lead("held", work, { ttlMs: 3_600_000 }).catch(reject);
+  });
+}
+
+/** Takes a lead, blocks, and ends as the witness asks. Without a gate, it ends so without any store. */
 module.exports = async function witnessed(defaultStore) {
   const { WITNESS_GATE: gate, WITNESS_END: end } = process.env;
   const store = gate ? await defaultStore() : undefined;
-  await store?.lock("held", { ttlMs: 3_600_000, timeoutMs: 120_000 });
+  if (store) await lead(store);
   if (gate) block(gate);
   await ends[end](store);
 };

@@ -53,7 +53,7 @@ export async function tryPm2(folder: string): Promise<void> {
   try {
     for (const mode of ["fork", "cluster"]) {
       const [died] = await witness(folder, [
-        { ...under(mode), end: "throw", freesLock: true },
+        { ...under(mode), end: "throw", freesLead: true },
         { ...under(mode), end: "wait", signal: "SIGINT" },
       ]);
       assert.match(printedBy(died), /thrown on purpose/);

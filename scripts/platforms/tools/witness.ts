@@ -17,8 +17,8 @@ export interface Witnessed {
   readonly signal?: NodeJS.Signals;
   /** Whether it prints nothing that varies. Then it must end and print as it does without a store. */
   readonly isPlain?: true;
-  /** Whether its lock must be free afterwards. */
-  readonly freesLock?: true;
+  /** Whether its lead must be free afterwards. */
+  readonly freesLead?: true;
 }
 
 /** How a witnessed application has ended. */

@@ -1,4 +1,5 @@
 import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
+import { type ByteString, type Operation, operationCountMax } from "@quorate/store";
 import { Connection } from "./connection.ts";
 import { HeldBackError } from "./held-back.ts";
 import { holdLease, type Lease, relinquish } from "./lease.ts";
@@ -51,6 +52,13 @@ export class SharedLease<User extends object = object> {
   }
 }
 
+/** What the owner of a pool makes of each lease. */
+interface Pooled {
+  readonly lease: Lease;
+  /** If this returns keys, an exiting process deletes only those, and leaves the lease to expire. */
+  keysToDeleteAtExit?(): readonly ByteString[] | undefined;
+}
+
 /**
  * Grants leases on demand and lets callers share them, so that a thousand locks or jobs cost the
  * renewals of one. A lease leaves the pool when it is lost or revoked.
@@ -58,7 +66,7 @@ export class SharedLease<User extends object = object> {
  * Closing the store does not revoke these leases, since they must outlast the work that a closing
  * store waits for. The owner of the pool revokes them afterwards.
  */
-export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> {
+export class LeasePool<Shared extends Pooled = SharedLease> {
   /** A second connection to the raw store, which is never closed. */
   readonly #connection: Connection;
   readonly #share: (lease: Lease) => Shared;
@@ -85,11 +93,10 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
       // Each read of `lease.signal` may abort it, so none may come between the check and the listener.
       const lost = lease.signal;
       if (lost.aborted) forget();
-      else {
-        whenAborted(lost, forget);
-        this.#revokeAtExit(lease, lost);
-      }
-      return this.#share(lease);
+      else whenAborted(lost, forget);
+      const pooled = this.#share(lease);
+      if (!lost.aborted) this.#revokeAtExit(pooled, lost);
+      return pooled;
     });
     shared.catch(forget);
     this.#byKey.set(key, shared);
@@ -106,13 +113,22 @@ export class LeasePool<Shared extends Pick<SharedLease, "lease"> = SharedLease> 
    * Lets others take over at once what an exiting process holds. The lease's signal does not abort, since
    * its listeners could change how the process exits.
    */
-  #revokeAtExit({ id }: Lease, lost: AbortSignalLike): void {
+  #revokeAtExit(pooled: Pooled, lost: AbortSignalLike): void {
     const { raw, platform } = this.#connection;
-    // An instance that has left has closed its session, so the write identifies itself.
-    const options = {
-      idempotency: { kind: "once", key: `exit/${id}` },
-    } as const;
-    const revoke = (): void => void raw.revoke(id, options).catch(() => {});
+    const { id } = pooled.lease;
+    // An instance that has left has closed its session, so each write identifies itself.
+    const named = (key: string) => ({ idempotency: { kind: "once", key } }) as const;
+    const revoke = (): void => {
+      const deletes = pooled
+        .keysToDeleteAtExit?.()
+        ?.map((key): Operation => ({ kind: "delete", key }));
+      if (deletes === undefined) return void raw.revoke(id, named(`exit/${id}`)).catch(() => {});
+      while (deletes.length > 0) {
+        const success = deletes.splice(0, operationCountMax);
+        const operation: Operation = { kind: "transaction", comparisons: [], success, failure: [] };
+        raw.write(operation, named(`exit/${id}/${deletes.length}`)).catch(() => {});
+      }
+    };
     const unlisten = platform.onExit?.("leases", revoke);
     if (unlisten !== undefined) whenAborted(lost, unlisten);
   }

@@ -20,6 +20,8 @@ const samplesPerTtl = 8;
 
 interface Claimant {
   readonly subject: Subject;
+  readonly keys: readonly ByteString[];
+  readonly outlastsExit: boolean;
   /** Called when the lease is lost, or the store begins to close. */
   abort(reason: unknown): void;
 }
@@ -57,6 +59,13 @@ export class ClaimLease {
       const subjects = [...new Set(users.map(({ subject }) => subject()))];
       warnings.onLost({ ttlMs, subjects, blockedMs });
     });
+  }
+
+  /** If some claim is to outlast an exit, returns the keys of all others, such as those that only wait. */
+  keysToDeleteAtExit(): ByteString[] | undefined {
+    const users = this.#shared.users.all();
+    const others = users.filter(({ outlastsExit }) => !outlastsExit);
+    return others.length === users.length ? undefined : others.flatMap(({ keys }) => keys);
   }
 
   /** Keeps the lease for `user`, until the returned function is called. */

@@ -43,6 +43,8 @@ const unwatchedMs = 100;
  */
 export class Claim {
   readonly key: ByteString;
+  /** The keys that `release` deletes: the claim's own, and its annotation if it has one. */
+  readonly keys: ByteString[];
   readonly subject: Subject;
   readonly signal: LazySignal;
   /** Bounds every wait on behalf of this claim. It ends when `signal` aborts. */
@@ -51,6 +53,8 @@ export class Claim {
   revision: Revision = 0;
   /** Whether the user's function has been called. From then on, a loss has an unknown outcome. */
   hasRun = false;
+  /** Whether the key is to stay until its lease expires if the process exits now. */
+  outlastsExit = false;
   /** Called, possibly more than once, when the claim has been released or lost. */
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
@@ -58,8 +62,6 @@ export class Claim {
   readonly #unuse: () => void;
   /** The cleanups to run when the signal aborts. */
   readonly #endings: (() => void)[] = [];
-  /** The keys that `release` deletes: the claim's own, and its annotation if it has one. */
-  readonly #keys: ByteString[];
   #state: "absent" | "unknown" | "present" = "absent";
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
@@ -67,7 +69,7 @@ export class Claim {
   constructor(connection: Connection, shared: ClaimLease, key: ByteString, subject: Subject) {
     this.key = key;
     this.subject = subject;
-    this.#keys = [key];
+    this.keys = [key];
     this.#connection = connection;
     this.#shared = shared;
     // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
@@ -118,10 +120,10 @@ export class Claim {
   async annotate(key: ByteString, value: Bytes): Promise<void> {
     const putting = this.#pass([], [{ kind: "put", key, value, lease: this.#shared.lease.id }]);
     this.#putting = putting;
-    this.#keys.push(key);
+    this.keys.push(key);
     await this.scope.wait("the put", putting).catch((error: unknown) => {
       if (!hasCode(error, "permission_denied")) throw error;
-      this.#keys.pop();
+      this.keys.pop();
     });
   }
 
@@ -154,6 +156,7 @@ export class Claim {
    */
   release(): Promise<void> {
     if (this.#releasing !== undefined) return this.#releasing;
+    this.outlastsExit = false;
     const { platform } = this.#connection;
     // The release counts as work, so that members which are shutting down keep a majority until it
     // is committed.
@@ -245,7 +248,7 @@ export class Claim {
   async #deleteAbandoned(): Promise<void> {
     const operand = this.#shared.lease.id;
     // By then, a presence may have put the same key under another lease.
-    const deletes = this.#keys.map((key) =>
+    const deletes = this.keys.map((key) =>
       transaction([{ key, target: "lease", is: "=", operand }], [{ kind: "delete", key }]),
     );
     const operation = this.#withGate(transaction([], deletes));
@@ -266,13 +269,13 @@ export class Claim {
 
   async #delete(): Promise<void> {
     const connection = this.#connection;
-    const deletes = this.#keys.map((key): Operation => ({ kind: "delete", key }));
+    const deletes = this.keys.map((key): Operation => ({ kind: "delete", key }));
     const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
     const operation = this.#withGate(remove);
     try {
       await connection.write(operation, {});
     } catch (cause) {
-      if (hasCode(cause, "permission_denied")) this.#keys.splice(1);
+      if (hasCode(cause, "permission_denied")) this.keys.splice(1);
       // A group that is short of memory refuses the put of the gate, but still accepts deletes.
       if (operation !== remove && hasCode(cause, "busy")) {
         await connection.write(remove, {}).catch(() => {});

@@ -40,6 +40,8 @@ const lookUpMsMax = 500;
 export interface ClaimRequest {
   readonly subject: Subject;
   readonly ttlMs: number;
+  /** Whether the claim, once it is held, stays for `ttlMs` even if its process exits. @default false */
+  readonly outlastsExit?: boolean | undefined;
   /** What the process is doing while it holds the claim. */
   readonly activity: Activity;
   keyFor(lease: LeaseId): ByteString;
@@ -232,6 +234,7 @@ export class Claims {
       throw error;
     }
     unlisten();
+    claim.outlastsExit = request.outlastsExit === true;
     claim.guard();
     claim.hold(request.activity);
     this.warnings.onPlaced();

@@ -43,7 +43,7 @@ export interface LockOptions {
   readonly holders?: number | undefined;
   /**
    * How long the lock stays held after its process has died, in milliseconds. The minimum is 100. If
-   * you leave this option out, a process that is proved to be gone loses the lock sooner.
+   * you leave this option out, a process that exits or is proved to be gone loses the lock sooner.
    *
    * @default 10000
    */
@@ -83,7 +83,7 @@ export interface LeadOptions {
 export interface JoinOptions extends CallOptions {
   /**
    * How long a process stays listed after it has died, in milliseconds. The minimum is 100. If
-   * you leave this option out, a process that is proved to be gone is removed sooner.
+   * you leave this option out, a process that exits or is proved to be gone is removed sooner.
    *
    * @default 5000
    */

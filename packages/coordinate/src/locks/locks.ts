@@ -75,12 +75,23 @@ export class Locks {
     if (holders > holdersMax) {
       throw invalid(`holders must be at most ${holdersMax}: got ${holders}`);
     }
-    const note = this.#noteOf(holders, options.ttlMs !== undefined);
+    // A child process may go on with the work after this process has ended.
+    const outlastsExit = options.ttlMs !== undefined;
+    const note = this.#noteOf(holders, outlastsExit);
     const subject = (): string => `the lock ${shown(name)}`;
     // A caller of `lock` without a time limit is likely to hold the lock indefinitely, like a
     // leader. That does not count as work for which a shutdown waits.
     const activity = call === "lock" && timeoutMs === Infinity ? "waiting" : "working";
-    const request: QueueRequest = { subject, prefix, holders, ttlMs, activity, waits, note };
+    const request: QueueRequest = {
+      subject,
+      prefix,
+      holders,
+      ttlMs,
+      outlastsExit,
+      activity,
+      waits,
+      note,
+    };
     const suspicion = waits ? this.#suspectReentry(name) : undefined;
     const taking = this.#queues.take(request, { signal, timeoutMs });
     return suspicion === undefined ? taking : taking.finally(() => suspicion.cancel());

@@ -44,10 +44,12 @@ export class Presences {
     const bytes = this.#entries.encode(key, value);
     // With an explicit `ttlMs`, the key names no process, so it stays for that time even if the
     // process ends.
-    const process = options.ttlMs === undefined ? claims.reaper.self : undefined;
+    const outlastsExit = options.ttlMs !== undefined;
+    const process = outlastsExit ? undefined : claims.reaper.self;
     const request: ClaimRequest = {
       subject: () => `a place in ${shown(name)}`,
       ttlMs,
+      outlastsExit,
       activity: "waiting",
       keyFor: () => key,
       establish: async (claim) => {

@@ -24,7 +24,10 @@ const headCount = 16;
 const notedWaitMs = 1000;
 
 /** A request to be among the first `holders` of the keys with `prefix`. */
-export interface QueueRequest extends Pick<ClaimRequest, "subject" | "ttlMs" | "activity"> {
+export interface QueueRequest extends Pick<
+  ClaimRequest,
+  "subject" | "ttlMs" | "outlastsExit" | "activity"
+> {
   readonly prefix: ByteString;
   readonly holders: number;
   readonly note: OwnNote;
@@ -76,8 +79,11 @@ export class Queues {
       `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
     const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
     const obstacle = (): Obstacle => this.#obstacle(request);
-    const { subject, ttlMs, activity } = request;
-    return this.#claims.make({ subject, ttlMs, activity, keyFor, establish, obstacle }, options);
+    const { subject, ttlMs, outlastsExit, activity } = request;
+    return this.#claims.make(
+      { subject, ttlMs, outlastsExit, activity, keyFor, establish, obstacle },
+      options,
+    );
   }
 
   #obstacle(request: QueueRequest): Obstacle {

@@ -3,9 +3,9 @@ import { all, witness, witnessEnds } from "./witness.mjs";
 
 const outcomes = await all(
   JSON.parse(process.argv[2]).map(
-    async ({ args, end, folder, env, route, signal, isPlain, freesLock }) => {
+    async ({ args, end, folder, env, route, signal, isPlain, freesLead }) => {
       const command = [process.execPath, ...args];
-      const options = { cwd: folder, env, freesLock };
+      const options = { cwd: folder, env, freesLead };
       if (route !== undefined) {
         options.prompt = ({ PORT }) => fetch(`http://127.0.0.1:${PORT}${route}`).catch(() => {});
       }
