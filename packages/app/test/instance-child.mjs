@@ -32,6 +32,17 @@ if (process.env.END !== undefined) {
   process.on("exit", (status) => say(`the first listener has seen ${status}`));
 }
 if (has("handler")) process.once("SIGTERM", () => say("draining"));
+if (has("reloads")) process.once("SIGHUP", () => say("reloading"));
+if (has("terminal")) {
+  // What follows when a terminal is closed: a second signal, and writes that fail.
+  process.on("SIGUSR2", () => {
+    process.emit("SIGHUP", "SIGHUP");
+    setImmediate(() => {
+      process.kill(process.pid, "SIGHUP");
+      process.stderr.emit("error", new Error("write EIO"));
+    });
+  });
+}
 if (has("next")) {
   // What the server of Next.js does when it has no requests.
   process.title = "next-server (v16)";

@@ -46,6 +46,20 @@ describe.concurrent.for(threads)(
       context.expect(await other.process.exited).toEqual({ status: 0, signal: null });
     });
 
+    test("gives up its vote when its terminal closes, but not at a SIGHUP that it handles", async (context) => {
+      const { start } = await newMachine(context);
+      const leaver = await start(placed, "reloads", "terminal").ready();
+      leaver.process.signal("SIGHUP");
+      await leaver.says(/^reloading$/m);
+      const other = await start(local).ready();
+      await other.getsSecondVoter(start(local));
+      context.expect(leaver.process.output).not.toMatch(/^left /m);
+      context.expect(await leaver.end()).toEqual({ status: null, signal: "SIGHUP" });
+      context.expect(leaver.process.output).toMatch(/^left /m);
+      await other.seesVoters(1);
+      context.expect(other.origins).toEqual(leaver.origins);
+    });
+
     test("gives up its vote before the server of Next.js exits", async (context) => {
       const { start } = await newMachine(context);
       const leaver = await start(placed, "next").ready();

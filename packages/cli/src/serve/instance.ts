@@ -53,8 +53,10 @@ export class InstanceNode {
     }
     const { instance } = this.#started;
     const leaves = plan.instance.leavesAtSignal !== false;
+    // Once a terminal has been closed, nothing shows that there was one.
+    const isOnPlatform = isEviction();
     const leave = (): Promise<void> => {
-      if (isEviction()) instance.evict();
+      if (isOnPlatform) instance.evict();
       return instance.leave();
     };
     const stopLogging = logArbiter(() => instance.status(), self.log);

@@ -5,7 +5,7 @@ import { isMainThread } from "node:worker_threads";
 import { processWide } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
-import { isDeno } from "../system/host.ts";
+import { isBun, isDeno } from "../system/host.ts";
 import { signalExitCount } from "../system/signal-exit.ts";
 
 /** What the signal handlers need from an instance. None of its methods rejects. */
@@ -38,9 +38,18 @@ const shared = processWide("leaving", () => ({
   onDisconnect,
 }));
 
+/** This is apart from `shared`, which may come from a copy that does not listen for SIGHUP. */
+const hangup = processWide("hangup", () => ({
+  isEnding: false,
+  /** The standard streams that were terminals, until a SIGHUP is handled. */
+  terminals: new Array<number>(),
+  listener: (): void => void onHangup(),
+}));
+
 /**
- * Lets `leaver` leave at SIGTERM and SIGINT, and when a worker of `node:cluster` is disconnected, until the
- * returned function is called. If the application has no handler, the process then ends as it would have.
+ * Lets `leaver` leave at SIGTERM and SIGINT, at a SIGHUP that would end the process, and when a worker of
+ * `node:cluster` is disconnected, until the returned function is called. If the application has no handler,
+ * the process then ends as it would have.
  */
 export function leaveAtSignals(leaver: Leaver): () => void {
   if (!isMainThread) return () => {};
@@ -51,9 +60,15 @@ export function leaveAtSignals(leaver: Leaver): () => void {
     for (const signal of signals) process.prependListener(signal, shared.onSignal);
     cluster.worker?.prependListener("disconnect", shared.onDisconnect);
   }
+  if (isHangupFatal() && !process.listeners("SIGHUP").includes(hangup.listener)) {
+    hangup.terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
+    process.prependListener("SIGHUP", hangup.listener);
+  }
   shared.leavers.add(leaver);
   return () => {
-    if (shared.leavers.delete(leaver) && shared.leavers.size === 0) unlisten();
+    if (!shared.leavers.delete(leaver) || shared.leavers.size > 0) return;
+    unlisten();
+    process.off("SIGHUP", hangup.listener);
   };
 }
 
@@ -65,7 +80,7 @@ export function isEviction(): boolean {
 async function onSignal(signal: NodeJS.Signals): Promise<void> {
   shared.signalCount += 1;
   if (isEviction()) for (const leaver of shared.leavers) leaver.evict?.();
-  if (process.listenerCount(signal) - signalExitCount() > 1) {
+  if (hasHandler(signal)) {
     if (shared.signalCount === 1 && process.title.startsWith("next-server")) finishBeforeExit();
     return drain();
   }
@@ -75,7 +90,49 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
   setImmediate(unlisten);
   // A second signal still gets a grace period: a handler may have removed itself and sent it right away.
   await (shared.signalCount > 1 ? new Scope(new NodeClock()).within(graceMs, leaving) : leaving);
+  raise(signal);
+}
+
+/** Whether SIGHUP is known to end this process unless it has a handler, and can be sent again. */
+function isHangupFatal(): boolean {
+  if (process.pid === 1 || process.platform === "win32") return false;
+  // Node.js undoes `nohup` when it starts, but other runtimes may not. `nohup` redirects a terminal's output.
+  return !(isBun() || isDeno()) || isatty(1);
+}
+
+/**
+ * Lets SIGHUP end an exiting process whose terminal has just been closed. The end of its input, or a write
+ * that has failed, can make a process exit before any listener has seen the signal.
+ */
+export function endIfHungUp(): void {
+  const isClosed = hangup.terminals.some((descriptor) => !isatty(descriptor));
+  if (isClosed && !hasHandler("SIGHUP")) raise("SIGHUP");
+}
+
+async function onHangup(): Promise<void> {
+  hangup.terminals = [];
+  // A handler may only reload settings. And a terminal that closes sends the signal twice: once through its
+  // shell, and once through the kernel.
+  if (hasHandler("SIGHUP") || hangup.isEnding) return;
+  hangup.isEnding = true;
+  // The application runs on for a moment, and does not expect its output to fail.
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+  // It may also exit, since its input has ended. Node.js would then abort as it resets the closed terminal.
+  const end = (): void => raise("SIGHUP");
+  process.on("exit", end);
+  await finishAll();
+  end();
+}
+
+/** Whether the application handles `signal`. Our own listener must be in place. */
+function hasHandler(signal: NodeJS.Signals): boolean {
+  return process.listenerCount(signal) - signalExitCount() > 1;
+}
+
+/** Lets `signal` do what it would have done without our listeners. */
+function raise(signal: NodeJS.Signals): void {
   unlisten();
+  process.off("SIGHUP", hangup.listener);
   const isFatal = process.pid !== 1 && process.listenerCount(signal) === 0;
   if (isFatal) for (const leaver of shared.leavers) leaver.giveUp?.();
   process.kill(process.pid, signal);

@@ -110,8 +110,9 @@ export interface DiscoverOptions extends FormingOptions {
   /**
    * Whether the instance hands its vote to another on SIGTERM and SIGINT, and when its
    * `node:cluster` worker is disconnected. Unless the application handles that event itself, the
-   * process then exits. A store with a thread of its own also does so whenever the process exits. If
-   * false, the instance hands over its vote only when it is closed.
+   * process then exits. It also hands over at a SIGHUP that the application does not handle, and a
+   * store with a thread of its own does so whenever the process exits. If false, the instance hands
+   * over its vote only when it is closed.
    *
    * @default true
    */

@@ -3,6 +3,7 @@ import { performance } from "node:perf_hooks";
 import { exitPollMs, type ExitStage, type MemberConnection, stageMsMax } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { departureMsMax } from "@quorate/forming";
+import { endIfHungUp } from "../forming/signals.ts";
 import { isDeno } from "../system/host.ts";
 import { signalExitCount } from "../system/signal-exit.ts";
 import { watchDenoEnds } from "./deno-exit.ts";
@@ -82,7 +83,9 @@ function onUnload(): void {
 /** A later listener of the application could still rely on a lock. The leases then expire instead. */
 function atLast(): void {
   const isLast = process.listeners("exit").at(-1) === shared.atLast && signalExitCount() === 0;
-  if (isLast && isExiting()) runStage("leases", [...shared.members]);
+  if (!isLast || !isExiting()) return;
+  runStage("leases", [...shared.members]);
+  endIfHungUp();
 }
 
 function onNewListener(event: string | symbol, listener: unknown): void {
