@@ -105,10 +105,14 @@ async function serve() {
   if (process.env.END !== undefined) process.on("exit", onLateExit);
   say("ready");
   if (cluster.isWorker) return void process.send("ready");
+  let watch;
   const commands = {
     put: (key) => store.put(key, "value", patiently).then(() => key),
     putLarge: (key) => putLarge(store, key),
     keys: async () => (await store.list("", patiently).toArray()).map(({ key }) => key).join(),
+    watch: (key) => (watch = store.watch(key, patiently)).ready,
+    change: () => watch.next().then(({ value }) => value.key, String),
+    wasRestored: () => store.raw.status().restoredRevision !== undefined,
     voters: () => store.replica.status().voters.length,
     addresses: () =>
       store.replica.members

@@ -54,6 +54,8 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const one = await start(local).ready();
     await one.ask("put b");
     expect(one.process.output).not.toContain("may be lost");
+    // It has not seen the group run, so the folders could be old copies, and fencing tokens must jump.
+    expect(await one.ask("wasRestored")).toBe("true");
     // With the old logs, these two would be a majority.
     await one.process.kill();
     const two = await allReady([start(local), start(local)]);
@@ -101,6 +103,7 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     const survivor = await start(local).ready();
     const other = await start(local).ready();
     await survivor.getsSecondVoter(start(local));
+    await survivor.ask("watch b");
     await other.ask("put a");
     other.process.signal("SIGSTOP");
     await survivor.says(/has no leader/);
@@ -108,6 +111,8 @@ describe.concurrent("local processes", { timeout: 360_000 }, () => {
     await other.process.kill();
     await survivor.says(/^continued/m);
     expect(await survivor.ask("keys")).toBe("a");
+    await survivor.ask("put b");
+    expect(await survivor.ask("change")).toBe("b");
     expect(survivor.process.output).not.toContain("may be lost");
   });
 

@@ -35,7 +35,7 @@ import {
   type WalOptions,
 } from "@quorate/wal";
 import { decodeMembers, encodeMembers, type MemberTable } from "@quorate/wire";
-import { bytesOfHex, continuedOriginId, randomHex } from "./rules/origin.ts";
+import { bytesOfHex, continuedOriginId, losslessOriginId, randomHex } from "./rules/origin.ts";
 import type { Founding } from "./rules/view.ts";
 
 /** The member to which a log belongs. `origin` is empty if the log was written before logs recorded one. */
@@ -71,6 +71,14 @@ export function writeJoinerLog(place: LogPlace, id: NodeId, origin: string): Pro
   return writeEmptyLog(place, id, joiningSnapshot, table);
 }
 
+interface Continuation {
+  readonly wallMs: number;
+  readonly address: string;
+  readonly claimed?: string | undefined;
+  /** Whether the log is proved to have every acknowledged write. */
+  readonly isLossless?: boolean;
+}
+
 /**
  * Copies the log on `old` for a new group with one member, founded at the wall-clock time `wallMs`. All
  * entries count as committed. The group has the origin `claimed`, if it has won a claim. Rejects if the old
@@ -79,7 +87,7 @@ export function writeJoinerLog(place: LogPlace, id: NodeId, origin: string): Pro
 export async function writeContinuedLog(
   place: LogPlace,
   old: ReadableDisk,
-  { wallMs, address, claimed }: { wallMs: number; address: string; claimed?: string | undefined },
+  { wallMs, address, claimed, isLossless = false }: Continuation,
 ): Promise<LogOwner & { readonly parent: string }> {
   const log = await inspectLog(old, { keepsEntries: true });
   const [damage] = log.damages;
@@ -93,7 +101,8 @@ export async function writeContinuedLog(
     const lastIndex = entries.at(-1)?.index ?? snapshot.index;
     const { confState, table } = lastMembershipOf(log);
     const parent = originIn(table);
-    const origin = claimed ?? continuedOriginId(place.random, wallMs, parent);
+    const origin =
+      claimed ?? (isLossless ? losslessOriginId : continuedOriginId)(place.random, wallMs, parent);
     const formerIds = [...table.removed, ...membersOf(confState), log.identity?.nodeId ?? 1];
     const { id, metadata } = takeOver(place, snapshot, { origin, address, formerIds, lastIndex });
     const hardState = { term: log.hardState.term, vote: none, commitIndex: lastIndex };

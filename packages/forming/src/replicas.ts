@@ -13,6 +13,7 @@ import type { StoredLease } from "./lease/member.ts";
 import { Member, type MemberDeps } from "./member.ts";
 import { InstanceNetwork } from "./network.ts";
 import type { InstanceOptions } from "./options.ts";
+import { isLosslessAfter } from "./rules/origin.ts";
 
 /**
  * Starts and closes the replicas of an instance, one at a time. They share the user's state machine, which
@@ -28,6 +29,8 @@ export class Replicas<Query, Answer> {
   #blank: readonly Uint8Array[] | undefined;
   /** While a replica is being replaced, the origin of the group that callers last saw. */
   #formerOrigin: string | undefined;
+  /** The origin of the group with which this process has last caught up. */
+  #servedOrigin: string | undefined;
 
   constructor(
     options: InstanceOptions<Query, Answer>,
@@ -96,7 +99,14 @@ export class Replicas<Query, Answer> {
   /** Lets waiting calls proceed. Call this when the new replica has caught up. */
   resume(): void {
     const former = this.#formerOrigin;
-    const isSameGroup = former === undefined || former === this.member?.network.origin;
+    const [served, origin] = [this.#servedOrigin, this.member?.network.origin];
+    const isSameGroup = former === undefined || former === origin;
+    // A process that has only just started cannot know whether the folders are old copies.
+    this.#facade.life.hasLostNothing =
+      this.#options.pool !== undefined &&
+      served !== undefined &&
+      isLosslessAfter(origin ?? "", served);
+    this.#servedOrigin = origin;
     this.#formerOrigin = undefined;
     this.#facade.resume(isSameGroup);
     if (former !== undefined) this.#options.companion?.onReplaced?.(isSameGroup);

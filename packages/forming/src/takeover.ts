@@ -70,6 +70,7 @@ export async function resume<Query, Reply>(
     wallMs: options.clock.wall(),
     address: options.endpoint.address,
     claimed: state.origin,
+    isLossless: doubt === undefined,
   };
   const { id, origin, parent } = await folder.becomeMember(() =>
     writeContinuedLog(options, folder.abandoned, next),

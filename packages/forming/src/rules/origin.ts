@@ -43,6 +43,26 @@ export function continuedOriginId(random: Random, wallMs: number, parent: string
   return childOf(random, wallMs, parent) + marks.continued;
 }
 
+/**
+ * Returns the origin for a group that continues `parent`, and is proved to have all its acknowledged writes.
+ * Its first digits follow from those of `parent`, so that every former member can tell.
+ */
+export function losslessOriginId(random: Random, wallMs: number, parent: string): string {
+  return headAfter(parent) + continuedOriginId(random, wallMs, parent).slice(8);
+}
+
+/** Whether `losslessOriginId` has made `later` for `earlier`. */
+export function isLosslessAfter(later: string, earlier: string): boolean {
+  return (
+    later.endsWith(marks.continued) && later.startsWith(headAfter(earlier) + lineageOf(earlier))
+  );
+}
+
+/** Returns the first 8 digits of `origin`, plus one. */
+function headAfter(origin: string): string {
+  return ((Number.parseInt(origin.slice(0, 8), 16) + 1) >>> 0).toString(16).padStart(8, "0");
+}
+
 /** Returns the origin for a group that takes the claim of `holder`, and so prevails over that group. */
 export function claimedOriginId(random: Random, wallMs: number, holder: string): string {
   return childOf(random, wallMs, holder) + marks.claimed;

@@ -10,6 +10,8 @@ export class InstanceLife {
    * number stays the same.
    */
   originCount = 1;
+  /** Whether the group that the instance has last moved to is proved to have all writes of the one before. */
+  hasLostNothing = false;
   /** Whether the replica is being replaced. The state then goes back to its beginning, and calls wait. */
   isRejoining = false;
   /**

@@ -49,6 +49,8 @@ export class Bumper {
    */
   #answerMs = 500;
   #isWorking = false;
+  /** The `restoredIndex` of a group that has all writes of this member's former one, and so needs no bump. */
+  #losslessIndex: LogIndex | undefined;
   /**
    * The function that receives the warning about a skipped bump. Undefined once the warning was
    * given.
@@ -87,7 +89,14 @@ export class Bumper {
    * former group.
    */
   onOtherOrigin(revision: Revision): void {
+    const { life, restoredIndex } = this.#group;
+    // A bump that the former group still owed must not be skipped.
+    const wasSettled = this.#settledIndex !== none && this.#foreignRevision === 0;
+    const isLossless =
+      life?.hasLostNothing === true && wasSettled && this.#machine.figures().revision >= revision;
+    this.#losslessIndex = isLossless ? restoredIndex : undefined;
     this.#settledIndex = none;
+    if (isLossless) return;
     // Every empty store is at revision 1, so that revision needs no bump.
     if (revision > 1) this.#foreignRevision = Math.max(this.#foreignRevision, revision);
   }
@@ -140,6 +149,11 @@ export class Bumper {
     const group = this.#group;
     await group.catchUp();
     if (!this.#canWork) return;
+    if (this.#losslessIndex === group.restoredIndex) {
+      // If the note is refused, the next round proposes a bump.
+      this.#losslessIndex = undefined;
+      return group.propose([{ kind: "administer", change: skipOf(group.restoredIndex) }]);
+    }
     const known = await this.#knownFormats();
     if (!this.#canWork) return;
     // All members that find the same state choose the same index, so that only one bump counts.
