@@ -1,8 +1,10 @@
+import { RaftError } from "@quorate/core";
 import { storeOver } from "@quorate/node";
 import { prefixRange } from "@quorate/store";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
+import { JobControls } from "../../coordinate/src/jobs/controls.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import type { HttpServerOptions } from "../src/http/options.ts";
@@ -98,6 +100,12 @@ test("the commands show and steer all that, and let no control character through
   expect(await say("locks", "c")).toMatch(/^1 /);
   expect(await say("locks", "--json")).toContain('"holderCount":1');
   expect(await say("leaders")).toBe("0 none");
+  // Once a run has been requested, a read that fails must not make the command look safe to repeat.
+  const reading = vi
+    .spyOn(JobControls.prototype, "status")
+    .mockRejectedValue(new RaftError("unavailable", ""));
+  onTestFinished(() => reading.mockRestore());
+  expect(await say("jobs", "run", "ré/port", "--wait-ms", "60000")).toMatch(/^4 /);
   expect(await say("presence")).toMatch(/^0 api\n {2}[\da-f]{16} .*:\d+ since/);
   expect(await say("leases")).toContain("of 10000 ms left");
 });
