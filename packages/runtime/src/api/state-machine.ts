@@ -70,6 +70,14 @@ export interface StateMachine<Query, Answer> {
    */
   mayUseReserve?(command: Uint8Array): boolean;
   /**
+   * Whether the present state has room for `command` although the memory is full, as when the command
+   * replaces a value with a smaller one. The answer is `"wait"` if it depends on the `pendingBytes` of
+   * commands that were accepted and are not applied yet.
+   *
+   * @internal
+   */
+  fitsWhenFull?(command: Uint8Array, pendingBytes: number): boolean | "wait";
+  /**
    * Whether this node may still go back to 0.1.0 or 0.2.0, so that its log must stay in their format.
    * @internal
    */

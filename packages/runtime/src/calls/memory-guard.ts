@@ -9,7 +9,7 @@ import type { StateMachine } from "../api/state-machine.ts";
 export interface MemoryGuardOptions extends CompleteMemoryOptions {
   readonly stateMachine: Pick<
     StateMachine<never, unknown>,
-    "snapshots" | "memoryBytes" | "frees" | "mayUseReserve"
+    "snapshots" | "memoryBytes" | "frees" | "mayUseReserve" | "fitsWhenFull"
   >;
 }
 
@@ -48,6 +48,8 @@ const behindShare = 1 / 8;
  * How large the log may be, as a part of the limit, before commands that use a reserve wait for a snapshot.
  */
 const reservedLogShare = 1 / 8;
+/** How large the log may be before commands wait that fit into a full state. These can be large. */
+const fullLogShare = 1 / 32;
 
 /**
  * Keeps commands from using up the memory. All replicas have the same state, so they would all run out of it
@@ -155,10 +157,11 @@ export class MemoryGuard {
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
     this.#wasShort = true;
     const { stateMachine, memoryBytesMax } = this.#options;
-    if (stateMachine.mayUseReserve?.(command) === true) {
-      const isLong = this.#isLogLong() || this.#logBytes > memoryBytesMax * reservedLogShare;
-      return isLong && this.#parts.snapshotter.shortening() !== undefined ? "wait" : undefined;
-    }
+    if (stateMachine.mayUseReserve?.(command) === true) return this.#waitForLog(reservedLogShare);
+    const earlierBytes = pendingBytes - heldBytes - command.length;
+    const fitsState = !fits && (stateMachine.fitsWhenFull?.(command, earlierBytes) ?? false);
+    if (fitsState === "wait") return "wait";
+    if (fitsState) return this.#waitForLog(fullLogShare);
     // A size that is estimated from the log may shrink with it.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);
@@ -166,7 +169,7 @@ export class MemoryGuard {
     if (fits) return undefined;
     if (this.#isExhausted && this.#exhaustedTicks < garbageTicks) return "wait";
     // The commands before it may take less than they are counted for.
-    return pendingBytes - heldBytes > command.length ? "wait" : this.#refusal(pendingBytes);
+    return earlierBytes > 0 ? "wait" : this.#refusal(pendingBytes);
   }
 
   /** Whether `command` is accepted however little memory there is. */
@@ -179,6 +182,12 @@ export class MemoryGuard {
     const shortening = this.#parts.snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return new RaftError("busy", `${noMemory} yet: ${this.#sizes()}, and ${cause}`);
+  }
+
+  /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
+  #waitForLog(share: number): "wait" | undefined {
+    const isLong = this.#isLogLong() || this.#logBytes > this.#options.memoryBytesMax * share;
+    return isLong && this.#parts.snapshotter.shortening() !== undefined ? "wait" : undefined;
   }
 
   #refusal(pendingBytes: number): RaftError {

@@ -125,6 +125,13 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     return "command" in command && this.#inner.mayUseReserve?.(command.command) === true;
   }
 
+  /** See `StateMachine`. @internal */
+  fitsWhenFull(bytes: Uint8Array, pendingBytes: number): boolean | "wait" {
+    const command = decodeSessionCommand(bytes);
+    if (!("command" in command)) return false;
+    return this.#inner.fitsWhenFull?.(command.command, pendingBytes) ?? false;
+  }
+
   #frees(bytes: Uint8Array): boolean {
     const command = decodeSessionCommand(bytes);
     // Without a session, whoever uses one could delete nothing. A new one is small, and replaces an old one.

@@ -56,6 +56,11 @@ export class KvStore implements StateMachine<KvQuery, KvAnswer> {
     return this.#machine.frees(command);
   }
 
+  /** See `StateMachine.fitsWhenFull`. @internal */
+  fitsWhenFull(command: Uint8Array, pendingBytes: number): boolean | "wait" {
+    return this.#machine.fitsWhenFull(command, pendingBytes);
+  }
+
   /** See `StateMachine.mayGoBack`. @internal */
   mayGoBack(): boolean {
     return this.#machine.mayGoBack();

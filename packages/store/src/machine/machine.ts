@@ -1,6 +1,6 @@
 import type { Entry, LogIndex } from "@quorate/core";
 import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
-import { decodeStoreCommand, isReserved, isUnsupported, mayGrow } from "../format/command.ts";
+import { decodeStoreCommand, isUnsupported, mayGrow, type Step } from "../format/command.ts";
 import { restoreState } from "../format/restorer.ts";
 import { encodeStoreSnapshot } from "../format/snapshot.ts";
 import type { Admin } from "../model/admin.ts";
@@ -13,6 +13,7 @@ import { State } from "../state/state.ts";
 import type { Version } from "../state/version.ts";
 import { currentOf, keyCountOf, type View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
+import { fitsReserve, fitsWhenFull, type MemoryBudget, needsRoom, noBudget } from "./admission.ts";
 import { Applier } from "./applier.ts";
 import { type MachineObserver, nobody } from "./observer.ts";
 
@@ -51,12 +52,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   #isBlank = true;
   #isRewinding = false;
   readonly snapshots: MemorySnapshots;
-  /**
-   * Returns how many bytes locks, leaders and jobs may take together, however full the memory is.
-   *
-   * @internal
-   */
-  reserveBytes: () => number = () => 0;
+  /** Decides what is accepted when the memory is full. @internal */
+  budget: MemoryBudget = noBudget;
   /** Whether each apply prunes all that is due. Whoever turns this off must call `prune`. @internal */
   prunesAtOnce = true;
 
@@ -238,11 +235,17 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   /** See `StateMachine`. @internal */
   mayUseReserve(bytes: Uint8Array): boolean {
-    if (this.#applier.state.reservedBytes + bytes.length > this.reserveBytes()) return false;
-    const command = decodeStoreCommand(bytes, "views");
-    return (
-      command.kind === "steps" && command.steps.every((one) => isReserved(one) || !mayGrow(one))
-    );
+    return fitsReserve(this.#applier.state, this.budget, bytes);
+  }
+
+  /** See `StateMachine`. @internal */
+  fitsWhenFull(bytes: Uint8Array, pendingBytes: number): boolean | "wait" {
+    return fitsWhenFull(this.#applier.state, this.budget, bytes, pendingBytes);
+  }
+
+  /** Whether a leader with this state would refuse `step` if its memory were full. @internal */
+  needsRoom(step: Step): boolean {
+    return needsRoom(this.#applier.state, this.budget, step);
   }
 
   digest(): Uint8Array {

@@ -12,6 +12,7 @@ import type { KeyTimes } from "../leases/key-times.ts";
 import { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
+import type { MemoryBudget } from "../machine/admission.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
 import { storeFormat } from "../model/limits.ts";
@@ -79,14 +80,12 @@ export class MemberParts {
     this.expiry = new Expiry(this.group, times, untilBumped);
     this.#clocks = new Clocks(this.group, options.uptime);
     const timing = { group: this.group, machine, times: keyTimes, clocks: this.#clocks };
-    const memoryBytes = (): number => Math.min(this.group.memoryBytesMax, options.objectBytesMax);
-    machine.reserveBytes = () =>
-      Math.min(Math.max(memoryBytes() * reserveShare, reserveBytesMin), reserveBytesMax);
+    machine.budget = budgetOf(this.group, machine, options);
     this.groupClock = new GroupClock(timing);
     this.keyExpiry = new KeyExpiry({
       groupClock: this.groupClock,
       untilBumped,
-      windowBytesMax: () => options.windowBytesMax ?? Math.floor(memoryBytes() * windowShare),
+      windowBytesMax: () => machine.budget.windowBytesMax(),
       warn: options.warn,
       ...timing,
     });
@@ -102,7 +101,7 @@ export class MemberParts {
     });
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
     this.#proposer = new OnceProposer(this.group, this.views);
-    this.writes = new Writes(this, this.#proposer, options);
+    this.writes = new Writes(this, machine, this.#proposer, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
     this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints, this.keyExpiry);
     this.departure = new Departure(this.group, options);
@@ -176,4 +175,23 @@ export class MemberParts {
     this.bumper.observe();
     this.group.wake();
   }
+}
+
+function budgetOf(
+  group: Group,
+  machine: StoreMachine,
+  options: CompleteMemberOptions,
+): MemoryBudget {
+  const { objectBytesMax } = options;
+  const limitBytes = (): number => Math.min(group.memoryBytesMax, objectBytesMax);
+  const roomBytes = (): number =>
+    Math.min(group.memoryBytesMax - machine.memoryBytes(), objectBytesMax - machine.objectBytes);
+  const reserveBytes = (): number =>
+    Math.min(Math.max(limitBytes() * reserveShare, reserveBytesMin), reserveBytesMax);
+  const windowBytesMax = (): number => {
+    // Windows get what other keys have left, and a reserve of their own.
+    const leftBytes = Math.max(0, roomBytes() + machine.windowBytes) + reserveBytes();
+    return options.windowBytesMax ?? Math.floor(Math.min(limitBytes() * windowShare, leftBytes));
+  };
+  return { roomBytes, reserveBytes, windowBytesMax };
 }

@@ -13,6 +13,7 @@ import { Writer } from "../format/writer.ts";
 import type { Group } from "../group/group.ts";
 import type { GroupClock } from "../leases/group-clock.ts";
 import type { KeyExpiry } from "../leases/key-expiry.ts";
+import type { StoreMachine } from "../machine/machine.ts";
 import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
@@ -43,9 +44,10 @@ interface Waiter {
 
 /**
  * What steps ask of the memory. A leader that is short of it refuses an entry as a whole, so only steps
- * of one kind share an entry. Those of locks and jobs do so whether they put or delete.
+ * of one kind share an entry. Those of locks and jobs do so whether they put or delete. A step is
+ * `neutral` if it puts or counts, and a full store accepts it nevertheless.
  */
-type Demand = "none" | "ordinary" | "reserved";
+type Demand = "none" | "neutral" | "ordinary" | "reserved";
 
 /** The other parts of a member that its writes need. */
 export interface WriteParts {
@@ -90,14 +92,23 @@ const nothing: OperationResult = { kind: "transaction", succeeded: true, results
  */
 export class Writes {
   readonly #parts: WriteParts;
+  readonly #machine: StoreMachine;
   readonly #views: Views;
   readonly #proposer: OnceProposer;
   readonly #options: CompleteMemberOptions;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
+  /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
+  #wasRefused = false;
 
-  constructor(parts: WriteParts, proposer: OnceProposer, options: CompleteMemberOptions) {
+  constructor(
+    parts: WriteParts,
+    machine: StoreMachine,
+    proposer: OnceProposer,
+    options: CompleteMemberOptions,
+  ) {
     this.#parts = parts;
+    this.#machine = machine;
     this.#views = parts.views;
     this.#proposer = proposer;
     this.#options = options;
@@ -139,7 +150,7 @@ export class Writes {
     const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
     if (batch === undefined || batch.options.signal !== signal) return undefined;
     if (Math.abs(timeoutMs - batch.timeoutMs) > timeoutMs / 100) return undefined;
-    if (batch.demand !== demandOf(step)) return undefined;
+    if (batch.demand !== this.#demandOf(step)) return undefined;
     if (batch.isOfClients !== (step.caller !== undefined)) return undefined;
     const { length } = this.#writer;
     writeStep(this.#writer, step);
@@ -158,7 +169,7 @@ export class Writes {
       timeoutMs,
       scope,
       format: formatOf(step),
-      demand: demandOf(step),
+      demand: this.#demandOf(step),
       isOfClients: step.caller !== undefined,
       mayEndEarly: false,
       hasTtl: false,
@@ -167,6 +178,15 @@ export class Writes {
     };
     void Promise.resolve().then(() => this.#flush());
     return this.#batch;
+  }
+
+  #demandOf(step: Step): Demand {
+    if (isReserved(step)) return "reserved";
+    if (!mayGrow(step)) return "none";
+    // While there is room, telling these kinds apart would only cost lookups and entries.
+    const { budget } = this.#machine;
+    const isTight = this.#wasRefused || budget.roomBytes() < budget.reserveBytes();
+    return isTight && !this.#machine.needsRoom(step) ? "neutral" : "ordinary";
   }
 
   #flush(): void {
@@ -183,6 +203,7 @@ export class Writes {
   #dispatch(command: Uint8Array, batch: Batch): void {
     this.#send(command, batch).catch((error: unknown) => {
       const { callers } = batch;
+      if (batch.demand === "ordinary") this.#wasRefused = isMemoryRefusal(error);
       // The release of a lock must not fail because the reserve has no room for another lock.
       const isForOthers = isMemoryRefusal(error) && callers.some((caller) => caller.mayGrow);
       callers.forEach((caller, place) => {
@@ -215,6 +236,7 @@ export class Writes {
     } = await (idempotency === undefined
       ? this.#proposer.inSession(reading ? withFirstStep(reading, command) : command, scope)
       : this.#proposer.named(command, idempotency, scope));
+    if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
       await this.#views.untilApplied(index, scope);
     }
@@ -263,11 +285,6 @@ export class Writes {
     const refusal = this.#views.refusalOf(format);
     if (refusal !== undefined) throw refusal;
   }
-}
-
-function demandOf(step: Step): Demand {
-  if (isReserved(step)) return "reserved";
-  return mayGrow(step) ? "ordinary" : "none";
 }
 
 function isMemoryRefusal(error: unknown): boolean {
