@@ -18,6 +18,7 @@ export type Section =
   | "a-job-fails-or-hangs"
   | "a-lock-is-stuck-or-was-lost"
   | "a-watch-fails-or-a-mirror-is-out-of-date"
+  | "a-rate-limiter-counts-wrongly"
   | "the-store-refuses-writes-because-memory-is-full"
   | "the-disk-is-full"
   | "the-disk-is-slow"

@@ -1,4 +1,13 @@
-import { countMax, type LimitSource, segmentOf, type Window, Windows } from "./windows.ts";
+import { messageOf, RaftError, shown } from "@quorate/core";
+import { Alerts } from "@quorate/runtime";
+import {
+  countMax,
+  type LimitSource,
+  segmentOf,
+  warnOfMiscount,
+  type Window,
+  Windows,
+} from "./windows.ts";
 
 /** The hits of a visitor, as `express-rate-limit` takes them. */
 interface ExpressHits {
@@ -10,6 +19,8 @@ interface ExpressHits {
 interface ExpressLimitOptions {
   readonly windowMs: number;
   readonly limit?: unknown;
+  /** The name of `limit` before version 7. */
+  readonly max?: unknown;
   readonly skipFailedRequests?: boolean;
   readonly skipSuccessfulRequests?: boolean;
 }
@@ -20,6 +31,7 @@ interface ExpressLimitStore {
   init(options: ExpressLimitOptions): void;
   increment(key: string): Promise<ExpressHits>;
   get(key: string): Promise<ExpressHits | undefined>;
+  /** Never rejects. A refund that fails causes a warning. */
   decrement(key: string): Promise<void>;
   resetKey(key: string): Promise<void>;
   /** Deletes all keys that have the prefix. */
@@ -48,13 +60,24 @@ export function expressLimitStore(store: LimitSource, prefix: string): ExpressLi
   const windows = new Windows(store, prefix);
   let windowMs = 60_000;
   let countedMax: number | undefined;
+  const failures = new Alerts();
+  /** Warns if `call` fails, which also keeps its rejection from ending the process if nobody awaits it. */
+  const watched = (action: string, call: Promise<void>): Promise<void> => {
+    call.then(
+      () => failures.clear(action),
+      (cause: unknown) => {
+        if (failures.note(action)) warnOfMiscount(uncorrected(prefix, action, cause));
+      },
+    );
+    return call;
+  };
   return {
     prefix,
     init(options) {
       windowMs = options.windowMs;
       // The library advises against one store for several limiters, but lets it pass.
       countedMax = Math.max(countedMax ?? 0, countedMaxOf(options));
-      windows.prepare();
+      windows.declare("", windowMs);
     },
     async increment(key) {
       return hitsOf(await windows.hit(segmentOf(key), windowMs, countedMax ?? countMax));
@@ -63,9 +86,10 @@ export function expressLimitStore(store: LimitSource, prefix: string): ExpressLi
       const window = await windows.read(segmentOf(key));
       return window && hitsOf(window);
     },
-    decrement: (key) => windows.refund(segmentOf(key), windowMs),
-    resetKey: (key) => windows.reset(segmentOf(key)),
-    resetAll: () => windows.resetAll(),
+    // The library awaits a refund in a listener of the response, where many of its versions catch nothing.
+    decrement: (key) => watched("refund", windows.refund(segmentOf(key), windowMs)).catch(() => {}),
+    resetKey: (key) => watched("reset", windows.reset(segmentOf(key))),
+    resetAll: () => watched("reset", windows.resetAll()),
   };
 }
 
@@ -75,9 +99,21 @@ export function expressLimitStore(store: LimitSource, prefix: string): ExpressLi
  * have the limit 0. The first refusal always counts, since handlers recognize it by `used === limit + 1`.
  */
 function countedMaxOf(options: ExpressLimitOptions): number {
-  const { limit, skipFailedRequests, skipSuccessfulRequests } = options;
+  const { max, limit = max, skipFailedRequests, skipSuccessfulRequests } = options;
   if (skipFailedRequests || skipSuccessfulRequests) return countMax;
-  return typeof limit === "number" && limit >= 1 ? limit + 1 : countMax;
+  // If both names are given, the library's version decides which one applies.
+  const counts = [limit, max ?? limit].map((one) =>
+    typeof one === "number" && one >= 1 ? one + 1 : countMax,
+  );
+  return Math.max(...counts);
+}
+
+function uncorrected(prefix: string, action: string, cause: unknown): RaftError {
+  const { code, reason, outcome } =
+    cause instanceof RaftError ? cause : new RaftError("unavailable", messageOf(cause));
+  const effect = "so requests may stay counted until their window ends";
+  const message = `a ${action} of the limiter ${shown(prefix)} has failed, ${effect}: ${reason}`;
+  return new RaftError(code, message, { cause, outcome });
 }
 
 function hitsOf({ count, leftMs }: Window): ExpressHits {

@@ -1,12 +1,12 @@
 import { asError } from "@quorate/core";
 import { countMax, type LimitSource, segmentOf, type Window, Windows } from "./windows.ts";
 
-/** A call of `@fastify/rate-limit` to its store. */
+/** A call of `@fastify/rate-limit` to its store. Version 9 passes `max` and `ban` as the numbers. */
 type FastifyLimitCall = (
   key: string,
   callback: (error: Error | null, result?: { current: number; ttl: number }) => void,
-  timeWindow: number,
-  max: number,
+  timeWindow?: number,
+  max?: number,
 ) => void;
 
 /** An instance of the class that `@fastify/rate-limit` takes as its option `store`. */
@@ -79,7 +79,12 @@ class Limiter implements FastifyLimitStore {
     this.#countsAll = typeof max === "function" || isCalledByHand;
   }
 
-  readonly incr: FastifyLimitCall = (key, callback, windowMs, max) => {
+  readonly incr: FastifyLimitCall = (key, callback, first, second) => {
+    const { timeWindow } = this.#settings;
+    const [windowMs = NaN, max = countMax] = omitsWindow(this.#settings, first, second)
+      ? [Number(timeWindow), first]
+      : [first, second];
+    if (typeof timeWindow === "number") this.#windows.declare(this.#folder, timeWindow);
     answer(callback, this.#hit(this.#pathOf(key), windowMs, max));
   };
 
@@ -87,7 +92,11 @@ class Limiter implements FastifyLimitStore {
     answer(callback, this.#windows.read(this.#pathOf(key)));
   };
 
-  readonly decr: FastifyLimitCall = (key, callback, windowMs) => {
+  readonly decr: FastifyLimitCall = (
+    key,
+    callback,
+    windowMs = Number(this.#settings.timeWindow),
+  ) => {
     this.#countsAll = true;
     const path = this.#pathOf(key);
     const refunded = this.#windows.refund(path, windowMs).then(() => this.#windows.read(path));
@@ -125,6 +134,16 @@ class Limiter implements FastifyLimitStore {
   #pathOf(key: string): string {
     return this.#folder + segmentOf(key);
   }
+}
+
+/**
+ * Whether the numbers of a call are `max` and `ban`, as before version 10, and not `timeWindow` and `max`.
+ * The plugin does not tell its version, so they are compared with its settings, of which some may be equal.
+ */
+function omitsWindow({ timeWindow, max, ban }: Settings, first?: number, second?: number): boolean {
+  if (second === undefined) return timeWindow !== undefined;
+  if (second !== ban || typeof timeWindow !== "number") return false;
+  return first !== timeWindow || first === max || second < 0;
 }
 
 function answer(

@@ -1,8 +1,8 @@
-import { checkFields } from "@quorate/coordinate";
-import { inSection, RaftError } from "@quorate/core";
+import { checkFields, invalid } from "@quorate/coordinate";
+import { inSection, RaftError, shown } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import { onError } from "../shared.ts";
-import { countMax, type LimitSource, segmentOf, Windows } from "./windows.ts";
+import { countMax, type LimitSource, segmentOf, warnOfMiscount, Windows } from "./windows.ts";
 
 /** The hits of a visitor, as `@nestjs/throttler` takes them. Times are in seconds. */
 interface NestHits {
@@ -14,12 +14,13 @@ interface NestHits {
 
 /** What `@nestjs/throttler` takes as its option `storage`. */
 interface NestLimitStore {
+  /** Before version 6, the throttler passes only `key` and `ttl`. */
   increment(
     key: string,
     ttl: number,
-    limit: number,
-    blockDuration: number,
-    throttlerName: string,
+    limit?: number,
+    blockDuration?: number,
+    throttlerName?: string,
   ): Promise<NestHits>;
   /** Nest calls this when the application starts. It begins to open the store. */
   onModuleInit(): void;
@@ -58,17 +59,40 @@ export function nestLimitStore(
      * @default false
      */
     readonly passOnStoreError?: boolean | undefined;
+    /**
+     * The unit of the throttler's `ttl`. Set `"seconds"` for version 4, whose calls look like those of
+     * version 5.
+     *
+     * @default "milliseconds"
+     */
+    readonly ttlUnit?: "milliseconds" | "seconds" | undefined;
   } = {},
 ): NestLimitStore {
-  checkFields("the options of nestLimitStore", options, { passOnStoreError: "boolean" });
+  checkFields("the options of nestLimitStore", options, {
+    passOnStoreError: "boolean",
+    ttlUnit: "other",
+  });
+  const { ttlUnit } = options;
+  if (![undefined, "milliseconds", "seconds"].includes(ttlUnit)) {
+    throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
+  }
   const windows = new Windows(store, prefix);
   const failures = new Alerts();
   return {
     onModuleInit: () => windows.prepare(),
-    async increment(key, ttl, limit, blockDuration, throttlerName) {
+    async increment(key, ttl, limit, blockDuration = 0, throttlerName) {
+      const mayBeSeconds = limit === undefined && ttlUnit === undefined && ttl % 1000 !== 0;
+      if (mayBeSeconds && failures.note("unit")) warnOfMiscount(unclearUnit(ttl));
+      const windowMs = ttlUnit === "seconds" ? 1000 * ttl : ttl;
       const path = `${segmentOf(throttlerName)}/${segmentOf(key)}`;
       try {
-        const hits = await hit(windows, path, ttl, Math.floor(limit), blockDuration);
+        const hits = await hit(
+          windows,
+          path,
+          windowMs,
+          Math.floor(limit ?? countMax),
+          blockDuration,
+        );
         failures.clear("store");
         return hits;
       } catch (error) {
@@ -101,6 +125,13 @@ async function hit(
 function hitsOf(totalHits: number, leftMs: number, isBlocked: boolean): NestHits {
   const timeToExpire = Math.ceil(leftMs / 1000);
   return { totalHits, timeToExpire, isBlocked, timeToBlockExpire: isBlocked ? timeToExpire : 0 };
+}
+
+function unclearUnit(ttl: number): RaftError {
+  const reason =
+    `the throttler's ttl of ${ttl} is taken as milliseconds, but @nestjs/throttler 4 means seconds. Give ` +
+    'nestLimitStore the option ttlUnit: "seconds" for version 4, or "milliseconds" for version 5';
+  return new RaftError("invalid_options", reason);
 }
 
 function passing(cause: unknown): unknown {

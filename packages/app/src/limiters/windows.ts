@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { invalid, type Store } from "@quorate/coordinate";
-import { hasCode, shown } from "@quorate/core";
+import { hasCode, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
+import { Alerts } from "@quorate/runtime";
 import {
   counterIn,
   type Increment,
@@ -11,6 +12,7 @@ import {
   ttlMsMax,
 } from "@quorate/store";
 import type { MemberStore } from "../open-store.ts";
+import { onError } from "../shared.ts";
 import { Breaker, type Target } from "./breaker.ts";
 
 /** A store, the promise of one, or a function that gives either, such as `defaultStore`. */
@@ -32,6 +34,11 @@ const segmentLengthMax = 200;
 
 /** Limiters with one source share a breaker, so that a request does not wait for each in turn. */
 const breakers = new WeakMap<LimitSource, Breaker>();
+
+/** The length of the windows that this process keeps in each raw store, by the prefix of their keys. */
+const lengths = new WeakMap<object, Map<string, number>>();
+/** By how many milliseconds a member may overestimate the time that a window has left. */
+const toleranceMs = 2000;
 
 /**
  * Returns `name`, which a visitor may have chosen, as a short part of a key that has no slash.
@@ -55,6 +62,9 @@ export class Windows {
   readonly #breaker: Breaker;
   /** The refunds and resets that are under way, by path. These promises never reject. */
   readonly #corrections = new Map<string, Promise<unknown>>();
+  /** The lengths that `declare` was given, by folder. */
+  readonly #lengths = new Map<string, number>();
+  readonly #clashes = new Alerts();
   #opening: Promise<Store> | undefined;
   #store: (Store & Partial<Pick<MemberStore, "replica">>) | undefined;
 
@@ -71,9 +81,7 @@ export class Windows {
     const isSource =
       typeof source === "function" ||
       (typeof source === "object" && source !== null && ("then" in source || "get" in source));
-    if (!isSource) {
-      throw invalid(`a limiter takes a store, or a function that gives one: got ${shown(source)}`);
-    }
+    if (!isSource) throw noStore(source);
     if (typeof prefix !== "string" || prefix === "" || Buffer.byteLength(prefix) > prefixBytesMax) {
       throw invalid(
         `a limiter needs a prefix of 1 to ${prefixBytesMax} bytes, such as "hits/": got ${shown(prefix)}`,
@@ -92,6 +100,24 @@ export class Windows {
   }
 
   /**
+   * Says that all windows in `folder`, which is empty or ends with a slash, last `windowMs`. A warning
+   * follows if another limiter turns out to count in the same keys with another length.
+   */
+  declare(folder: string, windowMs: number): void {
+    if (this.#lengths.get(folder) === windowMs) return;
+    this.#lengths.set(folder, windowMs);
+    const compare = ({ raw }: Store): void => {
+      const known = lengths.get(raw) ?? new Map<string, number>();
+      const otherMs = known.get(this.#prefix + folder) ?? windowMs;
+      lengths.set(raw, known.set(this.#prefix + folder, windowMs));
+      if (otherMs !== windowMs) this.#warnOfClash(windowMs, `${otherMs}`);
+    };
+    this.#open()
+      .then(compare)
+      .catch(() => {});
+  }
+
+  /**
    * Counts a hit, and returns the count that includes it. Only the first `countedMax` hits of a window
    * are written, and at least one, so each later hit has the count that follows the last of those.
    */
@@ -102,6 +128,13 @@ export class Windows {
     const { count, resetMs } = await this.#call(path, (store) =>
       store.rateLimit(this.#prefix + path, options),
     );
+    // A limiter of another process shows only by the windows that it has begun.
+    if (
+      resetMs > windowMs + toleranceMs &&
+      this.#lengths.has(path.slice(0, path.indexOf("/") + 1))
+    ) {
+      this.#warnOfClash(windowMs, `at least ${resetMs}`);
+    }
     return { count: Math.max(1, count), leftMs: resetMs };
   }
 
@@ -150,6 +183,15 @@ export class Windows {
     await this.#call("", (store) => store.as("bytes").delete({ prefix: this.#prefix }));
   }
 
+  #warnOfClash(windowMs: number, otherMs: string): void {
+    if (!this.#clashes.note("length")) return;
+    const reason =
+      `limiters with windows of ${windowMs} ms and of ${otherMs} ms share the prefix ` +
+      `${shown(this.#prefix)}, so both count wrongly. Give each limiter its own adapter and prefix. ` +
+      "If you have only changed the length of a window, the old windows end by themselves";
+    warnOfMiscount(new RaftError("invalid_options", reason));
+  }
+
   /** Nobody waits for a refund, and the visitor's next request must not overtake it. */
   #correct(path: string, work: (store: Store) => Promise<unknown>): Promise<unknown> {
     const call = this.#breaker.call(this.#target, async () => work(await this.#open()));
@@ -173,19 +215,29 @@ export class Windows {
     const source = this.#source;
     this.#opening ??= Promise.resolve()
       .then(() => (typeof source === "function" ? source() : source))
-      .then(
-        (store) => (this.#store = store),
-        (error: unknown) => {
-          this.#opening = undefined;
-          throw error;
-        },
-      );
+      .then((store) => {
+        if (typeof store?.rateLimit !== "function") throw noStore(store);
+        return (this.#store = store);
+      })
+      .catch((error: unknown) => {
+        this.#opening = undefined;
+        throw error;
+      });
     return this.#opening;
   }
 
   #bytesOf(path: string): string {
     return Buffer.from(this.#prefix + path).toString("latin1");
   }
+}
+
+/** Warns that a limiter does not count as its options say. */
+export function warnOfMiscount(warning: RaftError): void {
+  onError(inSection("a-rate-limiter-counts-wrongly", warning));
+}
+
+function noStore(given: unknown): RaftError {
+  return invalid(`a limiter takes a store, or a function that gives one: got ${shown(given)}`);
 }
 
 /** The libraries take fractions and `Infinity` for times, and the store does not. */

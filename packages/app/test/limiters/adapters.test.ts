@@ -11,11 +11,10 @@ import {
   nestLimitStore,
   openStore,
 } from "../../src/index.ts";
-import { shared } from "../../src/shared.ts";
 import { fakeStore } from "../../src/testing.ts";
 import { memoryStore } from "../mounts.ts";
 import { expressApp, fastifyApp, nestApp, windowMs } from "./apps.ts";
-import { Beside, groupWithDate, visit } from "./beside.ts";
+import { Beside, groupWithDate, visit, warnings } from "./beside.ts";
 
 type Source = Parameters<typeof expressLimitStore>[0];
 
@@ -48,14 +47,6 @@ async function statusesOf(url: string, count: number, visitor = "ann"): Promise<
   const statuses = [];
   while (statuses.length < count) statuses.push((await visit(url, "/", visitor)).status);
   return statuses.join(" ");
-}
-
-function warnings(): unknown[] {
-  const all: unknown[] = [];
-  const { warn } = shared;
-  shared.warn = (error) => void all.push(String(error));
-  onTestFinished(() => void (shared.warn = warn));
-  return all;
 }
 
 test.for(names)("three instances of %s answer as one does with its own store", async (name) => {
@@ -122,10 +113,16 @@ test.for([
   [[fakeStore(), ""], "needs a prefix"],
   [[fakeStore(), "é".repeat(257)], "needs a prefix"],
   [[fakeStore(), "hits/", { skipOnError: true }], "only passOnStoreError"],
+  [[fakeStore(), "hits/", { ttlUnit: "s" }], "ttlUnit must be"],
 ] as const)("wrong arguments are refused (%#)", ([given, words]) => {
   expect(() => Reflect.apply(nestLimitStore, undefined, given)).toThrow(
     new RegExp(`^invalid_argument.*${words}`),
   );
+});
+
+test("a function that gives no store is named as the cause", async () => {
+  const hits = expressLimitStore(() => undefined as never, "hits/");
+  await expect(hits.increment("ann")).rejects.toThrow("invalid_argument: a limiter takes a store");
 });
 
 test("the longest prefix has room for the longest names", async () => {
@@ -153,6 +150,60 @@ test("a visitor's next request does not overtake a refund", async () => {
   await hits.increment("bob");
   release();
   expect((await next).totalHits).toBe(1);
+});
+
+test("refunds and resets that fail warn once, and reject nothing that is not awaited", async () => {
+  const warned = warnings();
+  const hits = expressLimitStore(() => Promise.reject(new RaftError("closed", "gone")), "hits/");
+  await Promise.all([hits.decrement("ann"), hits.decrement("bob")]);
+  void hits.resetKey("ann");
+  void hits.resetAll();
+  await expect(hits.resetKey("ann")).rejects.toThrow("gone");
+  await nextTurn();
+  expect(warned).toEqual([
+    expect.stringMatching(/closed: a refund of the limiter "hits\/" has failed.*gone/),
+    expect.stringMatching(/closed: a reset /),
+  ]);
+});
+
+const hitOnce = {
+  express(store: Store, prefix: string, lengthMs: number): Promise<unknown> {
+    const hits = expressLimitStore(() => store, prefix);
+    hits.init({ windowMs: lengthMs });
+    return hits.increment("ann");
+  },
+  fastify(store: Store, prefix: string, timeWindow: number): Promise<unknown> {
+    const hits = new (fastifyLimitStore(store, prefix))({ timeWindow });
+    return new Promise((resolve) => hits.incr("ann", resolve, timeWindow, 9));
+  },
+};
+
+test.for(Object.entries(hitOnce))("%s warns of two windows with one prefix", async ([, hit]) => {
+  const warned = warnings();
+  const [one, other] = (await groupWithDate()).stores;
+  for (const store of [one, one, other]) await hit(store, "a/", 5000);
+  await hit(one, "b/", 60_000);
+  expect(warned).toEqual([]);
+  await hit(one.as("text") as Store, "a/", 60_000);
+  await hit(other, "b/", 5000);
+  expect(warned).toEqual([
+    expect.stringContaining('windows of 60000 ms and of 5000 ms share the prefix "a/"'),
+    expect.stringMatching(/windows of 5000 ms and of at least \d+ ms share the prefix "b\/"/),
+  ]);
+});
+
+test("a ttl that may be in seconds causes one warning, unless its unit is known", async () => {
+  const warned = warnings();
+  const store = await memoryStore();
+  const storage = nestLimitStore(store, "hits/");
+  await nestLimitStore(store, "other/", { ttlUnit: "milliseconds" }).increment("ann", 60);
+  await Promise.all([
+    storage.increment("ann", 60_000),
+    storage.increment("bob", 60, 1, 0, "default"),
+  ]);
+  expect(warned).toEqual([]);
+  await Promise.all([storage.increment("ann", 3600), storage.increment("ann", 60)]);
+  expect(warned).toEqual([expect.stringContaining("ttl of 3600 is taken as milliseconds")]);
 });
 
 const stores: Record<string, () => Promise<Store>> = {

@@ -3,12 +3,7 @@ import fastifyRateLimit, { type RateLimitPluginOptions } from "@fastify/rate-lim
 import { Controller, Get, Module } from "@nestjs/common";
 import { APP_GUARD, NestFactory } from "@nestjs/core";
 import { ExpressAdapter } from "@nestjs/platform-express";
-import {
-  Throttle,
-  ThrottlerGuard,
-  ThrottlerModule,
-  type ThrottlerModuleOptions,
-} from "@nestjs/throttler";
+import * as throttler from "@nestjs/throttler";
 import express, { type ErrorRequestHandler } from "express";
 import { type Options, rateLimit } from "express-rate-limit";
 import { fastify, type FastifyInstance } from "fastify";
@@ -60,7 +55,8 @@ export async function fastifyApp(
 
 /** It has the routes `/` and `/other`, and `/strict`, which allows one request. */
 export async function nestApp(
-  options: Exclude<ThrottlerModuleOptions, unknown[]>,
+  options: Exclude<throttler.ThrottlerModuleOptions, unknown[]>,
+  { Throttle, ThrottlerGuard, ThrottlerModule }: typeof throttler = throttler,
 ): Promise<string> {
   class Routes {
     home(): void {}

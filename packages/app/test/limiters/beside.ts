@@ -1,5 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { expect, onTestFinished, vi } from "vitest";
+import { shared } from "../../src/shared.ts";
 import { type TestGroup, testGroup } from "../../src/testing.ts";
 
 /** Starts an application and returns its URL. Without a store, its limiter keeps the counts in memory. */
@@ -31,6 +32,15 @@ export async function visit(url: string, request = "/", visitor: unknown = "ann"
   const headers = [...response.headers].filter(([name]) => /ratelimit|retry-after/.test(name));
   const { status } = response;
   return { status, headers: Object.fromEntries(headers), body: await response.text() };
+}
+
+/** Collects the warnings of the adapters until the test ends. */
+export function warnings(): unknown[] {
+  const all: unknown[] = [];
+  const { warn } = shared;
+  shared.warn = (error) => void all.push(String(error));
+  onTestFinished(() => void (shared.warn = warn));
+  return all;
 }
 
 /** A test group whose clock also moves `Date`, which the libraries' own stores go by. */
