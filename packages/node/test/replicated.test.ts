@@ -175,6 +175,11 @@ test("exactlyOnce refuses typed state, which it could not apply", () => {
   expect(() => exactlyOnce(stock as never)).toThrow("has sessions without it");
 });
 
+test.for([stock, () => stock])("simulateApp says how to give it typed state: %#", async (given) => {
+  const options = { stateMachine: given as never, workload: () => stock.calls.left("apple") };
+  await expect(simulateApp(options)).rejects.toThrow("give its newStateMachine");
+});
+
 longTest("typed state is linearizable under the faults of the simulator", async () => {
   const { take, left } = stock.calls;
   let runCount = 0;

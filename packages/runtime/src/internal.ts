@@ -70,6 +70,7 @@ export {
 } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
+export { checkStateMachine, isMaker, type StateMachineMaker } from "./options/state-machine.ts";
 export { Attempts } from "./sessions/attempts.ts";
 export {
   InstanceLife,

@@ -21,6 +21,11 @@ longTest("a member with only the store's companion is unseen, and keeps working"
   expect((await node.ask("POST /v1/transaction", '{"then":[]}')).status).toBe(200);
 });
 
+test("a server refuses the promise of a replica", () => {
+  const starting = Promise.resolve(new MemoryReplica());
+  expect(() => createHttpServer(starting as never)).toThrow("a server needs a replica");
+});
+
 test("a server without an overview says what it lacks, and one that no replica has is refused", async () => {
   const answer = await (await served()).ask("GET /v1/group");
   expect(answer.status).toBe(501);

@@ -1,4 +1,5 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
+export type { StateMachineMaker } from "@quorate/runtime";
 export type { StatePath } from "./drafts/transaction.ts";
 export type { ReplicatedReplica } from "./machine/caller.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./machine/command.ts";
@@ -9,7 +10,6 @@ export {
   type ReplicatedCalls,
   replicatedOn,
   type StateChange,
-  type StateMachineMaker,
 } from "./machine/replicated.ts";
 export { TypedRegistry } from "./machine/registry.ts";
 export { decodeTypedResult } from "./machine/result.ts";

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { Clock, StateMachine } from "@quorate/runtime";
+import { checkStateMachine, type Clock, isMaker, type StateMachine } from "@quorate/runtime";
 import type { GroupMachine, NewGroupMachine } from "../api/host.ts";
 
 /** A state machine of any types. */
@@ -31,7 +31,7 @@ export class Machines {
   async take(given: GivenMachine, shard: number, copy: CopyFacts): Promise<Machine> {
     const made = typeof given === "function" ? given(shard, copy) : given;
     const machine = isMaker(made) ? made.newStateMachine(this.#clock) : made;
-    checkMachine(machine);
+    checkStateMachine(machine);
     if (this.#held.has(machine)) throw unfit("is that of another group");
     this.#held.add(machine);
     try {
@@ -69,28 +69,12 @@ export class Machines {
 
 /** Throws `invalid_options` unless `given`, which may come from JavaScript, is what its type says. */
 export function checkGiven(given: GivenMachine): void {
-  if (typeof given !== "function" && !isMaker(given)) checkMachine(given);
+  if (typeof given !== "function" && !isMaker(given)) checkStateMachine(given);
 }
 
 /** Whether `given` is one state machine, rather than a way to make any number. */
 export function isSingle(given: GivenMachine): given is Machine {
   return typeof given !== "function" && !isMaker(given);
-}
-
-function isMaker(given: unknown): given is Extract<GivenMachine, { newStateMachine: unknown }> {
-  return (
-    typeof given === "object" && given !== null && !("apply" in given) && "newStateMachine" in given
-  );
-}
-
-function checkMachine(machine: Partial<Machine> | null | undefined): void {
-  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
-    throw new RaftError("invalid_options", "stateMachine must be an object with apply and query");
-  }
-  const { snapshots } = machine;
-  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
-    throw new RaftError("invalid_options", "snapshots must be of the kind memory or durable");
-  }
 }
 
 const earlier = "has the state of an earlier copy";

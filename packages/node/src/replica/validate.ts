@@ -1,6 +1,10 @@
 import { type NodeId, RaftError, type RaftOptions, shown, shownForNumber } from "@quorate/core";
-import type { StateMachine } from "@quorate/runtime";
-import type { StateMachineMaker } from "@quorate/typed";
+import {
+  checkStateMachine,
+  isMaker,
+  type StateMachine,
+  type StateMachineMaker,
+} from "@quorate/runtime";
 import { formatAddress } from "../addresses/address.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import { NodeClock } from "../system/clock.ts";
@@ -53,30 +57,13 @@ export function validateDataDir(dataDir: string): void {
   throw new RaftError("invalid_options", "dataDir must name a directory");
 }
 
-/** Refuses what would otherwise fail only when it is first used: on every replica, at the same command. */
+/** The state machine that `given` is or makes. Throws `invalid_options`. */
 export function stateMachineOf<Query, Answer>(
   given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
 ): StateMachine<Query, Answer> {
-  const isMaker =
-    typeof given === "object" &&
-    given !== null &&
-    !("apply" in given) &&
-    "newStateMachine" in given;
-  const machine = isMaker ? given.newStateMachine(new NodeClock()) : given;
-  validateStateMachine(machine);
+  const machine = isMaker(given) ? given.newStateMachine(new NodeClock()) : given;
+  checkStateMachine(machine);
   return machine;
-}
-
-function validateStateMachine<Query, Answer>(
-  machine: Partial<StateMachine<Query, Answer>> | null | undefined,
-): void {
-  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
-    throw new RaftError("invalid_options", "stateMachine must be an object with apply and query");
-  }
-  const { snapshots } = machine;
-  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
-    throw new RaftError("invalid_options", "snapshots must be of the kind memory or durable");
-  }
 }
 
 function isMap<Key, Value>(value: object): value is ReadonlyMap<Key, Value> {

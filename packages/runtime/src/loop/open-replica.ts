@@ -31,9 +31,18 @@ import {
   validateReplicaOptions,
   validateWithoutNetwork,
 } from "../options/replica.ts";
+import { refuse } from "../options/check.ts";
+import { checkStateMachine, isMaker, type StateMachineMaker } from "../options/state-machine.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
 import { StartDisk } from "../start/disk.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
+
+/** The options of a replica, whose state machine may also be a definition of typed state. */
+type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> & {
+  readonly stateMachine:
+    | ReplicaOptions<Query, Answer>["stateMachine"]
+    | StateMachineMaker<Query, Answer>;
+};
 
 /**
  * Starts a replica from its disk, or as a new member if the disk is empty, and resolves once it
@@ -54,10 +63,36 @@ import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
  *
  * Nothing is left running after a rejection.
  */
-export async function openReplica<Query, Answer>(
+export function openReplica<Query, Answer>(
+  options: OpenReplicaOptions<Query, Answer>,
+): Promise<Replica<Query, Answer>>;
+/** Starts a replica of a state machine. Types that are derived from `openReplica` refer to this overload. */
+export function openReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
+): Promise<Replica<Query, Answer>>;
+export async function openReplica<Query, Answer>(
+  options: OpenReplicaOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  return open(validateReplicaOptions(options));
+  for (const name of ["disk", "network", "clock", "random"] as const) {
+    const port: unknown = options?.[name];
+    if (Object(port) !== port || port instanceof Promise) {
+      refuse(`${name} must be an object that implements it; in Node.js, startReplica provides one`);
+    }
+  }
+  const { stateMachine: given, clock } = options;
+  const stateMachine = isMaker(given) ? given.newStateMachine(clock) : given;
+  // Here a state machine that is never read may lack `query`. Every function has an `apply`.
+  if (typeof stateMachine !== "object" || typeof stateMachine?.apply !== "function") {
+    checkStateMachine(stateMachine);
+  }
+  return open(validateReplicaOptions(hasMachine(options) ? options : { ...options, stateMachine }));
+}
+
+/** Such options are used as they are, because a copy would lack what they inherit. */
+function hasMachine<Query, Answer>(
+  options: OpenReplicaOptions<Query, Answer>,
+): options is ReplicaOptions<Query, Answer> {
+  return !isMaker(options.stateMachine);
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Server as NetServer, Socket } from "node:net";
-import { assert, isOn, withNumbers } from "@quorate/core";
+import { assert, isOn, RaftError, withNumbers } from "@quorate/core";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, onlyReads, timeoutMsMax } from "@quorate/client/internal";
 import { NodeClock, type RegisteredTracer } from "@quorate/node";
@@ -54,6 +54,12 @@ export interface HttpServer {
  * certificates or tokens.
  */
 export function createHttpServer(replica: KvReplica, options: HttpServerOptions = {}): HttpServer {
+  if (typeof replica?.status !== "function") {
+    throw new RaftError(
+      "invalid_argument",
+      "a server needs a replica: await startReplica(…) first",
+    );
+  }
   const server = createInstanceHttpServer(options, () => undefined);
   server.attach(replica);
   return server;

@@ -1,4 +1,5 @@
 import { isSafe, RaftError, recognizeCopies } from "@quorate/core";
+import { refuse } from "@quorate/runtime";
 import type { App } from "./apps/app.ts";
 import type { CallRecord } from "./apps/call.ts";
 import type { Committed } from "./checkers/one-log.ts";
@@ -104,7 +105,7 @@ export class AppFailure extends Error {
  * Throws `AppFailure` for the first run in which a client got an answer that the model does not give, a write
  * was lost or applied twice, a read missed an earlier write, replicas diverged, or the group did not recover
  * after its faults were over. Before that, it searches for the smallest run that fails in the same way.
- * Throws `ScenarioError` if a scenario cannot be parsed, and `invalid_options` for a wrong number of seeds.
+ * Throws `ScenarioError` if a scenario cannot be parsed, and `invalid_options` for wrong options.
  *
  * State machines may be asynchronous, but must not wait for anything outside the simulation, since only
  * simulated time passes.
@@ -112,6 +113,9 @@ export class AppFailure extends Error {
 export async function simulateApp<Query, Answer>(
   options: SimulateAppOptions<Query, Answer>,
 ): Promise<AppReport> {
+  if (typeof options?.stateMachine !== "function") {
+    refuse("stateMachine must be a function; for typed state, give its newStateMachine");
+  }
   const { scenarios = [], seeds = 100, onRun } = options;
   const list = listOf(seeds);
   const total = new Total();

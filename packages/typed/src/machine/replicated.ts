@@ -1,9 +1,8 @@
 import { type LogIndex, RaftError } from "@quorate/core";
 import {
-  type Clock,
   exactlyOnce,
   type ReadOptions,
-  type StateMachine,
+  type StateMachineMaker,
   withRegistry,
 } from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
@@ -46,15 +45,6 @@ export type StateChange<Commands> =
         readonly paths: readonly StatePath[];
       };
     }[keyof Commands];
-
-/** An object that creates a new state machine for each replica. */
-export interface StateMachineMaker<Query, Answer> {
-  /**
-   * Creates a state machine to which no commands have been applied. Given a `clock`, the machine
-   * lets the event loop run during long work. A simulation passes no clock.
-   */
-  readonly newStateMachine: (clock?: Clock) => StateMachine<Query, Answer>;
-}
 
 /**
  * The definition of typed state, as `replicated` returns it. It holds no state itself, so any

@@ -7,7 +7,7 @@ import {
   type NodeId,
   none,
 } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
+import { isMaker, refuse, type ReplicaEvent, type ReplicaStatus } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import { messageKinds } from "../../engine/message-kind.ts";
 import { Trace } from "../../engine/trace.ts";
@@ -226,6 +226,7 @@ export class WholeWorld<Query, Answer> {
     };
     const program = this.service?.open(life, clock);
     const own = program?.stateMachine ?? this.app.stateMachine();
+    if (isMaker(own)) refuse("for typed state, give its newStateMachine as stateMachine");
     const machine = asPlanned(this, log.machine(node, onApplied, own), life, host.durable);
     return { ...program, stateMachine: withChecksOf(own, machine) };
   }

@@ -1,0 +1,32 @@
+import type { Clock } from "../api/ports.ts";
+import type { StateMachine } from "../api/state-machine.ts";
+import { refuse } from "./check.ts";
+
+/** An object that creates a new state machine for each replica. */
+export interface StateMachineMaker<Query, Answer> {
+  /**
+   * Creates a state machine to which no commands have been applied. Given a `clock`, the machine
+   * lets the event loop run during long work. A simulation passes no clock.
+   */
+  readonly newStateMachine: (clock?: Clock) => StateMachine<Query, Answer>;
+}
+
+/** Whether `given` makes state machines, as a definition of typed state does, instead of being one. */
+export function isMaker(given: unknown): given is { readonly newStateMachine: unknown } {
+  return (
+    typeof given === "object" && given !== null && !("apply" in given) && "newStateMachine" in given
+  );
+}
+
+/** Refuses what would otherwise fail only when it is first used: on every replica, at the same command. */
+export function checkStateMachine<Query, Answer>(
+  machine: Partial<StateMachine<Query, Answer>> | null | undefined,
+): void {
+  if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
+    refuse("stateMachine must be an object with apply and query");
+  }
+  const { snapshots } = machine;
+  if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
+    refuse("snapshots must be of the kind memory or durable");
+  }
+}

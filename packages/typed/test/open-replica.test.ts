@@ -1,0 +1,47 @@
+import { openReplica } from "@quorate/runtime";
+import { expect, test } from "vitest";
+import {
+  MemoryGroup,
+  type MemoryProcess,
+  replicaOptionsOf,
+} from "../../runtime/test/memory-group.ts";
+import { replicatedOn } from "../src/machine/replicated.ts";
+
+function groupWith(changes: object) {
+  const open = async (process: MemoryProcess) => {
+    const counter = replicatedOn(
+      { clock: process.clock, isDevelopment: false, findImpurity: () => undefined, warn() {} },
+      { initial: () => ({ count: 0 }), commands: { add: (state) => ++state.count } },
+    );
+    const options = { ...replicaOptionsOf(process), voters: [1], stateMachine: counter };
+    const replica = await openReplica({ ...options, ...changes });
+    return { replica, calls: counter.on(replica) };
+  };
+  return new MemoryGroup(open, {
+    close: ({ replica }) => replica.close(),
+    statusOf: ({ replica }) => replica.status(),
+  });
+}
+
+test("openReplica runs a definition of typed state", async () => {
+  const group = groupWith({});
+  for (const count of [1, 2]) {
+    const { calls } = await group.start(1);
+    expect(await group.done(calls.add())).toBe(count);
+  }
+});
+
+test.for([
+  ["stateMachine", undefined],
+  ["stateMachine", { initial: () => ({}), commands: {} }],
+  ["stateMachine", () => ({})],
+  ["disk", "data"],
+  ["disk", Promise.resolve()],
+  ["network", undefined],
+  ["clock", undefined],
+  ["random", null],
+] as const)("openReplica refuses the %s %o", async ([name, value]) => {
+  await expect(groupWith({ [name]: value }).start(1)).rejects.toThrow(
+    `invalid_options: ${name} must`,
+  );
+});
