@@ -1,4 +1,5 @@
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
+import { SilenceError } from "@quorate/client/internal";
 import Table from "cli-table3";
 import { NodeClock } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
@@ -85,7 +86,9 @@ export function fetchReports(
         return { endpoint, kind: "reached", status };
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        return { endpoint, kind: "unreachable", reason: error.message, waitsFor: error.waitsFor };
+        const { message: reason, waitsFor, cause } = error;
+        const isSilent = cause instanceof SilenceError || undefined;
+        return { endpoint, kind: "unreachable", reason, waitsFor, isSilent };
       }
     }),
   );

@@ -59,6 +59,9 @@ export class ExchangeError extends Error {
   }
 }
 
+/** An exchange whose endpoint accepted the connection, and then did not answer in time. */
+export class SilenceError extends ExchangeError {}
+
 /**
  * The longest response that is kept in memory, in bytes: enough for a value or a status, with room to spare.
  */
@@ -72,7 +75,7 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
     const request = connections.start({ ...call, headers });
     const { timeoutMs, wholeMs = timeoutMs, isStreamed = call.lane === "stream" } = call;
     const avoid = (): void => connections.avoid(call.endpoint, request);
-    const giveUp = (ms: number) => () => breakOff(request, `no answer within ${ms} ms`);
+    const giveUp = (ms: number) => () => breakOff(request, timeoutOf(request, ms, sent));
     const timeouts = [new Timeout(wholeMs, giveUp(wholeMs))];
     const abort = (): void => breakOff(request, "aborted by the caller");
     const settle = (): void => {
@@ -101,7 +104,9 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
     });
     request.on("error", (error) => {
       settle();
-      reject(new ExchangeError(describe(error), sent));
+      reject(
+        new (error instanceof SilenceError ? SilenceError : ExchangeError)(describe(error), sent),
+      );
     });
     request.on("response", (response) => {
       const head = {
@@ -134,6 +139,11 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
     if (call.signal?.aborted === true) abort();
     else request.end(call.body);
   });
+}
+
+function timeoutOf({ socket }: ClientRequest, ms: number, sent: boolean): Error {
+  const reason = `no answer within ${ms} ms`;
+  return socket?.connecting === false ? new SilenceError(reason, sent) : new Error(reason);
 }
 
 /** The result of a download: a response that was passed on in pieces, or none of it. */
@@ -216,8 +226,8 @@ export async function download(
  * Ends `request` at once. If it is still waiting for a connection, Node.js reports this only once there is
  * one, and then never sends the request.
  */
-function breakOff(request: ClientRequest, reason: string): void {
-  const error = new Error(reason);
+function breakOff(request: ClientRequest, reason: string | Error): void {
+  const error = typeof reason === "string" ? new Error(reason) : reason;
   request.destroy(error);
   if (request.socket === null) request.emit("error", error);
 }

@@ -135,7 +135,8 @@ export class ClientRequests {
       if (reply.status !== 200) throw decodeRefusal(reply);
       return reply;
     } catch (error) {
-      throw error instanceof ExchangeError ? unavailable(error.message) : error;
+      if (!(error instanceof ExchangeError)) throw error;
+      throw new ApiError("unavailable", error.message, { cause: error });
     }
   }
 

@@ -43,6 +43,8 @@ export type GroupReport =
       readonly kind: "unreachable";
       readonly endpoint: string;
       readonly reason: string;
+      /** Whether the endpoint accepted the connection, and then did not answer in time. @internal */
+      readonly isSilent?: boolean | undefined;
       /**
        * The id of the unreachable node. Present if another member tried to ask it, and none of the
        * members that answer hears from it.
@@ -317,11 +319,27 @@ function unreachable(
           `${whys.join("; ")}.${who}`,
       remedy: areMembers
         ? `Start ${nodes(down)}, or repair the network between the nodes.`
-        : `${isForming ? "Unless those instances are gone," : "Start the nodes there, or"} correct the ` +
-          "endpoints or the credentials.",
+        : endpointsRemedy(away, isForming),
       ...(missing.length === 0 ? {} : { peers: missing }),
     }),
   ];
+}
+
+/** A process that accepts connections has been started, so it needs other advice than one that does not. */
+function endpointsRemedy(
+  away: readonly (GroupReport & { kind: "unreachable" })[],
+  isForming: boolean,
+): string {
+  const silent = away.flatMap(({ endpoint, isSilent }) => (isSilent === true ? endpoint : []));
+  const start = silent.length === 0 ? "Start the nodes there, or" : "Start the other nodes, or";
+  const forAbsent =
+    `${isForming ? "Unless those instances are gone," : start} correct the ` +
+    "endpoints or the credentials.";
+  if (silent.length === 0) return forAbsent;
+  const forSilent =
+    `A process accepts connections at ${silent.join(", ")}, but may be at a breakpoint, suspended ` +
+    "or busy: let it continue, or ask another member.";
+  return silent.length === away.length ? forSilent : `${forSilent} ${forAbsent}`;
 }
 
 /** Configurations and versions that differ between nodes of one group. */
