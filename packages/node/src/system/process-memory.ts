@@ -15,6 +15,8 @@ const mebi = 1024 * 1024;
  * collected yet. It tolerates 64 MiB of garbage in buffers before it begins.
  */
 const baseBytes = 128 * mebi;
+/** What the thread of a store adds to that: a second heap, with the code of a member. */
+const threadBytes = 32 * mebi;
 /** The rest of the memory that the state and the log may take; allocators waste some of it. */
 const share = 0.8;
 /** How much they may take at least, however little there is. */
@@ -36,6 +38,13 @@ const workingShareMax = 0.4;
 
 /** How much of its memory a process may occupy in Bun, whose heap grows until the system ends the process. */
 const residentShare = 0.85;
+
+let isStoreThread = false;
+
+/** Call this on the thread of a store, so that the limits there leave room for the thread itself. */
+export function countOwnThread(): void {
+  isStoreThread = true;
+}
 
 /** Limits on memory for a replica that has this process for itself. Throws `invalid_options`. */
 export function limitsOfProcess(): CompleteMemoryOptions {
@@ -71,7 +80,8 @@ function bytesOfVariable(): number | undefined {
 }
 
 function stateBytesWithin(processBytes: number): number {
-  const bytes = Math.max((processBytes - baseBytes) * share, processBytes * shareMin);
+  const ownBytes = isStoreThread ? baseBytes + threadBytes : baseBytes;
+  const bytes = Math.max((processBytes - ownBytes) * share, processBytes * shareMin);
   // The options take only integers, also where the system tells no limit.
   return Math.min(Math.floor(bytes), Number.MAX_SAFE_INTEGER);
 }

@@ -2,6 +2,7 @@ import { isMainThread, type MessagePort, workerData } from "node:worker_threads"
 import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
+import { countOwnThread } from "../system/process-memory.ts";
 import { type ReplyWay, sendReply } from "./replies.ts";
 
 /** What a `LinkedThread` gives its thread. */
@@ -17,6 +18,7 @@ export interface ThreadPorts {
  */
 export function linkToParent(): Link {
   assert(!isMainThread, "the program of a thread runs on a worker thread");
+  countOwnThread();
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `LinkedThread` passes it
   const { port, replies } = workerData as ThreadPorts;
   const send = (batch: Batch): void => port.postMessage(batch);
