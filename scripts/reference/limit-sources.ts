@@ -48,6 +48,10 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Requested runs that wait": "requestCountMax",
     "Characters recorded of the last result or error": "recordedLengthMax",
   },
+  "coordinate/src/link/window.ts": {
+    "Data on its way to or from the store's thread": "windowBytes",
+    "Calls that wait for a thread that does not respond": "unreadBytesMax",
+  },
   "coordinate/src/locks/claims.ts": {
     "Length of a name": "nameBytesMax",
     "Shortest `ttlMs`": "ttlMsMin",
@@ -101,6 +105,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "node/src/system/process-memory.ts": {
     "Allowance for the process": "baseBytes",
+    "Allowance for the store's thread": "threadBytes",
     "Part of the heap that is kept free of keys": "workingBytes",
   },
   "node/src/system/watched-files.ts": {
@@ -116,7 +121,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Log entries between comparisons": "everyCountDefault",
   },
   "runtime/src/options/replica.ts": {
-    "Size of one write": "commandBytesMax",
+    "Size of one write": "commandBytesDefault",
     "Timeout of a change of members": "options.memberTimeoutMs",
     "Length of a tick": "options.tickMs",
     "Ticks in an election timeout": "electionTimeoutTicks",
@@ -196,6 +201,10 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Users and roles together": "adminBytesMax",
     "Changes in the history": "countMax",
     "Size of the history": "bytesMax",
+  },
+  "store/src/watches/backlog.ts": {
+    "Changes that the store's thread keeps for all watches": "backlogBytesMax",
+    "Time for which it keeps them for a watch that is not read": "unreadMsMax",
   },
   "store/src/watches/hub.ts": {
     "Watches of a member": "watchCountMax",

@@ -4,6 +4,7 @@ import type { KvAnswer, KvQuery } from "@quorate/store";
 import {
   runMember,
   type RunningMember,
+  type StorePorts,
   type StoreProgram,
   storeOverMember,
 } from "../src/assembly/store.ts";
@@ -48,6 +49,7 @@ export function platformOf(
 export async function openLinked(
   platform: StorePlatform,
   start: (program: StoreProgram, offered: MemberStart) => Promise<Replica<KvQuery, KvAnswer>>,
+  options: Pick<StorePorts, "tuning" | "history"> = {},
 ): Promise<LinkedStore> {
   const { clock } = platform;
   const pair = new LinkPair(clock);
@@ -55,7 +57,7 @@ export async function openLinked(
   let running: Promise<RunningMember> | undefined;
   void new MemberServer(pair.member, clock, (_, offered) => {
     const warn = (warning: RaftError): void => offered.warn(warning);
-    const ports = { platform: { ...platform, warn }, applicationId: 1 };
+    const ports = { platform: { ...platform, warn }, applicationId: 1, ...options };
     return (running = runMember(ports, async (program) => ({
       replica: await start(
         { ...program, companion: { ...program.companion, afterProposers: offered.afterProposers } },

@@ -67,6 +67,7 @@ export {
   validateReplicaOptions,
   validateWithoutNetwork,
   type CompleteReplicaOptions,
+  commandBytesDefault,
 } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";

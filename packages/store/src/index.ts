@@ -37,6 +37,7 @@ export {
   type Glance,
   glanceAt,
   type MemberElsewhere,
+  serveOtherThread,
   StoreMember,
   skippedRenewalsOf,
   untilBumped,

@@ -33,7 +33,7 @@ export const watchMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: watcher,
+        file: "packages/store/src/watches/queue.ts",
         find: "isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision",
         replace: "isFull",
       },
@@ -193,7 +193,7 @@ export const watchMutants: readonly Mutant[] = [
     patches: [
       {
         file: watcher,
-        find: "queueCountMax)) this.stopListening();",
+        find: "queueCountMax)) this.#overflow(change);",
         replace: "queueCountMax)) return;",
       },
     ],

@@ -142,6 +142,7 @@ function connect(
     warn,
     mayEnd: !discovers(options) && countOf(options.cluster) <= 1,
     isStandIn: options.isStandIn,
+    commandBytesMax: options.raft?.commandBytesMax,
     onCollected: (owner, drop) => abandoned.register(owner, drop),
     async release() {
       unlisten();

@@ -1,6 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import { type ArgumentSchema, issuesText } from "@quorate/runtime";
-import { byteArrayOf, type Bytes } from "@quorate/store";
+import { byteArrayOf, type Bytes, storedValueBytesMax } from "@quorate/store";
 import { invalid } from "./checks.ts";
 import { type JsonLoss, jsonLossIn, lossOfClass, tagOf } from "./json-loss.ts";
 import type { StorePlatform } from "./platform.ts";
@@ -45,7 +45,10 @@ export function codecOf(platform: StorePlatform, format: ValueFormat): Codec {
 
 function ownBytes(platform: StorePlatform, value: unknown): Bytes {
   if (typeof value === "string") return utf8Of(platform, value);
-  if (value instanceof Uint8Array) return new Uint8Array(value);
+  if (value instanceof Uint8Array) {
+    // The store is going to refuse a longer value, so that needs no copy.
+    return value.length > storedValueBytesMax ? value : new Uint8Array(value);
+  }
   throw invalid(`bytes must be a Uint8Array or a string: got ${shown(value)}`);
 }
 

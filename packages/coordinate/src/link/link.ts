@@ -1,9 +1,10 @@
-import { asError, assert, hasCode, inSection, RaftError } from "@quorate/core";
+import { asError, assert, expected, hasCode, inSection, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, isPromiseLike } from "@quorate/runtime";
 import { CallTable } from "./call-table.ts";
-import { type Batch, Packer, Unpacker } from "./packing.ts";
+import { type Batch, isLargerThan, Packer, Unpacker } from "./packing.ts";
 import { type SentSignal, SentSignals, ServedSignals } from "./signals.ts";
 import { silentSeconds, Watchdog } from "./watchdog.ts";
+import { SendWindow } from "./window.ts";
 
 /**
  * Carries the batches of one side of a link, in order and without loss, to `Link.receive` on the other
@@ -79,12 +80,19 @@ const kinds = {
   question: 5,
   /** The id of the signal. */
   abort: 6,
+  /** How many bytes the side that pings had sent before. */
   ping: 7,
   pong: 8,
 } as const;
 
 /** A batch of this size is sent at once, so that the other side can begin with it. */
 const batchSizeMax = 8192;
+
+/** A message up to this size never waits, so no renewal of a lease does. The limit on calls bounds these. */
+const smallBytesMax = 1024;
+
+/** A question that every link answers. The reply shows that all before it was read. */
+const catchUp = "catchUp";
 
 /** How many calls may be under way. */
 const callCountMax = 1 << 20;
@@ -110,13 +118,14 @@ interface PendingCall {
 /**
  * One side of the connection between an application and its member of the store. Each side calls methods
  * of the other, and all messages of one turn of the event loop travel as one batch. Messages are handled
- * in the order in which they were made.
+ * in the order in which they were made, except that a large answer waits while the `SendWindow` is full.
  */
 export class Link {
   readonly #channel: Channel;
   readonly #clock: Clock;
   readonly #watchdog: Watchdog;
-  readonly #handlers = new Map<string, Handler>();
+  readonly #handlers = new Map<string, Handler>([[catchUp, () => {}]]);
+  readonly #window = new SendWindow();
   readonly #pending = new CallTable<PendingCall>();
   readonly #sentSignals = new SentSignals((id) => this.#post([kinds.abort, id]));
   readonly #servedSignals = new ServedSignals();
@@ -137,13 +146,15 @@ export class Link {
   #isAnswering = false;
   #isSending = false;
   #isPacking = false;
+  /** Whether large answers are dropped, because the other side will read no more. */
+  #isAbandoned = false;
   #hasEnded = false;
 
   constructor(channel: Channel, clock: Clock) {
     this.#channel = channel;
     this.#clock = clock;
     this.#watchdog = new Watchdog(clock, {
-      ping: () => this.#post([kinds.ping]),
+      ping: () => this.#ping(),
       onSilence: () => this.#onSilence(),
     });
   }
@@ -194,6 +205,11 @@ export class Link {
     this.#beforeSend.push(hook);
   }
 
+  /** Calls `then` once the answers that wait have left, and there is room for more. */
+  whenRoom(then: () => void): void {
+    this.#window.whenOpen(then);
+  }
+
   /** Gives up the calls under way whenever the other side falls silent, and then calls `warn`. */
   watch(warn: (error: RaftError) => void): void {
     this.#warn = warn;
@@ -215,9 +231,9 @@ export class Link {
     for (const hook of this.#beforeSend) hook();
     this.#isSending = false;
     this.#isAnswering = false;
-    const batch = this.#packer.finish();
+    const packer = this.#packer;
     this.#packer = undefined;
-    this.#send(batch);
+    this.#send(packer);
   }
 
   /** Makes new calls and questions fail with `error`. Those under way are still answered. */
@@ -228,6 +244,8 @@ export class Link {
   /** Expects no more answers: refuses new calls with `error`, and rejects those under way as `stopped`. */
   abandon(error: RaftError): void {
     this.refuse(error);
+    this.#isAbandoned = true;
+    this.#window.onRead(Infinity);
     for (const { id, isWatched } of this.#pending.all()) {
       // A call that waits for any time changes nothing.
       this.#take(id)?.reject(isWatched ? new RaftError("stopped", error.reason) : error);
@@ -253,17 +271,35 @@ export class Link {
       if (this.#pending.size >= callCountMax) {
         throw new RaftError("busy", `${callCountMax} calls are under way: wait for some of them`);
       }
+      const madeAt = this.#clock.now();
+      if (this.#window.isFull && isLargerThan(smallBytesMax, args)) this.#awaitRoom();
       const signal = given && this.#sentSignals.use(given);
       const id = this.#pending.nextId();
       const isWatched = kind === kinds.call;
       this.#pending.add({ id, resolve, reject, signal, isWatched });
       if (isWatched) this.#watchdog.onCall();
       try {
-        this.#post([kind, id, name, args, signal?.id ?? 0, this.#clock.now()]);
+        this.#post([kind, id, name, args, signal?.id ?? 0, madeAt]);
       } catch (error) {
         this.#take(id)?.reject(asError(error));
       }
     });
+  }
+
+  /**
+   * Blocks until the other side has read what was sent, if this side can block. A queue would save no
+   * memory, since it would need copies of the arguments. Throws `busy`.
+   */
+  #awaitRoom(): void {
+    if (this.#channel.awaitReply === undefined) return;
+    try {
+      const { sentBytes } = this.#window;
+      this.#ask(catchUp, []);
+      this.#window.onRead(sentBytes);
+    } catch (error) {
+      const { reason } = expected(error);
+      if (this.#window.isOverrun) throw new RaftError("busy", reason);
+    }
   }
 
   #ask<Result>(name: string, args: unknown): Result {
@@ -292,7 +328,7 @@ export class Link {
       // A getter of an argument is using the store, while the batch ends in half a message.
       const alone = new Packer();
       alone.add(message);
-      return this.#send(alone.finish());
+      return this.#send(alone);
     }
     if (this.#packer === undefined) this.#clock.defer(() => this.flush());
     const packer = (this.#packer ??= new Packer());
@@ -305,9 +341,15 @@ export class Link {
     if (packer.size >= batchSizeMax) this.flush();
   }
 
-  #send(batch: Batch): void {
+  #send(packer: Packer): void {
+    const isPingDue = this.#window.onSent(packer.byteCount);
     this.#sentCount += 1;
-    this.#channel.send(batch);
+    this.#channel.send(packer.finish());
+    if (isPingDue) this.#ping();
+  }
+
+  #ping(): void {
+    this.#post([kinds.ping, this.#window.sentBytes]);
   }
 
   #handle(items: Unpacker): void {
@@ -321,7 +363,8 @@ export class Link {
     else if (kind === kinds.note) this.#serveNote(items.next(), items.next<never>());
     else if (kind === kinds.question) this.#serveQuestion(items);
     else if (kind === kinds.abort) this.#servedSignals.abort(items.next());
-    else if (kind === kinds.ping) this.#post([kinds.pong]);
+    else if (kind === kinds.ping) this.#post([kinds.pong, items.next()]);
+    else if (kind === kinds.pong) this.#window.onRead(items.next());
   }
 
   #serveCall(kind: number, items: Unpacker): void {
@@ -339,11 +382,7 @@ export class Link {
         this.#isAnswering = true;
       }
       if (signalId !== 0) this.#servedSignals.release(signalId);
-      try {
-        this.#post([outcome, id, value]);
-      } catch (error) {
-        this.#post([kinds.failure, id, asError(error)]);
-      }
+      this.#answer(outcome, id, value);
     };
     const succeed = (result: unknown): void => answer(kinds.result, result);
     const fail = (error: unknown): void => answer(kinds.failure, asError(error));
@@ -353,6 +392,17 @@ export class Link {
       else succeed(result);
     } catch (error) {
       fail(error);
+    }
+  }
+
+  /** An answer waits unpacked, so that it still shares its large values with the member's state. */
+  #answer(outcome: number, id: number, value: unknown): void {
+    try {
+      const hasRoom = !this.#window.isFull && !this.#isAbandoned;
+      if (hasRoom || !isLargerThan(smallBytesMax, value)) this.#post([outcome, id, value]);
+      else if (!this.#isAbandoned) this.whenRoom(() => this.#answer(outcome, id, value));
+    } catch (error) {
+      this.#post([kinds.failure, id, asError(error)]);
     }
   }
 

@@ -36,15 +36,40 @@ export function keysOf(value: object): string[] {
   return keys;
 }
 
+/** What an item of a batch takes beside its contents, in bytes. */
+const itemBytes = 8;
+
+/** Whether the plain data in `value` has more than about `bytes`. It copies nothing, and stops at that size. */
+export function isLargerThan(bytes: number, value: unknown): boolean {
+  return roomAfter(value, bytes, 0) < 0;
+}
+
+function roomAfter(value: unknown, bytes: number, depth: number): number {
+  let room = bytes - itemBytes;
+  if (typeof value === "string") return room - value.length;
+  if (typeof value !== "object" || value === null || depth > depthMax) return room;
+  if (value instanceof Uint8Array) return room - value.length;
+  for (const inner of Array.isArray(value) ? value : Object.values(value)) {
+    if ((room = roomAfter(inner, room, depth + 1)) < 0) break;
+  }
+  return room;
+}
+
 /** Collects values for one batch. */
 export class Packer {
   readonly #items: Batch[number][] = [];
   readonly #shapes: (readonly string[])[] = commonKeys.slice();
   #bytes: Writer | undefined;
+  #textLength = 0;
+
+  /** Roughly how much memory the batch takes on its way. */
+  get byteCount(): number {
+    return itemBytes * this.#items.length + this.#textLength + (this.#bytes?.length ?? 0);
+  }
 
   /** Roughly how much work it is to unpack the batch, in items. */
   get size(): number {
-    return this.#items.length + ((this.#bytes?.length ?? 0) >> 7);
+    return this.#items.length + ((this.#textLength + (this.#bytes?.length ?? 0)) >>> 7);
   }
 
   /**
@@ -56,11 +81,13 @@ export class Packer {
     const itemCount = this.#items.length;
     const shapeCount = this.#shapes.length;
     const byteCount = this.#bytes?.length ?? 0;
+    const textLength = this.#textLength;
     try {
       for (const value of values) this.#add(value, 0);
     } catch (error) {
       this.#items.length = itemCount;
       this.#shapes.length = shapeCount;
+      this.#textLength = textLength;
       if (this.#bytes !== undefined) this.#bytes.length = byteCount;
       throw error;
     }
@@ -75,6 +102,8 @@ export class Packer {
   #add(value: unknown, depth: number): void {
     switch (typeof value) {
       case "string":
+        this.#textLength += value.length;
+        return void this.#items.push(value);
       case "number":
       case "bigint":
       case "boolean":

@@ -1,5 +1,11 @@
 import { expected, hasCode, none, RaftError } from "@quorate/core";
-import { type AbortSignalLike, Alerts, Events, InstanceLife } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  Alerts,
+  commandBytesDefault,
+  Events,
+  InstanceLife,
+} from "@quorate/runtime";
 import { Activities, type Activity, blankAdmin } from "@quorate/store";
 import type { RunningMember } from "../assembly/store.ts";
 import type { Aborter, ExitStage, StorePlatform } from "../front/platform.ts";
@@ -22,6 +28,8 @@ export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbort
   readonly isStandIn?: boolean | undefined;
   /** Ends the member's thread, and releases what this thread holds for it. Called once. Never rejects. */
   readonly release: () => Promise<void>;
+  /** The option `raft.commandBytesMax` of the member. */
+  readonly commandBytesMax?: number | undefined;
   readonly onCollected?: RemoteStoreDeps["onCollected"];
 }
 
@@ -161,6 +169,7 @@ export class MemberConnection<Request> {
 
   #running(facts: RemoteFacts): RunningMember {
     const [link, { clock, onCollected }] = [this.#link, this.#ports];
+    const { commandBytesMax = commandBytesDefault } = this.#ports;
     const member = new RemoteMember({
       clock,
       remote: link.remote(),
@@ -170,6 +179,7 @@ export class MemberConnection<Request> {
       store: {
         remote: link.remote(),
         reads: new SharedReads(link),
+        commandBytesMax,
         newHandle: () => ++this.#lastHandle,
         hold: () => {
           const release = this.#activities.hold("waiting");
@@ -186,6 +196,7 @@ export class MemberConnection<Request> {
     const replica = new RemoteReplica({
       remote: link.remote(),
       facts,
+      commandBytesMax,
       events: this.#events,
       life: this.#outline.life && this.#life,
       id: () => this.#outline.id,

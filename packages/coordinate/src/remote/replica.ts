@@ -19,11 +19,13 @@ import type { Remote } from "../link/link.ts";
 import type { RemoteFacts } from "./facts.ts";
 import { checked } from "./member.ts";
 import type { ReplicaProtocol } from "./protocol.ts";
+import { checkCommandBytes } from "./sizes.ts";
 
 /** What a replica on another thread is reached through. */
 export interface RemoteReplicaDeps {
   readonly remote: Remote<ReplicaProtocol>;
   readonly facts: RemoteFacts;
+  readonly commandBytesMax: number;
   readonly events: Events;
   /** This thread's copy of the state of the instance. Undefined for a fixed member. */
   readonly life: InstanceLife | undefined;
@@ -53,6 +55,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   }
 
   async propose(command: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
+    checkCommandBytes(command?.length, this.#deps.commandBytesMax);
     return this.#deps.remote.call(
       "propose",
       [this.#originCount, command, checked(options)],

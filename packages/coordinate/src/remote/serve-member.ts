@@ -1,6 +1,12 @@
 import { none, RaftError } from "@quorate/core";
 import { lifeOf } from "@quorate/runtime";
-import { encodeStoreSnapshot, glanceAt, type StoreMember, untilBumped } from "@quorate/store";
+import {
+  encodeStoreSnapshot,
+  glanceAt,
+  serveOtherThread,
+  type StoreMember,
+  untilBumped,
+} from "@quorate/store";
 import type { RunningMember } from "../assembly/store.ts";
 import type { Link } from "../link/link.ts";
 import {
@@ -18,6 +24,7 @@ import { StoreServer } from "./serve-store.ts";
 export function serveCalls(link: Link, running: RunningMember): () => Facts {
   const { member, replica, callTimeoutMs } = running;
   const { machine } = member;
+  serveOtherThread(member, (then) => link.whenRoom(then));
   const store = new StoreServer(
     link,
     (who) => (who === undefined ? member : member.as(who)),

@@ -95,7 +95,7 @@ export class MemberServer<Request> {
       },
       part: async () => {
         // The member refuses the earlier calls of this batch by promises, whose answers must leave first.
-        await new Promise<void>((resolve) => clock.defer(resolve));
+        await new Promise<void>((resolve) => clock.defer(() => link.whenRoom(resolve)));
         assert(this.#running !== undefined, "only a member that has run says that it has ended");
         return this.#running.facts();
       },

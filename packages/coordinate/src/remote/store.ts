@@ -20,11 +20,13 @@ import {
   type StoreProtocol,
 } from "./protocol.ts";
 import type { SharedReads } from "./shared-reads.ts";
+import { checkIfLarge } from "./sizes.ts";
 
 /** What the calls to a store on the other side of a link need. */
 export interface RemoteStoreDeps {
   readonly remote: Remote<StoreProtocol>;
   readonly reads: SharedReads;
+  readonly commandBytesMax: number;
   newHandle(): Handle;
   /** Keeps the process alive until the returned function is called. */
   hold(): () => void;
@@ -50,6 +52,11 @@ export function remoteCalls(
   ): Promise<ReturnType<StoreProtocol[Name]>> => {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) return Promise.reject(refusal);
+    try {
+      checkIfLarge(name, subject, deps.commandBytesMax);
+    } catch (error) {
+      return Promise.reject(asError(error));
+    }
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all these methods have this form
     const args = [who, subject, sentOptions(options)] as Parameters<StoreProtocol[Name]>;
     return deps.remote.call(name, args, options.signal);

@@ -285,6 +285,9 @@ export interface CompleteReplicaOptions<Query, Answer>
 
 const mebi = 1024 * 1024;
 
+/** The default of `raft.commandBytesMax`. */
+export const commandBytesDefault: number = 4 * mebi;
+
 /** Fills in the defaults. Throws `invalid_options` for a value of the wrong type or range. */
 export function validateReplicaOptions<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
@@ -303,7 +306,7 @@ export function validateWithoutNetwork<Query, Answer>(
   const problem = clusterIdFlaw(clusterId);
   if (problem !== undefined) refuse(`clusterId ${problem}`);
   // Refuses what the core would refuse, before touching a disk.
-  const { commandBytesMax = 4 * mebi, electionTimeoutTicks = 10 } = options.raft ?? {};
+  const { commandBytesMax = commandBytesDefault, electionTimeoutTicks = 10 } = options.raft ?? {};
   const raft = { ...options.raft, commandBytesMax, electionTimeoutTicks };
   new RaftNode(id, join ? [id] : voters, raft).status();
   const tickMs = within(1, 60_000, "tickMs", options.tickMs ?? 100);

@@ -1,4 +1,4 @@
-import { recognizeCopies } from "@quorate/core";
+import { assert, recognizeCopies } from "@quorate/core";
 import { type CallOptions, type Companion, exactlyOnce, type StateMachine } from "@quorate/runtime";
 import type { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import type { KvAnswer, KvQuery, StoreMachine } from "../machine/machine.ts";
@@ -7,6 +7,7 @@ import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { View } from "../state/view.ts";
+import { BacklogBudget } from "../watches/backlog.ts";
 import { type GuardedStore, StoreCalls } from "./calls.ts";
 import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
@@ -132,6 +133,23 @@ export function untilBumped(store: object, options: CallOptions): Promise<void> 
   if (isElsewhere(store)) return store.elsewhere.untilBumped(options);
   const parts = contexts.get(store)?.parts;
   return parts?.bumper.isDue === true ? parts.bumper.wait(options) : undefined;
+}
+
+/**
+ * Prepares `member` for callers on another thread, who do not take turns with it. Long reads go on only
+ * when `whenRoom` calls back, and a watch keeps a backlog while the member is faster than its reader.
+ */
+export function serveOtherThread(member: StoreMember, whenRoom: (then: () => void) => void): void {
+  const context = contexts.get(member);
+  assert(
+    context?.parts !== undefined,
+    "a member that serves another thread has started on this one",
+  );
+  const { options, parts } = context;
+  context.pace.gate = whenRoom;
+  context.watches.backlogs = new BacklogBudget(options.clock, () =>
+    Math.min(parts.group.memoryBytesMax, options.objectBytesMax),
+  );
 }
 
 /** Waits for a state of `member` as `view` does, and resolves with a few facts about that state. */

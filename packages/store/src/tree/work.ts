@@ -5,6 +5,8 @@ export type Work<Result = void> = Generator<undefined, Result, undefined>;
 
 /** Divides work into slices. Effort is estimated, not timed: a unit is about a microsecond. */
 export class TimeSlicer {
+  /** Calls `begin` when the next slice may begin. @internal */
+  gate: (begin: () => void) => void = (begin) => begin();
   readonly #sliceEffort: number;
   #effort = 0;
   readonly #clock: Pick<Clock, "defer">;
@@ -36,8 +38,12 @@ export class TimeSlicer {
    */
   rest(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#resting.push(resolve) === 1) this.#clock.defer(() => void this.#resume());
+      if (this.#resting.push(resolve) === 1) this.#plan();
     });
+  }
+
+  #plan(): void {
+    this.#clock.defer(() => this.gate(() => void this.#resume()));
   }
 
   /** Lets them continue in the order in which they came, as far as the slice goes. */
@@ -48,7 +54,7 @@ export class TimeSlicer {
       await Promise.resolve();
       this.#resting.shift();
     }
-    if (this.#resting.length > 0) this.#clock.defer(() => void this.#resume());
+    if (this.#resting.length > 0) this.#plan();
   }
 
   /**

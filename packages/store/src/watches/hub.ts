@@ -5,6 +5,7 @@ import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
 import type { Change } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
+import type { BacklogBudget } from "./backlog.ts";
 import { RangeIndex } from "./range-index.ts";
 import { SharedChange } from "./shared-change.ts";
 import { Watcher, type WatcherDeps } from "./watcher.ts";
@@ -20,6 +21,7 @@ export class WatchHub implements WatcherDeps {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;
+  backlogs: BacklogBudget | undefined;
   /** Keeps the process alive until the function that it returns is called. */
   hold: (() => (() => void) | undefined) | undefined;
   readonly #view: () => View | undefined;

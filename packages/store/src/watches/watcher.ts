@@ -5,6 +5,8 @@ import { mayHaveStale } from "../state/stale-versions.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { Summary } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
+import { Backlog, type BacklogBudget } from "./backlog.ts";
+import { Queue } from "./queue.ts";
 import type { Ranged } from "./range-index.ts";
 import { SharedChange } from "./shared-change.ts";
 
@@ -15,6 +17,8 @@ export interface WatcherDeps {
   readonly pace: TimeSlicer;
   /** A batch that has this many changes takes no further revision. */
   readonly queueCountMax: number;
+  /** Present if the readers are on another thread. */
+  readonly backlogs: BacklogBudget | undefined;
   /**
    * Starts offering changes to `watcher` as soon as the state is not being changed, and passes a
    * view with all earlier changes to its `onListening`.
@@ -24,30 +28,11 @@ export interface WatcherDeps {
   forget(watcher: Watcher): void;
 }
 
-/** With so many bytes, a batch takes no further revision. */
-const queueBytesMax = 4 * 1024 * 1024;
-
-/** Changes that wait for their reader. Their bytes may be shared with other watchers. */
-class Queue {
-  readonly changes: RawChange[] = [];
-  #bytes = 0;
-
-  /** Returns false if there is no room. There always is for the rest of a revision. */
-  add(change: RawChange, countMax: number): boolean {
-    const { entry, previous } = change;
-    const isFull = this.changes.length >= countMax || this.#bytes >= queueBytesMax;
-    if (isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision) return false;
-    this.changes.push(change);
-    this.#bytes += entry.key.length + entry.value.length + (previous?.value.length ?? 0);
-    return true;
-  }
-}
-
 /**
  * One watch, which is in one of three states:
  *
  * - Listening: changes are put into its queue as they happen. The watch stops listening when the
- *   queue is full or a snapshot arrives.
+ *   queue is full and no backlog takes it, or when a snapshot arrives.
  * - Not listening: once the reader has emptied the queue, the watch listens again, and reads what
  *   it has missed from the history.
  * - Ended: the watch was closed or has failed, from either other state.
@@ -62,6 +47,8 @@ export class Watcher implements RawWatch, Ranged {
   /** Everything up to here was returned, or not asked for. */
   #told: Revision;
   #queue = new Queue();
+  /** The front of the queue, if that has overflowed. While it has any changes, so does `#queue`. */
+  #backlog: Backlog | undefined;
   /** The queue has the changes after `#heardAfter` up to `#heardUntil`: infinite while it listens. */
   #heardAfter: Revision;
   #heardUntil: Revision;
@@ -142,7 +129,7 @@ export class Watcher implements RawWatch, Ranged {
     if (this.#end !== undefined) return;
     this.#told = this.revision;
     this.#end = end;
-    this.#queue = new Queue();
+    this.#clear();
     this.#view = undefined;
     this.#deps.forget(this);
     this.wake();
@@ -154,7 +141,7 @@ export class Watcher implements RawWatch, Ranged {
    */
   onListening(view: View): void {
     this.#told = this.revision;
-    this.#queue = new Queue();
+    this.#clear();
     this.#heardAfter = view.revision;
     this.#heardUntil = Infinity;
     if (this.#isReading && this.#told < view.revision) this.#view = view;
@@ -165,7 +152,7 @@ export class Watcher implements RawWatch, Ranged {
   offer(change: SharedChange): void {
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
     if (this.#queue.changes.length === 0) this.#told = this.revision;
-    if (!this.#queue.add(this.#shown(change), this.#deps.queueCountMax)) this.stopListening();
+    if (!this.#queue.add(this.#shown(change), this.#deps.queueCountMax)) this.#overflow(change);
   }
 
   /** Stops the offering of changes to this watch. */
@@ -179,6 +166,29 @@ export class Watcher implements RawWatch, Ranged {
   wake(): void {
     this.#wake?.();
     this.#wake = undefined;
+  }
+
+  /** Moves the full queue into the backlog, so that `change` begins the next, or else stops listening. */
+  #overflow(change: SharedChange): void {
+    const { backlogs } = this.#deps;
+    const { changes, memoryBytes } = this.#queue;
+    const batch = { changes, revision: change.after.modRevision - 1, isCurrent: false };
+    this.#backlog ??= backlogs && new Backlog(backlogs, () => this.#fallBehind());
+    if (this.#backlog?.push(batch, memoryBytes) !== true) return this.stopListening();
+    this.#queue = new Queue();
+    this.#queue.add(this.#shown(change), Infinity);
+  }
+
+  /** Gives up all changes that wait. If the reader returns, it has to find them in the history. */
+  #fallBehind(): void {
+    this.#clear();
+    this.#heardUntil = this.#told;
+    this.stopListening();
+  }
+
+  #clear(): void {
+    this.#queue = new Queue();
+    this.#backlog?.clear();
   }
 
   /** Throws, and ends the watch where it is, if it fails its review. */
@@ -195,6 +205,8 @@ export class Watcher implements RawWatch, Ranged {
   /** The complete revisions in the queue; undefined if it is not their turn, or there is nothing to say. */
   #take(): WatchBatch | undefined {
     if (this.#told < this.#heardAfter) return undefined;
+    const earlier = this.#backlog?.shift();
+    if (earlier !== undefined) return earlier;
     const revision = this.#heard;
     const { changes } = this.#queue;
     const isCurrent = this.#heardUntil === Infinity;
