@@ -1,9 +1,12 @@
 // What waits between an application and its member, when one of them is faster than the other.
+import { Session } from "node:inspector/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { openReplica } from "@quorate/runtime";
 import type { Operation, RawWatch } from "@quorate/store";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { MemoryGroup, replicaOptionsOf } from "../../runtime/test/memory-group.ts";
 import { Version } from "../../store/src/state/version.ts";
+import { Entries } from "../src/front/entries.ts";
 import type { Batch } from "../src/link/packing.ts";
 import { LinkPair } from "./link-pair.ts";
 import { type LinkedStore, openLinked, platformOf } from "./linked-stores.ts";
@@ -12,7 +15,7 @@ const mebi = 2 ** 20;
 const large = new Uint8Array(mebi);
 
 async function setUp(memoryBytesMax = 1024 * mebi) {
-  const tuning = { watchQueueCountMax: 10, sliceEffort: 100 };
+  const tuning = { watchQueueCountMax: 10, sliceEffort: 100, pageCountMax: 200 };
   const group = new MemoryGroup<LinkedStore>(
     (process) =>
       openLinked(
@@ -97,6 +100,36 @@ describe("large answers for a blocked application", () => {
   });
 });
 
+test("neither side keeps the last page of a list that waits for its next", async () => {
+  const { group, store, pair, fill } = await setUp();
+  await fill(201, "1");
+  const [copy, decode] = [
+    vi.spyOn(Version.prototype, "toEntry"),
+    vi.spyOn(Entries.prototype, "entry"),
+  ];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const list = store.list("k")[Symbol.asyncIterator]();
+  await group.done(list.next());
+  const copiesOf = (at: number): unknown[] => [
+    copy.mock.results[at]?.value,
+    decode.mock.calls[at]?.[0],
+    decode.mock.results[at]?.value,
+  ];
+  const weakCopies = () => copiesOf(100).map((entry) => new WeakRef(entry as object));
+  const copies = weakCopies();
+  for (const spy of [copy, decode]) spy.mockRestore();
+  pair.toMember.stall();
+  for (let count = 0; count < 200; count++) void list.next();
+  await nextTurn();
+  const inspector = new Session();
+  inspector.connect();
+  await inspector.post("HeapProfiler.collectGarbage");
+  // To disconnect inside the callback of that call can block the process.
+  await nextTurn();
+  inspector.disconnect();
+  expect(copies.filter((entry) => entry.deref() !== undefined)).toHaveLength(0);
+});
+
 describe("large calls", () => {
   function linked() {
     const time = new MemoryGroup(() => undefined);
@@ -112,6 +145,7 @@ describe("large calls", () => {
   test("wait for the member to catch up, and keep their order", async () => {
     const { time, pair, taken, call } = linked();
     const calls = times(40, (at) => call(at, at % 2 === 0 ? "x".repeat(mebi) : "small"));
+    pair.application.flush();
     expect(mebibytesIn(pair.toMember)).toBeLessThanOrEqual(8);
     await time.done(Promise.all(calls));
     expect(taken).toEqual(times(40, (at) => at));

@@ -1,4 +1,4 @@
-import type { RawStore, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
+import type { RawPage, RawStore, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
 import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
@@ -84,19 +84,36 @@ export class PagedListing implements Listing<unknown> {
     for await (const page of this.#pages()) for (const entry of page) yield entry;
   }
 
+  /** Many lists may wait for their next pages at once, so each page is emptied once it has been read. */
   async *#pages(): AsyncIterable<StoreEntry<unknown>[]> {
-    const entries = this.#entries;
     const request = { ...this.#request, revision: this.#revision };
-    for await (const page of this.#raw.scan(request, this.#options)) {
-      this.#revision ??= page.revision;
-      // Another reader of this listing began at the same time, and has settled its revision.
-      if (this.#revision !== (request.revision ?? page.revision)) {
-        yield* this.#pages();
-        return;
+    const scan = this.#raw.scan(request, this.#options)[Symbol.asyncIterator]();
+    try {
+      for (let page; (page = await this.#nextPage(scan)) !== undefined; page.entries.length = 0) {
+        this.#revision ??= page.revision;
+        // Another reader of this listing began at the same time, and has settled its revision.
+        if (this.#revision !== (request.revision ?? page.revision)) {
+          yield* this.#pages();
+          return;
+        }
+        yield page.entries;
       }
-      yield page.entries.map((raw) =>
-        request.keysOnly === true ? entries.withValue(raw, undefined) : entries.entry(raw),
-      );
+    } finally {
+      await scan.return?.();
     }
+  }
+
+  /** This is no part of the generator, which would keep the raw page in memory while it is suspended. */
+  async #nextPage(
+    scan: AsyncIterator<RawPage>,
+  ): Promise<{ revision: Revision; entries: StoreEntry<unknown>[] } | undefined> {
+    const step = await scan.next();
+    if (step.done === true) return undefined;
+    const entries = step.value.entries.map((raw) =>
+      this.#request.keysOnly === true
+        ? this.#entries.withValue(raw, undefined)
+        : this.#entries.entry(raw),
+    );
+    return { revision: step.value.revision, entries };
   }
 }

@@ -10,6 +10,7 @@ import {
   type StoreReadOptions,
 } from "@quorate/store";
 import type { Link, ServedCall } from "../link/link.ts";
+import { handingOver } from "./pages.ts";
 import {
   type Facts,
   type Handle,
@@ -83,7 +84,7 @@ export class StoreServer {
       scan: ([who, { handle, request }, sent], call) => {
         const stopping = new StopSignal();
         const pages = storeOf(who).scan(request, { ...sent, signal: stopping });
-        this.#scans.set(handle, { pages: pages[Symbol.asyncIterator](), stopping });
+        this.#scans.set(handle, { pages: handingOver(pages[Symbol.asyncIterator]()), stopping });
         return this.#nextPage(handle, call.signal);
       },
       nextPage: ([handle], call) => this.#nextPage(handle, call.signal),

@@ -12,6 +12,7 @@ import type {
   WatchRequest,
 } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
+import { handingOver } from "./pages.ts";
 import {
   type AnyOptions,
   type Facts,
@@ -102,7 +103,7 @@ export function remoteCalls(
     leases: (after, limit, options) => call("leases", { after, limit }, options),
     scan(request, options) {
       const handle = deps.newHandle();
-      const scan = pages(handle, request, options);
+      const scan = handingOver(pages(handle, request, options));
       // A scan that its reader abandons would otherwise keep an old state in the member's memory.
       deps.onCollected?.(scan, dropper(deps.remote, handle));
       return scan;
