@@ -3,6 +3,7 @@ import { shown } from "@quorate/core";
 import {
   fixedMemberVariables,
   givenIn,
+  isBackupTarget,
   variablesFor,
   variableUse,
   warnOfSetting,
@@ -35,7 +36,7 @@ export function warnOfLateOptions(hooks: FormingHooks, earlier: FormingHooks): v
 }
 
 function textOf(value: unknown): string {
-  return typeof value === "object" && !Array.isArray(value) ? "an object" : String(value);
+  return String(isBackupTarget(value) ? "a target" : value);
 }
 
 /** Warns of the variables and `hooks` that `plan` leaves out. */
@@ -68,7 +69,8 @@ export function warnOfUnplanned(plan: StorePlan, hooks: FormingHooks = {}): void
     (name) => isFixed && (name === "BACKUP" || fixedMemberVariables.includes(name)),
   );
   for (const [name] of givenIn(hooks)) {
-    if (!isFixed || name !== "backup")
+    if (!isFixed || name !== "backup") {
       warnOfSetting(`${subject} ignores the option ${name}. ${remedy}`);
+    }
   }
 }

@@ -39,6 +39,7 @@ export async function dismissStandIn(directory: string, label: string): Promise<
     socket.on("end", () => resolve(false)).write(label);
   });
   socket.destroy();
-  if (mustWait)
+  if (mustWait) {
     throw new RaftError("locked", `process ${String(pid)} has yet to give the directory back`);
+  }
 }

@@ -52,8 +52,9 @@ export function serveHooks(link: Link, options: AnyStoreOptions, warn: Warn): vo
   link.serve<HooksProtocol>({
     callHook: ([name, args]): unknown => {
       const hook: unknown = Reflect.get(options, name);
-      if (crossings[name] === "told" || typeof hook !== "function")
+      if (crossings[name] === "told" || typeof hook !== "function") {
         return callSafely(hook, undefined, args);
+      }
       return Promise.resolve(Reflect.apply(hook, undefined, args)).then(plainAnswer);
     },
     observe: ([observations]) => {

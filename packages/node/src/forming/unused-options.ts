@@ -138,8 +138,9 @@ export function warnOfUnusedOptions(caller: string, options: object, own: object
   warnOfUnknownOptions(caller, options, { ...memberOptionNames, ...instanceOptionNames, ...own });
   const given = new Map(givenIn(options));
   const needs = (name: string, what: string): void => {
-    if (given.has(name))
+    if (given.has(name)) {
       warnOfSetting(`the option ${name} of ${caller} has no effect without ${what}`);
+    }
   };
   if (!given.has("discover")) {
     for (const name of Object.keys(instanceOptionNames)) needs(name, "the option discover");
@@ -161,8 +162,9 @@ export function warnOfUnknownOptions(
         `the option ${shown(path + name)} of ${caller} is unknown, and has no effect. ` +
           `The nearest known one is ${path}${nearestTo(name, [...known.keys()])}`,
       );
-    } else if (inner instanceof Object)
+    } else if (inner instanceof Object) {
       warnOfUnknownOptions(caller, value, inner, `${path}${name}.`);
+    }
   }
 }
 

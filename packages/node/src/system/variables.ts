@@ -94,8 +94,9 @@ export function warnOfSetting(warning: string): void {
 
 /** Warns of each variable that looks like one of Quorate's and is none. */
 export function warnOfUnknownVariables(): void {
-  for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? [])
+  for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? []) {
     warnOfSetting(warning);
+  }
 }
 
 /** A warning for each of `variables` that begins with `QUORATE_` and means nothing. None shows a value. */
