@@ -46,7 +46,7 @@ describe.concurrent.for(threads)(
       context.expect(await other.process.exited).toEqual({ status: 0, signal: null });
     });
 
-    test("gives up its vote when its terminal closes, but not at a SIGHUP that it handles", async (context) => {
+    test("leaves when its terminal closes, but not at a SIGHUP that it handles", async (context) => {
       const { start } = await newMachine(context);
       const leaver = await start(placed, "reloads", "terminal").ready();
       leaver.process.signal("SIGHUP");

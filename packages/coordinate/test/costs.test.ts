@@ -114,7 +114,7 @@ test("in format 3, keys expire through leases that are granted for them", async 
   expect(members.leader.store.status()).toMatchObject({ keyCount: 0, leaseCount: 0 });
 });
 
-test("a put that falls back on a granted lease remembers that its first attempt may have applied", async () => {
+test("a put that falls back on a grant remembers that its first attempt may have applied", async () => {
   const members = await Members.ready();
   const store = storeOfMember(members, members.leader);
   vi.spyOn(store.raw, "write")

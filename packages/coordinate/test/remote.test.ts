@@ -1,6 +1,6 @@
 // A member behind a link: what differs from a member on the application's thread, and what must not.
 import { RaftError } from "@quorate/core";
-import { lifeOf, openReplica, type ReplicaEvent, whenAborted } from "@quorate/runtime";
+import { lifeOf, type ReplicaEvent, whenAborted } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import {
   anonymous,
@@ -11,46 +11,9 @@ import {
   type View,
 } from "@quorate/store";
 import { describe, expect, test, vi } from "vitest";
-import { MemoryGroup, replicaOptionsOf } from "../../runtime/test/memory-group.ts";
 import { Stores } from "../../store/test/instances.ts";
-import type { ExitStage } from "../src/front/platform.ts";
+import { Group } from "./linked-group.ts";
 import { type LinkedStore, openLinked, platformOf } from "./linked-stores.ts";
-
-/** Fixed members, each behind a link. */
-class Group extends MemoryGroup<LinkedStore> {
-  constructor(voters: readonly number[]) {
-    super(
-      (process) =>
-        openLinked(platformOf(process.clock, process.random), (program) =>
-          openReplica({
-            ...program,
-            ...replicaOptionsOf(process),
-            voters,
-            segmentBytes: 16 * 1024,
-          }),
-        ),
-      { close: ({ store }) => store.close(), statusOf: ({ far }) => far.replica.status() },
-    );
-  }
-
-  static async of(count: number): Promise<[Group, LinkedStore]> {
-    const ids = Array.from({ length: count }, (_, at) => at + 1);
-    const group = new Group(ids);
-    for (const id of ids) await group.start(id);
-    await group.untilLed();
-    await group.done(group.leader.store.put("first", 1));
-    return [group, group.leader];
-  }
-
-  /** Does what the `exit` event does. From then on, nothing reaches the application. */
-  async exit({ pair, connection }: LinkedStore, stage: ExitStage): Promise<void> {
-    pair.toApplication.stall();
-    // Only a program that survives its exit event would see the next turn.
-    connection.fail = () => {};
-    connection.beginExit(stage);
-    await this.until(() => connection.hasExited());
-  }
-}
 
 function entriesOf(view: View | undefined): unknown {
   const keys = [...(view?.keys.walk({ from: "", to: endOfKeys }) ?? [])].flat();
@@ -379,7 +342,7 @@ describe("an application", () => {
     expect(await group.done(other.member.lease(lease.id))).toBeDefined();
   });
 
-  test("that exits keeps what it holds with a ttlMs for that time, and nothing else on that lease", async () => {
+  test("that exits keeps what it holds with a ttlMs for that time, and nothing else", async () => {
     const [group, leaver] = await Group.of(2);
     const [{ store }, { store: other }] = [leaver, group.followers[0] ?? leaver];
     const timed = { ttlMs: 10_000 };

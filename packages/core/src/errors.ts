@@ -279,8 +279,8 @@ export function isError(value: unknown): value is Error {
 
 /**
  * Returns the error for a call in which one step has failed with `error`, after another may have taken
- * effect. If `error` says "not-applied", that is a copy of the same class with an unknown outcome: other calls
- * may have got the same object.
+ * effect. If `error` says "not-applied", that is a copy of the same class with an unknown outcome: other
+ * calls may have got the same object.
  */
 export function withUnknownOutcome(error: unknown): unknown {
   if (!isError(error) || Reflect.get(error, "outcome") !== "not-applied") return error;

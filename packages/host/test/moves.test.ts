@@ -113,7 +113,7 @@ test("a call whose change of hosts has succeeded at once does not say that it ha
   expect(spy).toHaveResolvedTimes(1);
 });
 
-test("a change of hosts that is refused after its first step does not say that it had no effect", async () => {
+test("a change of hosts that fails after its first step does not say that it had no effect", async () => {
   const cluster = await Cluster.start(3);
   const host = cluster.node(1);
   const { members } = host.inspector.catalog as Replica<unknown, unknown>;
