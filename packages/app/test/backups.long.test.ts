@@ -1,5 +1,5 @@
 // Services with a backup target, whose instances all end together and lose their directories.
-import { copyFile, readdir, symlink } from "node:fs/promises";
+import { copyFile, readdir, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
@@ -148,6 +148,31 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
     await failing?.says(/invalid_options: .*npm install @aws-sdk\/client-s3/);
     context.expect([waiting?.origins, failing?.origins]).toEqual([[], []]);
   });
+
+  test.for(["1", "0"])(
+    "that crashes ends while its directory hangs, with QUORATE_THREAD=%s",
+    async (thread, context) => {
+      const { launch, target } = await newService(context, "a directory");
+      const inTarget = (name: string): string => join(target, name);
+      // The instance reads a claim of a later version once a second. Opening that claim hangs once it has
+      // become a pipe after it was listed, for which the other files leave time.
+      const others = Array.from({ length: 200 }, (_, at) => `other-${at}.json`);
+      for (const name of ["claim-000000000001.json", "file", ...others]) {
+        await writeFile(inTarget(name), '{"version":2}');
+      }
+      await testProcesses(context).start("mkfifo", [inTarget("pipe")]).exited;
+      const [app] = await launch(1, { ...alone, END: "exception", QUORATE_THREAD: thread });
+      let count = 0;
+      const hangs = async (): Promise<boolean> => {
+        await symlink(++count % 2 === 0 ? "pipe" : "file", inTarget("next"));
+        await rename(inTarget("next"), inTarget("claim-000000000002.json"));
+        return app?.process.output.includes("has not answered") === true;
+      };
+      await until("a call that hangs", hangs, 240_000);
+      context.expect(await app?.end()).toEqual({ status: null, signal: "SIGKILL" });
+      context.expect(app?.process.output).toMatch(/has a bug[^]*backup directory does not answer/);
+    },
+  );
 
   test.for(["1", "0"])(
     "is saved by the command, and restored, with QUORATE_THREAD=%s",

@@ -1,12 +1,16 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { readdir, utimes, writeFile } from "node:fs/promises";
+import { createServer, request as send } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { assert } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { installedClient, startMinio } from "../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { loadS3Library } from "../src/backup/s3-library.ts";
 import { backupTargetOf } from "../src/backup/target-of.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -65,6 +69,15 @@ test("the temporary file of a process that has died is removed once it is old", 
   expect((await readdir(directory)).toSorted()).toEqual([young, foreign]);
 });
 
+test("a directory lists what was put aside, and only the ends of a pile of claims", async () => {
+  const directory = testProcesses().directory();
+  const claims = Array.from({ length: 210 }, (_, at) => `claim-${`${at}`.padStart(12, "0")}.json`);
+  const aside = `${"a".repeat(32)}-7.snap.abandoned`;
+  await Promise.all([aside, ...claims].map((name) => writeFile(join(directory, name), "")));
+  const names = (await targetOf(directory).list()).map(({ name }) => name);
+  expect(names.toSorted()).toEqual([aside, ...claims.toSpliced(100, 10)]);
+});
+
 test("a directory that is missing, or is a file, is not taken for an empty one", async () => {
   const path = join(testProcesses().directory(), "backups");
   await expect(targetOf(path).list()).rejects.toThrow(/backups.*Create the directory, or mount/);
@@ -86,7 +99,27 @@ test.each([
   expect(() => backupTargetOf(backup)).toThrow(words);
 });
 
-longTest("a prefix in a bucket is a target, and its errors name their remedies", async () => {
+/** Returns an endpoint before MinIO's that, as Amazon does under Object Lock, demands a checksum. */
+async function demandingChecksums(endpoint = ""): Promise<string> {
+  const refusal = "<Error><Code>InvalidRequest</Code><Message>Send Content-MD5</Message></Error>";
+  const server = createServer((request, response) => {
+    const { method, headers, url: path } = request;
+    if (method === "PUT" && !JSON.stringify(headers).includes("x-amz-checksum-")) {
+      request.resume().on("end", () => response.writeHead(400).end(refusal));
+      return;
+    }
+    const onward = send(endpoint, { method, headers, path, agent: false }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
+    );
+    request.on("error", () => onward.destroy()).pipe(onward.on("error", () => response.destroy()));
+  });
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Starts MinIO, and makes it the only service that a client of this process knows. */
+async function minio() {
   const processes = testProcesses();
   const [{ bucket, variables }, client] = await Promise.all([
     startMinio(processes),
@@ -98,6 +131,49 @@ longTest("a prefix in a bucket is a target, and its errors name their remedies",
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
   const open = (path: string): BackupTarget =>
     targetOf(`s3://${path}`, join(client, "package.json"));
+  return { processes, bucket, variables, client, open };
+}
+
+longTest(
+  "a bucket with Object Lock is a target, also after its keys were renewed in a file",
+  async () => {
+    const { variables, client, open } = await minio();
+    const { S3 } = loadS3Library(join(client, "package.json"));
+    const admin = new S3({ region: "us-east-1", forcePathStyle: true }) as unknown as Record<
+      "createBucket" | "putObjectLockConfiguration",
+      (request: object) => Promise<unknown>
+    >;
+    const [Bucket, Rule] = ["locked", { DefaultRetention: { Mode: "COMPLIANCE", Days: 1 } }];
+    await admin.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
+    await admin.putObjectLockConfiguration({
+      Bucket,
+      ObjectLockConfiguration: { ObjectLockEnabled: "Enabled", Rule },
+    });
+    const {
+      AWS_ACCESS_KEY_ID: id,
+      AWS_SECRET_ACCESS_KEY: key,
+      AWS_SHARED_CREDENTIALS_FILE: file = "",
+    } = variables;
+    const store = (secret = ""): Promise<void> =>
+      writeFile(file, `[default]\naws_access_key_id=${id}\naws_secret_access_key=${secret}\n`);
+    await store("outdated");
+    for (const name of ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]) vi.stubEnv(name, undefined);
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", await demandingChecksums(variables["AWS_ENDPOINT_URL_S3"]));
+    const target = open("locked/shop");
+    await expect(target.list()).rejects.toThrow("Give this process valid credentials");
+    await store(key);
+    for (const bytes of [10, 5_000_000]) {
+      const content = randomBytes(bytes);
+      expect(await target.create("a.snap", chunksOf(content), bytes)).toBe(true);
+      expect(await target.list()).toEqual([{ name: "a.snap", bytes }]);
+      expect(content.equals(await target.read("a.snap", 0, bytes))).toBe(true);
+      await target.remove("a.snap");
+    }
+  },
+);
+
+longTest("a prefix in a bucket is a target, and its errors name their remedies", async () => {
+  const { processes, bucket, open } = await minio();
   for (const beside of ["shop-2", "shop/below"]) {
     await open(`${bucket}/${beside}`).create("other.snap", chunksOf(randomBytes(1)), 1);
   }

@@ -152,6 +152,9 @@ function connect(
   });
   const unlisten = leaveWithProcess(connection, options);
   serveHooks(thread.link, options, warn);
+  if (discovers(options) && typeof options.backup === "string") {
+    void thread.ended.then(thread.mount.guardExit());
+  }
   void thread.ended.then((death) => connection.fail(death));
   return connection;
 }

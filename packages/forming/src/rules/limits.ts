@@ -64,7 +64,7 @@ export const times = {
   regroup: 2000,
   /** How long a leaving member with a folder from a pool waits while it cannot reach a majority. */
   deserted: 500,
-  /** How long a leaving voter waits to be replaced, by default. Most supervisors kill a process after 30 s. */
+  /** How long a leaving voter waits to be replaced, by default. Most supervisors kill after 30 s. */
   leave: 25_000,
   /** How long an ending instance waits for its jobs to stop, and then for its sessions to close. */
   lastWork: 500,

@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { constants } from "node:fs";
-import { copyFile, type FileHandle, link, open, readdir, stat, unlink } from "node:fs/promises";
+import { type FileHandle, link, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf, RaftError } from "@quorate/core";
+import { asError, messageOf, RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { NodeDisk } from "../disk/disk.ts";
 import { systemCode } from "../system/system-code.ts";
+import { MountCalls } from "../thread/mount-watch.ts";
+import { withoutMiddles } from "./piles.ts";
 
 /** How much is synced at once, so that a log on the same disk never waits for a whole backup, in bytes. */
 const syncBytes = 4 * 1024 * 1024;
@@ -14,7 +15,11 @@ const syncBytes = 4 * 1024 * 1024;
 const waitingCountMax = 16;
 /** After how many milliseconds without a change a temporary file counts as that of a dead process. */
 const abandonedMs = 600_000;
-const temporaryPattern = /^\.(claim|backup)-.+\.[0-9a-f]{16}\.tmp$/;
+const temporaryPattern = /^\.(claim|backup|probe|[0-9a-f]{32})-.+\.[0-9a-f]{16}\.tmp$/;
+/** How many temporary files a listing looks at. They pile up too if nothing can be removed. */
+const temporaryCountMax = 16;
+/** How much is copied at once, in bytes. */
+const pieceBytes = 1024 * 1024;
 /** The errors of file systems without hard links, such as SMB shares and mounted buckets. */
 const withoutLinks: ReadonlySet<string> = new Set([
   "EPERM",
@@ -44,7 +49,10 @@ export class DirectoryTarget implements BackupTarget {
   readonly #directory: string;
   /** A network file system that hangs must hold only one of the threads that the log needs as well. */
   readonly #calls = new SerialQueue();
+  readonly #mount = new MountCalls();
   #waitingCount = 0;
+  /** Whether a hard link has worked. A mounted bucket has none, and may take no write after a sync. */
+  #hasLinks = false;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -53,10 +61,12 @@ export class DirectoryTarget implements BackupTarget {
   async list(): Promise<{ name: string; bytes: number }[]> {
     const files: { name: string; bytes: number }[] = [];
     const changedAt = new Map<string, number>();
-    for (const name of await this.#call(() => readdir(this.#directory))) {
-      if (!/\.(json|snap|tmp)$/.test(name)) continue;
+    const names = await this.#call(() => readdir(this.#directory));
+    const lasting = withoutMiddles(names.filter((name) => /\.(json|snap|abandoned)$/.test(name)));
+    const temporary = names.filter((name) => temporaryPattern.test(name));
+    for (const name of [...lasting, ...temporary.slice(0, temporaryCountMax)]) {
       const path = join(this.#directory, name);
-      const found = await this.#call(() => stat(path).catch(unlessMissing));
+      const found = await this.#call(() => stat(path).catch(unless("ENOENT")));
       if (found === undefined || !found.isFile()) continue;
       changedAt.set(name, found.mtimeMs);
       if (!name.endsWith(".tmp")) files.push({ name, bytes: found.size });
@@ -91,23 +101,57 @@ export class DirectoryTarget implements BackupTarget {
     });
   }
 
-  async create(name: string, chunks: AsyncIterable<Uint8Array>): Promise<boolean> {
+  async create(name: string, chunks: AsyncIterable<Uint8Array>, bytes: number): Promise<boolean> {
     const temporaryName = `.${name}.${randomBytes(8).toString("hex")}.tmp`;
-    const [temporary, path] = [join(this.#directory, temporaryName), join(this.#directory, name)];
-    const file = await this.#call(() => open(temporary, "wx", 0o640));
+    const file = await this.#call(() => open(join(this.#directory, temporaryName), "wx", 0o640));
     let isNew: boolean;
     try {
       await this.#fill(file, chunks);
-      isNew = await this.#call(() => publish(temporary, path));
+      isNew = await this.#publish(temporaryName, name, bytes);
     } finally {
       await this.remove(temporaryName).catch(() => {});
     }
-    if (isNew) await this.#call(() => new NodeDisk(this.#directory).syncDirectory());
+    if (isNew) await this.#call(() => this.#syncNames());
     return isNew;
   }
 
   remove(name: string): Promise<void> {
-    return this.#call(() => unlink(join(this.#directory, name)).catch(unlessMissing));
+    return this.#call(() => unlink(join(this.#directory, name)).catch(unless("ENOENT")));
+  }
+
+  /** Gives the complete file `temporary` the name `name` as well, unless that is taken. */
+  async #publish(temporary: string, name: string, bytes: number): Promise<boolean> {
+    const [from, to] = [join(this.#directory, temporary), join(this.#directory, name)];
+    try {
+      await this.#call(() => link(from, to));
+      return (this.#hasLinks = true);
+    } catch (error) {
+      if (causeOf(error) === "EEXIST") return false;
+      if (!withoutLinks.has(causeOf(error))) throw error;
+    }
+    // `copyFile` would change the mode, which such a mount may refuse. The copy can be seen before it is
+    // whole, in which case its checksums show that it is damaged.
+    const file = await this.#call(() => open(to, "wx", 0o640).catch(unless("EEXIST")));
+    if (file === undefined) return false;
+    await this.#fill(file, this.#piecesOf(temporary, bytes)).catch(async (error: unknown) => {
+      // On a mounted bucket, the name may have gone to another instance, whose claim must stay.
+      if (!name.startsWith("claim-")) await this.remove(name).catch(() => {});
+      throw error;
+    });
+    return true;
+  }
+
+  async *#piecesOf(name: string, bytes: number): AsyncGenerator<Uint8Array> {
+    for (let offset = 0; offset < bytes; offset += pieceBytes) {
+      yield await this.read(name, offset, Math.min(pieceBytes, bytes - offset));
+    }
+  }
+
+  /** Some mounts cannot sync a directory, and leave its names to their server. */
+  async #syncNames(): Promise<void> {
+    await new NodeDisk(this.#directory).syncDirectory().catch((error: unknown) => {
+      if (!["EINVAL", "ENOTSUP", "ENOSYS"].includes(causeOf(error))) throw error;
+    });
   }
 
   /** Writes `chunks` durably, and closes the file whatever happens. */
@@ -117,13 +161,13 @@ export class DirectoryTarget implements BackupTarget {
       for await (const chunk of chunks) {
         await this.#call(() => file.writeFile(chunk));
         unsyncedBytes += chunk.length;
-        if (unsyncedBytes < syncBytes) continue;
+        if (unsyncedBytes < syncBytes || !this.#hasLinks) continue;
         await this.#call(() => file.datasync());
         unsyncedBytes = 0;
       }
       await this.#call(() => file.sync());
     } finally {
-      await this.#calls.take(() => file.close());
+      await this.#calls.take(() => this.#mount.track(file.close()));
     }
   }
 
@@ -136,7 +180,7 @@ export class DirectoryTarget implements BackupTarget {
     }
     this.#waitingCount += 1;
     try {
-      return await this.#calls.take(work);
+      return await this.#calls.take(() => this.#mount.track(work()));
     } catch (cause) {
       const remedy = remedies[systemCode(cause)];
       const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
@@ -147,32 +191,15 @@ export class DirectoryTarget implements BackupTarget {
   }
 }
 
-/** Gives the complete file at `temporary` the name `path` as well, unless that is taken. */
-async function publish(temporary: string, path: string): Promise<boolean> {
-  try {
-    await link(temporary, path).catch((error: unknown) => {
-      if (!withoutLinks.has(systemCode(error))) throw error;
-      return copyExclusively(temporary, path);
-    });
-    return true;
-  } catch (error) {
-    if (systemCode(error) === "EEXIST") return false;
+/** Returns the code of the system's error behind `error`. */
+function causeOf(error: unknown): string {
+  return systemCode(asError(error).cause);
+}
+
+/** Returns a handler that throws every error but the system's error `code`. */
+function unless(code: string): (error: unknown) => undefined {
+  return (error) => {
+    if (systemCode(error) === code) return undefined;
     throw error;
-  }
-}
-
-/** The copy can be seen before it is whole, in which case its checksums show that it is damaged. */
-async function copyExclusively(from: string, to: string): Promise<void> {
-  await copyFile(from, to, constants.COPYFILE_EXCL);
-  const file = await open(to, "r+");
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (systemCode(error) === "ENOENT") return undefined;
-  throw error;
+  };
 }

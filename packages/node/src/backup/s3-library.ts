@@ -14,6 +14,8 @@ type Operation<Answer> = (input: Fields, options: Fields) => Promise<Answer>;
 
 /** What a target uses of the class `S3`. */
 export interface S3Client {
+  /** The handler owns the connections. */
+  readonly config: { readonly requestHandler: unknown };
   readonly listObjectsV2: Operation<{
     readonly Contents?: readonly { readonly Key?: string; readonly Size?: number }[];
     readonly NextContinuationToken?: string;

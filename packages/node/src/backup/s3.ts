@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import { asError, messageOf, RaftError, shown } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
-import { environmentVariable } from "../system/variables.ts";
+import { booleanOf, environmentVariable } from "../system/variables.ts";
+import { PileSearch } from "./piles.ts";
 import type { S3Client, S3Library } from "./s3-library.ts";
 
 /** Where in S3 the files are. `prefix` is empty, or ends with a slash. */
@@ -10,10 +11,12 @@ export interface S3Place {
   readonly prefix: string;
 }
 
+type Listed = { name: string; bytes: number }[];
+
 /** A file up to this many bytes is sent from memory, so that the client can repeat the request. */
 const bufferedBytesMax = 1024 * 1024;
 /** How many pages of a thousand names are listed at most. */
-const pageCountMax = 10;
+const pageCountMax = 100;
 /** How long a connection may take, and how long one may be silent, in milliseconds. */
 const connectMs = 5000;
 const silenceMs = 30_000;
@@ -25,8 +28,16 @@ const remedies: Readonly<Record<string, string>> = {
   CredentialsProviderError: credentials,
   InvalidAccessKeyId: credentials,
   SignatureDoesNotMatch: credentials,
+  ExpiredToken: credentials,
+  InvalidToken: credentials,
+  InvalidTokenId: credentials,
+  Unauthorized: credentials,
   NotImplemented: "Use a service that has conditional writes (If-None-Match)",
 };
+
+/** What a service says if it wants the bucket in the name of the host, and if it wants a checksum. */
+const wantsHostStyle = /virtual.?(host|style)|path.?style|SecondLevelDomain/i;
+const wantsChecksum = /Content-?MD5|x-amz-checksum/i;
 
 /** Parses `s3://bucket/prefix`. Throws `invalid_options`. */
 export function parseS3Place(url: string): S3Place {
@@ -48,40 +59,42 @@ export function parseS3Place(url: string): S3Place {
 /** A prefix in a bucket as a backup target. The client finds its credentials, region and endpoint itself. */
 export class S3Target implements BackupTarget {
   readonly #place: S3Place;
-  readonly #client: S3Client;
+  readonly #library: S3Library;
+  readonly #endpoint = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]
+    .map(environmentVariable)
+    .find(Boolean);
+  readonly #piles = new PileSearch(async (name, MaxKeys) => {
+    const { files } = await this.#page({ MaxKeys, StartAfter: this.#place.prefix + name });
+    return files.map((file) => file.name);
+  });
+  #client: S3Client;
+  /** Whether the bucket is named in the path. Undefined until the user or the service has said so. */
+  #isPathStyle = chosenPathStyle();
+  /** Whether the bucket has asked for checksums, as one with Object Lock does. Some services refuse them. */
+  #needsChecksums = false;
 
-  constructor(place: S3Place, { S3 }: S3Library) {
-    const hasEndpoint = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].some(environmentVariable);
-    const hasRegion = ["AWS_REGION", "AWS_PROFILE"].some(environmentVariable);
+  constructor(place: S3Place, library: S3Library) {
     this.#place = place;
-    this.#client = new S3({
-      // Other services often have no name for each bucket and no regions, and lack Amazon's checksums.
-      forcePathStyle: hasEndpoint,
-      ...(hasEndpoint && !hasRegion && { region: "us-east-1" }),
-      requestChecksumCalculation: "WHEN_REQUIRED",
-      responseChecksumValidation: "WHEN_REQUIRED",
-      requestHandler: { connectionTimeout: connectMs, socketTimeout: silenceMs },
-      // The client would print a warning for each upload that fails.
-      logger: { debug() {}, info() {}, warn() {}, error() {} },
-    });
+    this.#library = library;
+    this.#client = this.#newClient({ connectionTimeout: connectMs, socketTimeout: silenceMs });
   }
 
-  list(): Promise<{ name: string; bytes: number }[]> {
-    const { bucket: Bucket, prefix: Prefix } = this.#place;
+  list(): Promise<Listed> {
     return this.#call(async () => {
-      const files: { name: string; bytes: number }[] = [];
-      let ContinuationToken: string | undefined;
+      const all: Listed = [];
+      let from = {};
       for (let count = 0; count < pageCountMax; count++) {
-        const request = { Bucket, Prefix, Delimiter: "/", ContinuationToken };
-        const page = await this.#client.listObjectsV2(request, {});
-        for (const { Key = "", Size = 0 } of page.Contents ?? []) {
-          files.push({ name: Key.slice(Prefix.length), bytes: Size });
-        }
-        ContinuationToken = page.NextContinuationToken;
-        if (!ContinuationToken) return files;
+        const { files, next } = await this.#page(from);
+        all.push(...files);
+        if (!next) return all;
+        const after = await this.#piles.skip(files.map(({ name }) => name));
+        from =
+          after === undefined
+            ? { ContinuationToken: next }
+            : { StartAfter: this.#place.prefix + after };
       }
       throw new Error(
-        `it has more than ${files.length} files. Give the backups a prefix of their own`,
+        `it has more than ${all.length} files. Move away those that are neither backups nor claims`,
       );
     });
   }
@@ -89,7 +102,9 @@ export class S3Target implements BackupTarget {
   read(name: string, offset: number, length: number): Promise<Uint8Array> {
     return this.#call(async () => {
       const Range = `bytes=${offset}-${offset + length - 1}`;
-      const { Body } = await this.#client.getObject({ Range, ...this.#keyOf(name) }, {});
+      const { Body } = await this.#send((client) =>
+        client.getObject({ Range, ...this.#keyOf(name) }, {}),
+      );
       return Body.transformToByteArray();
     });
   }
@@ -101,8 +116,12 @@ export class S3Target implements BackupTarget {
       // The client does not notice that a body has failed, and would wait for the rest of it.
       if (Body instanceof Readable) Body.once("error", (error) => aborting.abort(error));
       const request = { Body, ContentLength: bytes, IfNoneMatch: "*", ...this.#keyOf(name) };
+      const put = (client: S3Client): Promise<unknown> => {
+        const checksum = this.#needsChecksums && { ChecksumAlgorithm: "CRC32" };
+        return client.putObject({ ...request, ...checksum }, { abortSignal: aborting.signal });
+      };
       try {
-        await this.#client.putObject(request, { abortSignal: aborting.signal });
+        await this.#send(put, !(Body instanceof Readable));
         return true;
       } catch (error) {
         const { name: kind } = asError(error);
@@ -121,6 +140,61 @@ export class S3Target implements BackupTarget {
     return this.#call(async () => void (await this.#client.deleteObject(this.#keyOf(name), {})));
   }
 
+  #newClient(requestHandler: unknown): S3Client {
+    const endpoint = this.#endpoint;
+    const hasRegion = ["AWS_REGION", "AWS_PROFILE"].some(environmentVariable);
+    // Other services often have no name for each bucket and no regions, and lack Amazon's checksums.
+    const isPathUsual = endpoint !== undefined && !/\.(tigris|storage)\.dev\/?$/.test(endpoint);
+    return new this.#library.S3({
+      forcePathStyle: this.#isPathStyle ?? isPathUsual,
+      ...(endpoint !== undefined && !hasRegion && { region: "us-east-1" }),
+      requestChecksumCalculation: "WHEN_REQUIRED",
+      responseChecksumValidation: "WHEN_REQUIRED",
+      // Otherwise the package reads a file with keys only once in a process.
+      ignoreCache: true,
+      requestHandler,
+      // The client would print a warning for each upload that fails.
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+    });
+  }
+
+  async #page(from: object): Promise<{ files: Listed; next: string | undefined }> {
+    const { bucket: Bucket, prefix: Prefix } = this.#place;
+    const request = { Bucket, Prefix, Delimiter: "/", ...from };
+    const page = await this.#send((client) => client.listObjectsV2(request, {}));
+    const files = (page.Contents ?? []).map(({ Key = "", Size = 0 }) => ({
+      name: Key.slice(Prefix.length),
+      bytes: Size,
+    }));
+    return { files, next: page.NextContinuationToken };
+  }
+
+  /** Sends a request, and repeats it once if its refusal has shown what to change. */
+  async #send<Answer>(
+    send: (client: S3Client) => Promise<Answer>,
+    mayRepeat = true,
+  ): Promise<Answer> {
+    try {
+      return await send(this.#client);
+    } catch (error) {
+      if (!this.#adapt(asError(error)) || !mayRepeat) throw error;
+      return this.#send(send, false);
+    }
+  }
+
+  /** Returns whether the next request may fare better than one that has failed with this error. */
+  #adapt({ name, message }: Error): boolean {
+    // The message may quote names that the user has chosen, in a path or in an ARN.
+    const text = `${name} ${message}`.replaceAll(/\S*[:/]\S+/g, "");
+    if (wantsChecksum.test(text)) return (this.#needsChecksums = true);
+    // The other style is never just tried: a service without it would answer as if the bucket were empty.
+    if (wantsHostStyle.test(text)) this.#isPathStyle ??= false;
+    else if (remedies[name] !== credentials && name !== "AccessDenied") return false;
+    // A client keeps its keys for ever if they state no expiry, so only a new one finds renewed keys.
+    this.#client = this.#newClient(this.#client.config.requestHandler);
+    return true;
+  }
+
   #keyOf(name: string): { Bucket: string; Key: string } {
     return { Bucket: this.#place.bucket, Key: this.#place.prefix + name };
   }
@@ -137,6 +211,14 @@ export class S3Target implements BackupTarget {
       throw new RaftError("storage_failed", reason, { cause });
     }
   }
+}
+
+/** Returns what `QUORATE_BACKUP_PATH_STYLE` says, if it is set. Throws `invalid_options`. */
+function chosenPathStyle(): boolean | undefined {
+  const text = environmentVariable("QUORATE_BACKUP_PATH_STYLE")?.trim();
+  if (!text || booleanOf(text) !== undefined) return booleanOf(text);
+  const reason = `QUORATE_BACKUP_PATH_STYLE must be 1, 0, true or false: got ${shown(text)}`;
+  throw new RaftError("invalid_options", reason);
 }
 
 function streamOf(chunks: AsyncIterable<Uint8Array>): Readable {

@@ -20,6 +20,7 @@ const alwaysUsed: readonly VariableName[] = [
   "CA",
   "CERT",
   "KEY",
+  "BACKUP_PATH_STYLE",
   "DIRECT_WRITES",
   "MEMORY_BYTES",
   "THREAD",

@@ -7,6 +7,7 @@ const settings = [
   "ADVERTISE",
   "BACKUP",
   "BACKUP_INTERVAL_MS",
+  "BACKUP_PATH_STYLE",
   "CA",
   "CERT",
   "CLUSTER",

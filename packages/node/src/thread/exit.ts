@@ -11,6 +11,8 @@ import { watchDenoEnds } from "./deno-exit.ts";
 /** The connection to a member on another thread. Copies of other versions call these methods too. */
 type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited"> & {
   readonly leaveWaitMs?: number | undefined;
+  /** Called when all members have done both stages. */
+  readonly atEnd?: () => void;
 };
 
 /** All copies of the library share two listeners, of which one stays the last of all. */
@@ -36,6 +38,15 @@ export function leaveAtExit(
     hasExited: () => connection.hasExited(),
     leaveWaitMs,
   };
+  return { unlisten: listen(member), giveUp: () => runStage("leases", [member]) };
+}
+
+/** Makes `atEnd` the last step of an exit, until the returned function is called. */
+export function atEndOfExit(atEnd: () => void): () => void {
+  return listen({ beginExit() {}, hasExited: () => true, atEnd });
+}
+
+function listen(member: Exiting): () => void {
   if (shared.members.size === 0) {
     process.prependListener("exit", shared.onExit);
     process.on("exit", shared.atLast);
@@ -44,15 +55,12 @@ export function leaveAtExit(
     if (isDeno()) shared.unwatchDeno = watchDenoEnds({ onFatal, onUnload });
   }
   shared.members.add(member);
-  return {
-    unlisten() {
-      if (!shared.members.delete(member) || shared.members.size > 0) return;
-      process.off("newListener", shared.onNewListener);
-      process.off("exit", shared.onExit);
-      process.off("exit", shared.atLast);
-      shared.unwatchDeno();
-    },
-    giveUp: () => runStage("leases", [member]),
+  return () => {
+    if (!shared.members.delete(member) || shared.members.size > 0) return;
+    process.off("newListener", shared.onNewListener);
+    process.off("exit", shared.onExit);
+    process.off("exit", shared.atLast);
+    shared.unwatchDeno();
   };
 }
 
@@ -83,9 +91,12 @@ function onUnload(): void {
 /** A later listener of the application could still rely on a lock. The leases then expire instead. */
 function atLast(): void {
   const isLast = process.listeners("exit").at(-1) === shared.atLast && signalExitCount() === 0;
-  if (!isLast || !isExiting()) return;
-  runStage("leases", [...shared.members]);
-  endIfHungUp();
+  if (!isExiting()) return;
+  if (isLast) {
+    runStage("leases", [...shared.members]);
+    endIfHungUp();
+  }
+  for (const member of shared.members) member.atEnd?.();
 }
 
 function onNewListener(event: string | symbol, listener: unknown): void {

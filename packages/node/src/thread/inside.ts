@@ -3,6 +3,7 @@ import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
 import { countOwnThread } from "../system/process-memory.ts";
+import { shareMountCalls } from "./mount-watch.ts";
 import { type ReplyWay, sendReply } from "./replies.ts";
 
 /** What a `LinkedThread` gives its thread. */
@@ -10,6 +11,8 @@ export interface ThreadPorts {
   /** Carries the batches. It is not `parentPort`, on which `node --watch` sends messages of its own. */
   readonly port: MessagePort;
   readonly replies: ReplyWay;
+  /** The counts of a `MountWatch`. */
+  readonly mount: Int32Array;
 }
 
 /**
@@ -20,7 +23,8 @@ export function linkToParent(): Link {
   assert(!isMainThread, "the program of a thread runs on a worker thread");
   countOwnThread();
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `LinkedThread` passes it
-  const { port, replies } = workerData as ThreadPorts;
+  const { port, replies, mount } = workerData as ThreadPorts;
+  shareMountCalls(mount);
   const send = (batch: Batch): void => port.postMessage(batch);
   const link = new Link({ send, reply: (batch) => sendReply(replies, batch) }, new GuestClock());
   port.on("message", (batch: Batch) => link.receive(batch));

@@ -5,6 +5,7 @@ import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import type { ThreadPorts } from "./inside.ts";
+import { MountWatch } from "./mount-watch.ts";
 import { awaitReply, type ReplyWay } from "./replies.ts";
 import { lackOfRoom } from "./room.ts";
 import { threadSettings } from "./settings.ts";
@@ -17,6 +18,7 @@ export class LinkedThread {
   readonly link: Link;
   /** Resolves when the thread has ended, for whatever reason, with an error that names the reason. */
   readonly ended: Promise<RaftError>;
+  readonly mount: MountWatch = new MountWatch();
   readonly #worker: Worker;
   readonly #started: Promise<void>;
 
@@ -25,7 +27,11 @@ export class LinkedThread {
     const { port1, port2 } = new MessageChannel();
     const replies: ReplyWay = { port: port1, count };
     const { port1: port, port2: farPort } = new MessageChannel();
-    const workerData: ThreadPorts = { port: farPort, replies: { port: port2, count } };
+    const workerData: ThreadPorts = {
+      port: farPort,
+      replies: { port: port2, count },
+      mount: this.mount.counts,
+    };
     const worker = new Worker(program, {
       ...threadSettings(loadsPackages),
       eval: true,
@@ -85,11 +91,12 @@ export class LinkedThread {
     return thread;
   }
 
-  /** Ends the thread. Resolves once it has ended, and its files and sockets are closed. */
+  /** Ends the thread. Resolves once its files and sockets are closed, unless its backup directory hangs. */
   async stop(): Promise<void> {
     this.#worker.ref();
     void this.#worker.terminate();
-    await this.ended;
+    await this.mount.untilEnded(this.ended);
+    this.#worker.unref();
   }
 }
 

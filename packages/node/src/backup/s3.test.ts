@@ -1,0 +1,70 @@
+import { backupFilesIn } from "@quorate/forming";
+import { afterEach, expect, test, vi } from "vitest";
+import type { S3Client } from "./s3-library.ts";
+import { S3Target } from "./s3.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+afterEach(() => void vi.unstubAllEnvs());
+
+/** A target whose client reaches nothing. `answer` gets each request, along with the client's options. */
+function targetOf(answer: (request: Fields) => object): S3Target {
+  function S3(options: Fields): object {
+    const send = async (request: Fields): Promise<object> => answer({ ...options, ...request });
+    return { config: {}, listObjectsV2: send };
+  }
+  return new S3Target(
+    { bucket: "bucket", prefix: "shop/" },
+    { S3: S3 as unknown as new () => S3Client },
+  );
+}
+
+test("a bucket in which files have piled up for days is listed in a few requests", async () => {
+  const numbers = Array.from({ length: 30_000 }, (_, at) => `${at + 1}`.padStart(12, "0"));
+  const keys = [
+    ...numbers
+      .filter((_, at) => at % 6 === 0)
+      .map((number) => `backup-${number}-1-${"a".repeat(32)}-1-4.snap`),
+    "by-hand.snap",
+    ...numbers.map((number) => `claim-${number}.json`),
+    "shop.snap",
+  ].map((name) => `shop/${name}`);
+  let requestCount = 0;
+  const target = targetOf(({ StartAfter = "", ContinuationToken = StartAfter, MaxKeys = 1000 }) => {
+    const rest = keys.filter((key) => key > (ContinuationToken as string));
+    const page = rest.slice(0, Number(MaxKeys));
+    requestCount += 1;
+    return {
+      Contents: page.map((Key) => ({ Key })),
+      NextContinuationToken: rest.length > page.length ? page.at(-1) : undefined,
+    };
+  });
+  for (const requestCountMax of [30, 8]) {
+    requestCount = 0;
+    const { claims, backups, seeds } = backupFilesIn(await target.list());
+    expect([0, 99, -1].map((at) => claims.at(at)?.number)).toEqual([30_000, 29_901, 1]);
+    expect([0, 99, -1].map((at) => backups.at(at)?.number)).toEqual([29_995, 29_401, 1]);
+    expect(seeds).toHaveLength(2);
+    expect(requestCount).toBeLessThanOrEqual(requestCountMax);
+  }
+});
+
+test.each([
+  ["https://store.example", "", "Use virtual-hosted style", [true, false]],
+  ["https://store.example", "", "No access to arn:aws:s3:::virtual-hosts", [true]],
+  ["https://store.example", "1", "Use virtual-hosted style", [true, true]],
+  ["https://store.example", "0", "", [false]],
+  ["https://fly.storage.tigris.dev", "", "", [false]],
+])(
+  "the style of address at %s, with the variable %j and the refusal %j",
+  async (url, chosen, refusal, styles) => {
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", url).stubEnv("QUORATE_BACKUP_PATH_STYLE", chosen);
+    const tried: unknown[] = [];
+    const target = targetOf(({ forcePathStyle }) => {
+      tried.push(forcePathStyle);
+      throw new Error(refusal);
+    });
+    await expect(target.list()).rejects.toThrow("storage_failed");
+    expect(tried).toEqual(styles);
+  },
+);
