@@ -90,6 +90,7 @@ export class Backups<Query, Answer> {
       scope: new Scope(clock, deps.signal),
       intervalMs: policy.backupIntervalMs,
       renewalMs: policy.renewalMs,
+      directoryLasts: policy.dataDirLasts || policy.kind === "folders",
       onDone: () => this.wake(),
       onBroken: (error) => deps.onBroken(error),
       ...common,

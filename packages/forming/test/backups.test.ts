@@ -74,30 +74,34 @@ describe("saving", () => {
     expect(reasonsOf(one).at(-1)).toContain("has kept 100 of the");
   });
 
-  test("a member that is behind its group's last backup saves no older state on top", async () => {
-    const { world, target, options } = backedUp();
-    const all = await world.joined(3, options);
-    const follower = at(
-      all.filter((one) => replicaOf(one).status().role !== "leader"),
-      0,
-    );
-    await world.run(3000);
-    await world.write(follower, "a");
-    await world.read(follower);
-    const before = target.backups;
-    for (const one of all) if (one !== follower) world.kill(one.pid);
-    target.change(filesIn(await target.list()).claims[0]?.name, (bytes) =>
-      encodeClaim({ ...decodeClaim(bytes), index: 1000 }),
-    );
-    // After a failure, the member no longer leaves the backup to the one that has announced a later state.
-    target.before = () => {
-      target.repair();
-      throw new Error("no route");
-    };
-    await world.leave([follower]);
-    expect(target.backups).toEqual(before);
-    expect(reasonsOf(follower).join()).toContain("has saved its state at index 1000");
-  });
+  test.each([1, 2])(
+    "a member that finds a later backup begun at listing %i puts its state aside",
+    async (turn) => {
+      const { world, target, options } = backedUp();
+      const all = await world.joined(3, options);
+      const follower = at(
+        all.filter((one) => replicaOf(one).status().role !== "leader"),
+        0,
+      );
+      await world.run(3000);
+      await world.write(follower, "a");
+      await world.read(follower);
+      const before = target.backups;
+      for (const one of all) if (one !== follower) world.kill(one.pid);
+      const { name } = at(filesIn(await target.list()).claims, 0);
+      let count = 0;
+      target.before = (method) => {
+        if (method !== "list" || ++count !== turn) return;
+        target.change(name, (bytes) => encodeClaim({ ...decodeClaim(bytes), index: 1000 }));
+      };
+      await world.leave([follower]);
+      expect(target.backups).toEqual(before);
+      expect(reasonsOf(follower).join()).toMatch(
+        /without a backup .* index 1000.*\.snap\.abandoned/,
+      );
+      expect(filesIn(await target.list()).abandoned).toHaveLength(1);
+    },
+  );
 
   test("a target that ignores conditions is warned of", async () => {
     const { world, target, options } = backedUp();

@@ -75,6 +75,13 @@ describe("the last backup", () => {
     expect(await world.leave([one])).toBeLessThan(2000);
   });
 
+  test("does not wait out an outage if the directory lasts", async () => {
+    const { world, target, options } = backedUp();
+    const all = await world.joined(1, { ...options, expect: 1, dataDirLasts: true });
+    target.fail();
+    expect(await world.leave(all)).toBeLessThan(2000);
+  });
+
   test("is given up without a warning of a loss when a replacement has come", async () => {
     const { world, target, chosen, one } = await alone();
     target.fail();

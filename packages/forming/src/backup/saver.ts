@@ -1,5 +1,6 @@
 import { expected, type LogIndex, RaftError } from "@quorate/core";
 import { Alerts, backoffMs, type Clock, Scope } from "@quorate/runtime";
+import { toRead } from "./claims.ts";
 import { backupTimes } from "./limits.ts";
 import { isOutage } from "./target.ts";
 import type { BackupWriter, Claimant, SavedGroup } from "./writer.ts";
@@ -38,6 +39,8 @@ export interface SaverDeps {
   readonly writer: BackupWriter;
   readonly intervalMs: number;
   readonly renewalMs: number;
+  /** Whether the data outlasts the instance anyway, so that its end need not wait out an outage. */
+  readonly directoryLasts: boolean;
   warn(error: RaftError): void;
   /** Called when an attempt has ended, so that the next may be due. */
   onDone(): void;
@@ -128,8 +131,8 @@ export class Saver {
       await scope.sleep(10);
     }
     const { appliedIndex } = member.progress();
-    const quiet = new Scope(clock, undefined, backupTimes.lastAttempts);
-    let refusalCount = 0;
+    const beganAt = clock.now();
+    let failureCount = 0;
     let failure: RaftError | undefined;
     for (let count = 1; scope.isRunning && !whole.isOverdue(); count++) {
       while (this.#backup.attempt !== undefined && scope.isRunning && !whole.isOverdue()) {
@@ -148,18 +151,29 @@ export class Saver {
         return true;
       }
       if (member.isRelieved()) return false;
-      // Members that end together overtake one another, with a claim or with a later state.
-      const isRace = failure.code === "busy" || failure.code === "log_lost";
-      if (isOutage(failure)) {
+      if (isOutage(failure) && !this.#deps.directoryLasts) {
         // The platform may kill the process before it gives up.
-        if (quiet.isOverdue() && this.#alerts.note("delayed"))
-          this.#deps.warn(lastDelayed(failure));
-      } else if (!isRace && ++refusalCount >= failureCountMin) break;
+        const isDue = clock.now() - beganAt >= backupTimes.lastAttempts;
+        if (isDue && this.#alerts.note("delayed")) this.#deps.warn(lastDelayed(failure));
+      } else if (!isRace(failure)) {
+        if (++failureCount >= failureCountMin || clock.now() - beganAt >= backupTimes.call) break;
+      }
       const longestMs = failure.code === "busy" ? 200 : 500;
       await scope.sleep(Math.min(whole.leftMs, backoffMs(count, { firstMs: 25, longestMs })));
     }
-    if (scope.isRunning && this.#alerts.note("last")) this.#deps.warn(lastFailed(failure));
+    await this.#giveUp(member, failure);
     return false;
+  }
+
+  /** Warns that the last backup has failed. A state that was only overtaken is put aside in the target. */
+  async #giveUp(member: SavingMember, failure: RaftError | undefined): Promise<void> {
+    const { scope, writer } = this.#deps;
+    const name =
+      failure?.code === "log_lost" &&
+      (await scope.within(backupTimes.lastAttempts, writer.putAside(member).catch(expected)));
+    const kept =
+      typeof name === "string" ? `. The target keeps its state as ${name}. ${toRead}` : "";
+    if (scope.isRunning && this.#alerts.note("last")) this.#deps.warn(lastFailed(failure, kept));
   }
 
   get #failure(): RaftError | undefined {
@@ -190,11 +204,11 @@ export class Saver {
       const { claim } = await writer.check(member.claimant);
       if ((writer.newestOf(this.origin)?.index ?? 0) >= index) return;
       const announced = claim?.origin === this.origin ? claim.index : 0;
-      const isOwnFailure =
-        this.#backup.failure !== undefined && this.#backup.failure.code !== "busy";
-      if (announced < index || isOwnFailure) return writer.save(member);
-      // The member that has announced a later state warns if it fails to save that.
-      if (waiting.isOverdue()) return announced > index ? undefined : writer.save(member);
+      // No older state may be saved on top, so this member depends on the other's upload.
+      if (announced > member.progress().appliedIndex) throw overtakenAt(announced);
+      const { failure } = this.#backup;
+      const isOwnFailure = failure !== undefined && !isRace(failure);
+      if (announced < index || isOwnFailure || waiting.isOverdue()) return writer.save(member);
       await scope.sleep(backoffMs(count, { firstMs: 25, longestMs: 400 }));
     }
   }
@@ -238,19 +252,31 @@ function isFailing({ failureCount, failedMs }: Task): boolean {
   return failureCount >= failureCountMin || failedMs >= failedMsMin;
 }
 
+/** Members that end together overtake one another, with a claim or with a later state. */
+function isRace({ code }: RaftError): boolean {
+  return code === "busy" || code === "log_lost";
+}
+
+function overtakenAt(index: LogIndex): RaftError {
+  return new RaftError(
+    "log_lost",
+    `another has begun one at index ${index}, which has not arrived`,
+  );
+}
+
 function lastDelayed({ code, reason, cause }: RaftError): RaftError {
   const delay = "this instance has yet to save its last backup, and keeps trying";
   return new RaftError(code, `${delay}, because ${reason}`, { cause });
 }
 
-function lastFailed(failure: RaftError | undefined): RaftError {
+function lastFailed(failure: RaftError | undefined, kept: string): RaftError {
   const why =
     failure?.reason ??
     `it has taken ${backupTimes.lastBackup / 1000} s. Use a faster target, or keep less in the state`;
   return new RaftError(
     "log_lost",
     "this instance may be the last of its group, and leaves without a backup of the latest writes, " +
-      `because ${why}`,
+      `because ${why}${kept}`,
     { cause: failure },
   );
 }
