@@ -28,7 +28,7 @@ export {
   startInstance,
   claimFolder,
 } from "./forming/start.ts";
-export { isEviction, leaveAtSignals } from "./forming/signals.ts";
+export { isEviction, leaveAtSignals } from "./thread/signals.ts";
 export { type ClaimedDirectory, claimDirectory } from "./disk/claim.ts";
 export { leaveAtExit } from "./thread/exit.ts";
 export { linkToParent } from "./thread/inside.ts";

@@ -34,7 +34,7 @@ import { TcpEndpoint } from "./endpoint.ts";
 import { withWhereabouts } from "./first-start.ts";
 import { LocalPool } from "./local.ts";
 import { checkOwnHostKnown, defaultPlaces } from "./own-host.ts";
-import { leaveAtSignals } from "./signals.ts";
+import { leaveAtSignals } from "../thread/signals.ts";
 
 /**
  * How the instances of a group that forms itself find and trust one another. Instances need neither

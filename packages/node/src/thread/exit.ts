@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import { exitPollMs, type ExitStage, type MemberConnection, stageMsMax } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { departureMsMax } from "@quorate/forming";
-import { endIfHungUp } from "../forming/signals.ts";
+import { endIfHungUp } from "./signals.ts";
 import { isDeno } from "../system/host.ts";
 import { signalExitCount } from "../system/signal-exit.ts";
 import { watchDenoEnds } from "./deno-exit.ts";
