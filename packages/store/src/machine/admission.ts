@@ -61,7 +61,11 @@ export function fitsWhenFull(
   if (!isStrict) return true;
   // A history of more than ordinary size counts as memory, and keeps the values that are replaced.
   if (Math.min(state.historyBytes, state.limits.bytesMax) > historyDefault.bytesMax) return false;
-  return pendingBytes === 0 || "wait";
+  // A counter takes no memory that another write frees. If hits waited, locks would queue behind them.
+  const onlyCounts =
+    command.kind === "steps" &&
+    command.steps.every((one) => one.kind === "increment" || !mayGrow(one));
+  return onlyCounts || pendingBytes === 0 || "wait";
 }
 
 /** Whether `step` may add memory to `state`, other than a window, for which others can be dropped. */
