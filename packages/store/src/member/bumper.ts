@@ -121,7 +121,7 @@ export class Bumper {
     const index = this.#group.restoredIndex;
     if (index === this.#settledIndex && this.#foreignRevision === 0) return true;
     const { admin } = this.#machine;
-    if (settledIndexOf(admin) >= index) this.#settledIndex = index;
+    this.#settledIndex = settledIndexOf(admin) >= index ? index : none;
     if ((restoreOf(admin)?.revision ?? 0) > this.#foreignRevision) this.#foreignRevision = 0;
     return index === this.#settledIndex && this.#foreignRevision === 0;
   }
