@@ -284,12 +284,12 @@ export function isError(value: unknown): value is Error {
  */
 export function withUnknownOutcome(error: unknown): unknown {
   if (!isError(error) || Reflect.get(error, "outcome") !== "not-applied") return error;
-  const copy = Object.defineProperties(
-    new Error(error.message),
-    Object.getOwnPropertyDescriptors(error),
-  );
-  Object.setPrototypeOf(copy, Reflect.getPrototypeOf(error));
-  return Object.assign(copy, { outcome: "unknown", stack: error.stack });
+  const copy = Object.defineProperties(new Error(error.message), {
+    ...Object.getOwnPropertyDescriptors(error),
+    outcome: { value: "unknown", enumerable: true, writable: true, configurable: true },
+    stack: { value: error.stack, writable: true, configurable: true },
+  });
+  return Object.setPrototypeOf(copy, Reflect.getPrototypeOf(error));
 }
 
 /** Whatever was thrown, as an error. */
