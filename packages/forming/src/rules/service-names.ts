@@ -111,8 +111,8 @@ export class ServiceNames {
   }
 
   #learn(source: "shared" | "borrowed", names: readonly string[] = []): void {
-    const kept = source === "borrowed" && this.#source === "given" ? [] : this.#names;
+    const kept = source === "borrowed" ? [] : this.#names;
     this.#names = [...new Set([...names, ...kept])].slice(0, countMax);
-    if (this.#source === "given") this.#source = source;
+    if (this.#source !== "borrowed") this.#source = source;
   }
 }
