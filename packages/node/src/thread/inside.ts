@@ -3,6 +3,7 @@ import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
 import { countOwnThread } from "../system/process-memory.ts";
+import { onBatches } from "./batches.ts";
 import { shareMountCalls } from "./mount-watch.ts";
 import { type ReplyWay, sendReply } from "./replies.ts";
 
@@ -27,7 +28,7 @@ export function linkToParent(): Link {
   shareMountCalls(mount);
   const send = (batch: Batch): void => port.postMessage(batch);
   const link = new Link({ send, reply: (batch) => sendReply(replies, batch) }, new GuestClock());
-  port.on("message", (batch: Batch) => link.receive(batch));
+  onBatches(port, (batch) => link.receive(batch));
   setImmediate(() => send([]));
   return link;
 }

@@ -4,6 +4,7 @@ import { asError, inSection, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
+import { onBatches } from "./batches.ts";
 import type { ThreadPorts } from "./inside.ts";
 import { MountWatch } from "./mount-watch.ts";
 import { awaitReply, type ReplyWay } from "./replies.ts";
@@ -46,7 +47,7 @@ export class LinkedThread {
       },
       clock,
     );
-    port.on("message", (batch: Batch) => this.link.receive(batch));
+    onBatches(port, (batch) => this.link.receive(batch));
     this.#started = new Promise((resolve) => port.once("message", () => resolve()));
     port.unref();
     this.ended = new Promise((resolve) => {
