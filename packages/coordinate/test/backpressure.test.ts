@@ -2,10 +2,9 @@
 import { Session } from "node:inspector/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { openReplica } from "@quorate/runtime";
-import type { Operation, RawWatch } from "@quorate/store";
+import type { KeyValue, Operation, RawWatch } from "@quorate/store";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { MemoryGroup, replicaOptionsOf } from "../../runtime/test/memory-group.ts";
-import { Version } from "../../store/src/state/version.ts";
 import { Entries } from "../src/front/entries.ts";
 import type { Batch } from "../src/link/packing.ts";
 import { LinkPair } from "./link-pair.ts";
@@ -36,6 +35,14 @@ async function setUp(memoryBytesMax = 1024 * mebi) {
       ),
     );
   return { group, fill, ...group.leader };
+}
+
+/** Notes each entry that the member copies out of its state, which must have the key "k0". */
+function spyOnCopies({ member }: LinkedStore["far"]) {
+  const versions = Object.getPrototypeOf(member.machine.view?.keys.get("k0")) as {
+    toEntry(): KeyValue;
+  };
+  return vi.spyOn(versions, "toEntry");
 }
 
 function times<Item>(length: number, make: (at: number) => Item): Item[] {
@@ -77,8 +84,8 @@ describe("large answers for a blocked application", () => {
   });
 
   test("keep the member from building more pages", async () => {
-    const { group, member, resume } = await congested();
-    const copy = vi.spyOn(Version.prototype, "toEntry");
+    const { group, member, far, resume } = await congested();
+    const copy = spyOnCopies(far);
     onTestFinished(() => copy.mockRestore());
     const pages = Promise.all(times(10, () => member.scan({ key: "k1", end: "l" }).next()));
     await group.run(500);
@@ -101,12 +108,9 @@ describe("large answers for a blocked application", () => {
 });
 
 test("neither side keeps the last page of a list that waits for its next", async () => {
-  const { group, store, pair, fill } = await setUp();
+  const { group, store, far, pair, fill } = await setUp();
   await fill(201, "1");
-  const [copy, decode] = [
-    vi.spyOn(Version.prototype, "toEntry"),
-    vi.spyOn(Entries.prototype, "entry"),
-  ];
+  const [copy, decode] = [spyOnCopies(far), vi.spyOn(Entries.prototype, "entry")];
   onTestFinished(() => void vi.restoreAllMocks());
   const list = store.list("k")[Symbol.asyncIterator]();
   await group.done(list.next());
@@ -134,7 +138,9 @@ describe("large calls", () => {
   function linked() {
     const time = new MemoryGroup(() => undefined);
     const pair = new LinkPair(time.clock);
-    type Api = { take(at: number, value: unknown): void };
+    interface Api {
+      take(at: number, value: unknown): void;
+    }
     const taken: number[] = [];
     pair.member.serve<Api>({ take: ([at]) => void taken.push(at) });
     const call = (at: number, value: unknown) =>
@@ -194,8 +200,9 @@ describe("a watch", () => {
     const first = watch.revision + 1;
     const revisions: number[] = [];
     while (revisions.length < count) {
-      for (const { entry } of (await watch.next())?.changes ?? [])
+      for (const { entry } of (await watch.next())?.changes ?? []) {
         revisions.push(entry.modRevision);
+      }
       expect(watch.revision).toBe(first + revisions.length - 1);
     }
     expect(revisions).toEqual(times(count, (at) => first + at));

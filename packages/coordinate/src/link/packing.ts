@@ -39,7 +39,7 @@ export function keysOf(value: object): string[] {
 /** What an item of a batch takes beside its contents, in bytes. */
 const itemBytes = 8;
 
-/** Whether the plain data in `value` has more than about `bytes`. It copies nothing, and stops at that size. */
+/** Whether the plain data in `value` has more than about `bytes`. It looks no further than that. */
 export function isLargerThan(bytes: number, value: unknown): boolean {
   return roomAfter(value, bytes, 0) < 0;
 }

@@ -1,5 +1,5 @@
 // The member checks every call. But what is far too large must be refused before it is copied to the member.
-import { RaftError } from "@quorate/core";
+import { asError, RaftError } from "@quorate/core";
 import {
   checkIncrement,
   checkOperation,
@@ -29,13 +29,18 @@ const checks: {
   },
 };
 
-/** Throws as the member would, if the `subject` of the call `name` is larger than any value and is invalid. */
+/** Returns the member's refusal if the `subject` of the call `name` is very large and invalid. */
 export function checkIfLarge<Name extends keyof StoreProtocol>(
   name: Name,
   subject: SubjectOf<Name>,
   commandBytesMax: number,
-): void {
-  if (isLargerThan(storedValueBytesMax, subject)) checks[name]?.(subject, commandBytesMax);
+): Error | undefined {
+  try {
+    if (isLargerThan(storedValueBytesMax, subject)) checks[name]?.(subject, commandBytesMax);
+    return undefined;
+  } catch (error) {
+    return asError(error);
+  }
 }
 
 /** Throws `too_large` for a command that is known to have at least `bytes`, if those are too many. */

@@ -51,13 +51,8 @@ export function remoteCalls(
     subject: Parameters<StoreProtocol[Name]>[1],
     options: AnyOptions = noOptions,
   ): Promise<ReturnType<StoreProtocol[Name]>> => {
-    const refusal = checkCallOptions(options);
+    const refusal = checkCallOptions(options) ?? checkIfLarge(name, subject, deps.commandBytesMax);
     if (refusal !== undefined) return Promise.reject(refusal);
-    try {
-      checkIfLarge(name, subject, deps.commandBytesMax);
-    } catch (error) {
-      return Promise.reject(asError(error));
-    }
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all these methods have this form
     const args = [who, subject, sentOptions(options)] as Parameters<StoreProtocol[Name]>;
     return deps.remote.call(name, args, options.signal);
