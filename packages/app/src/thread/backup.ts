@@ -31,7 +31,7 @@ export function serveTarget(link: Link, target: BackupTarget): void {
   link.serve<TargetProtocol>({
     listBackups: async () => {
       const files = await target.list();
-      // A library's objects may have getters and methods, which are not copied. The member checks the rest.
+      // A library's objects may refer to one another, and the link refuses a circle.
       return Array.isArray(files) ? files.map(plainFile) : files;
     },
     readBackup: ([name, offset, length]) => target.read(name, offset, length),

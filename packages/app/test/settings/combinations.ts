@@ -21,19 +21,12 @@ export const combinations = [
 /** What `discover` and `backup` are, where the member runs, how it is called, and how it is secured. */
 export type Combination = (typeof combinations)[number];
 
-/** A file as a library lists it: a copy for another thread would have neither its size nor its function. */
-class StoredFile {
+/** A file as a library lists it, which refers back to its bucket. */
+interface StoredFile {
   readonly name: string;
-  readonly content: () => Buffer;
-
-  constructor(name: string, content: Buffer) {
-    this.name = name;
-    this.content = () => content;
-  }
-
-  get bytes(): number {
-    return this.content().length;
-  }
+  readonly bytes: number;
+  readonly content: Buffer;
+  readonly bucket: object;
 }
 
 function newTarget(): BackupTarget {
@@ -41,13 +34,11 @@ function newTarget(): BackupTarget {
   return {
     list: async () => [...files.values()],
     read: async (name, offset, length) =>
-      files
-        .get(name)
-        ?.content()
-        .subarray(offset, offset + length) ?? new Uint8Array(),
+      files.get(name)?.content.subarray(offset, offset + length) ?? new Uint8Array(),
     remove: async (name) => void files.delete(name),
     async create(name, chunks) {
-      const file = new StoredFile(name, await buffer(chunks));
+      const content = await buffer(chunks);
+      const file = { name, bytes: content.length, content, bucket: files };
       return !files.has(name) && files.set(name, file).has(name);
     },
   };
