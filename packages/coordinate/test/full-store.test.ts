@@ -1,5 +1,4 @@
 // What a store accepts and refuses once its users' keys have filled its memory.
-/* oxlint-disable unicorn/no-thenable -- the branch of a transaction is called then */
 import type { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { Members } from "../../store/test/members.ts";
@@ -35,14 +34,18 @@ async function full(dataBytes = mebi, memoryBytesMax = dataBytes) {
 
 const move = (from: string, to: string, value = large) => [{ delete: from }, { put: to, value }];
 
+type Branch = NonNullable<Parameters<ReturnType<typeof storeOfMember>["transaction"]>[0]["else"]>;
+// oxlint-disable-next-line unicorn/no-thenable -- the branch of a transaction is called then
+const either = (first: Branch, second: Branch = []) => ({ then: first, else: second });
+
 test("a full store takes the writes that add nothing, even among others that it refuses", async () => {
   const { store, outcomes } = await full();
   const refused = [
     () => store.put("10000/0", `${large}x`),
     () => store.put("10000/0", large, { ttlMs: 1000 }),
     () => store.increment("new"),
-    () => store.transaction({ then: move("absent", "other") }),
-    () => store.transaction({ then: move("10000/0", "a"), else: [{ put: "b", value: 1 }] }),
+    () => store.transaction(either(move("absent", "other"))),
+    () => store.transaction(either(move("10000/0", "a"), [{ put: "b", value: 1 }])),
   ];
   for (const call of refused) expect(await outcomes(call()), String(call)).toBe("busy");
   const accepted = [
@@ -50,12 +53,12 @@ test("a full store takes the writes that add nothing, even among others that it 
     () => store.put("session", 2, { ttlMs: 600_000 }),
     () => store.increment("counter"),
     () => Promise.all(upTo(3).map(() => store.update("10000/0", () => large))),
-    () => store.transaction({ then: move("10000/1", "moved/1") }),
-    () => store.transaction({ then: move("10000/2", "moved/2"), else: move("10000/2", "other/2") }),
+    () => store.transaction(either(move("10000/1", "moved/1"))),
+    () => store.transaction(either(move("10000/2", "moved/2"), move("10000/2", "other/2"))),
     () =>
-      store.transaction({
-        then: [{ delete: { prefix: "moved/1" } }, { put: "again/1", value: large }],
-      }),
+      store.transaction(
+        either([{ delete: { prefix: "moved/1" } }, { put: "again/1", value: large }]),
+      ),
     // This is how a limiter's adapter finds out that the group is back.
     () => store.raw.increment({ key: "absent", by: 0, max: -1 }),
     () => store.put("10000/3", "small"),
@@ -70,7 +73,7 @@ test("writes that count on the same memory cannot make a full store grow for eve
   let from = "10000/0";
   for (const round of upTo(16)) {
     const keys = upTo(9).map((number) => `to/${10 + round}/${number}`);
-    await outcomes(...keys.map((key) => store.transaction({ then: move(from, key) })));
+    await outcomes(...keys.map((key) => store.transaction(either(move(from, key)))));
     [from = ""] = keys;
   }
   expect(bytes()).toBeLessThan(1.75 * mebi);
@@ -78,7 +81,7 @@ test("writes that count on the same memory cannot make a full store grow for eve
 
 test("a store that restarts far above its limit can still shrink and limit rates", async () => {
   const { store, outcomes } = await full(2 * mebi, mebi);
-  const moves = upTo(5).map((n) => store.transaction({ then: move(`10000/${n}`, `moved/${n}`) }));
+  const moves = upTo(5).map((n) => store.transaction(either(move(`10000/${n}`, `moved/${n}`))));
   expect(await outcomes(...moves)).toBe("done done done done done");
   expect(await outcomes(store.put("10000/5", 1), store.rateLimit("ann", window))).toBe("done done");
 });
