@@ -196,13 +196,17 @@ async function openFirstFree(
   const onForming: DiscoverOptions["onForming"] = (event) => shared.onForming?.(event);
   for (const config of configs) {
     if ("isAnyDirectoryRight" in config) {
-      return openServed(config, tokenFile, ({ options }) =>
-        openMemberStore({ ...options, ...added, onError, onForming }, true),
+      return openServed(
+        { ...config, options: { ...config.options, ...added } },
+        tokenFile,
+        ({ options }) => openMemberStore({ ...options, onError, onForming }, true),
       );
     }
     try {
-      return await openServed(config, tokenFile, (own) =>
-        openMember(here, { ...own, options: { ...own.options, ...added } }, onError),
+      return await openServed(
+        { ...config, options: { ...config.options, ...added } },
+        tokenFile,
+        (own) => openMember(here, own, onError),
       );
     } catch (error) {
       if (!hasCode(error, "locked")) throw error;

@@ -10,6 +10,7 @@ import {
 import type { Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember, StoreStatus } from "@quorate/store";
 import { MemberListener } from "./scripts/listener.ts";
+import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
 import { type ApplicationMember, runHere } from "./start/here.ts";
 import {
@@ -71,7 +72,8 @@ export function openStore(options: OpenStoreOptions): Promise<MemberStore>;
 export async function openStore(options: AnyStoreOptions): Promise<MemberStore> {
   checkStoreOptions(options);
   warnOfUnusedSettings(options);
-  return openMemberStore(options, discovers(options));
+  if (!discovers(options)) return openMemberStore(options, false);
+  return afterStandIn(options.dataDir, options.signal, () => openMemberStore(options, true));
 }
 
 /**

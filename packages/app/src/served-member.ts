@@ -41,6 +41,7 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
     const server = createHttpServer(replica, {
       ...servingOptionsOf(raw),
       tokenFile,
+      letsProcessEnd: config.options.isStandIn,
       metrics: (status) => {
         if (metrics === undefined) (metrics = new Metrics()).watch(replica, raw);
         return metrics.text(status);

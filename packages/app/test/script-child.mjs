@@ -33,6 +33,8 @@ const scripts = {
   },
   /** The same until its input ends, like a REPL. */
   repl: async () => {
+    if (key !== undefined) (await store.mirror(key, patiently)).onChange(() => say("mirrored"));
+    say("reading");
     for await (const line of process.stdin) await putAndSay(String(line).trim());
   },
   watch: async () => {

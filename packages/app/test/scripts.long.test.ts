@@ -7,6 +7,7 @@ import { describe, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
+import { openStore } from "../src/open-store.ts";
 import { App } from "./instances.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -176,14 +177,35 @@ describe.concurrent("another process with the directory", { timeout: 360_000 }, 
   test("takes over without jobs or a port, serves scripts, and still ends by itself", async (context) => {
     const pod = await newPod(context);
     const old = await pod.instance().ready();
-    const worker = pod.script("repl");
-    await worker.printed(/^client$/m, timeoutMs);
+    const QUORATE_HTTP = `127.0.0.1:${(await freePorts(1)).join()}`;
+    const worker = pod.script("repl b", { QUORATE_HTTP, QUORATE_THREAD: "0" });
+    await worker.printed(/^client\nreading$/m, timeoutMs);
     await old.process.stop();
     worker.write("a\n");
     await worker.printed(/^put a$/m, timeoutMs);
     context.expect(await pod.run("put b")).toBe("client\n");
+    await worker.printed(/^mirrored$/m, timeoutMs);
     worker.endInput();
     context.expect(await worker.exited).toEqual(ended);
+  });
+
+  test("gives the directory back after another stand-in, and also to openStore", async (context) => {
+    const [discover, secret] = [`127.0.0.1:${(await freePorts(1)).join()}`, newSecret()];
+    const pod = await newPod(context, { QUORATE_DISCOVER: discover, QUORATE_SECRET: secret });
+    let holder = (await pod.instance().ready()).process;
+    for (const line of ["repl a", "repl b"]) {
+      const next = pod.script(line);
+      await next.printed(/^client\nreading$/m, timeoutMs);
+      await holder.kill();
+      await (holder = next).printed(/is now the instance/, timeoutMs);
+    }
+    const returned = await pod.instance().ready();
+    context.expect(await returned.ask("voters")).toBe("1");
+    await returned.process.kill();
+    await holder.printed(/is now the instance[^]*is now the instance/, timeoutMs);
+    const dataDir = join(pod.directory, "quorate-data");
+    await using store = await openStore({ discover, secret, dataDir, expect: 1, onError() {} });
+    context.expect(store.replica.status().state).toBe("running");
   });
 
   test("ends by itself while it takes over, if it finds no group", async (context) => {

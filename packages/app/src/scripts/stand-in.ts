@@ -1,16 +1,19 @@
 // A client without jobs or a port may be a worker that succeeds its instance, or a script that outlives
 // it. Nothing tells the two apart, so it takes the directory, and gives that back if the instance's program
-// returns. That program sends its label to the stand-in's socket, and any answer means that it should wait.
-import { RaftError } from "@quorate/core";
-import { connectInDirectory, listenInDirectory } from "@quorate/node";
+// returns. Whoever wants the directory sends its label to the stand-in's socket, and gets that instance's.
+import { hasCode, RaftError } from "@quorate/core";
+import { connectInDirectory, listenInDirectory, UnfakedClock } from "@quorate/node";
+import { type AbortSignalLike, Scope } from "@quorate/runtime";
 import { kinshipOf } from "./label.ts";
 
+/** How long a stand-in may take to leave its group, in milliseconds. */
+export const yieldMs = 30_000;
 /** How long either side waits for the other, in milliseconds. */
 const answerMs = 2000;
 
 /**
- * Calls `onReturn` whenever the program with `label` asks for `directory`. Resolves and rejects as
- * `listenInDirectory` does.
+ * Calls `onReturn` whenever a process asks for `directory` that is no script for the instance with `label`.
+ * Resolves and rejects as `listenInDirectory` does.
  */
 export function listenForReturn(
   directory: string,
@@ -21,25 +24,56 @@ export function listenForReturn(
     const hangUp = (): void => void socket.destroy();
     socket.unref().setTimeout(answerMs, hangUp).on("error", hangUp);
     socket.once("data", (other) => {
-      const hasReturned = kinshipOf(label, String(other)) === "same-program";
-      socket.end(hasReturned ? "wait" : "");
-      if (hasReturned) onReturn();
+      socket.end(label);
+      if (kinshipOf(label, String(other)) !== "script") onReturn();
     });
   });
 }
 
-/** Reclaims `directory`. Rejects with `locked` if its holder stands in for the program with `label`. */
-export async function dismissStandIn(directory: string, label: string): Promise<void> {
+/**
+ * Asks a stand-in for `directory`, and rejects with `locked` while that has yet to leave. If `label` is that
+ * of a script, the stand-in stays, and the result is the label of the instance that it stands in for.
+ */
+export async function dismissStandIn(
+  directory: string,
+  label: string,
+): Promise<string | undefined> {
   const { socket, pid } =
     (await connectInDirectory(directory, "standin").catch(() => undefined)) ?? {};
-  if (socket === undefined) return;
-  const mustWait = await new Promise<boolean>((resolve) => {
-    const wait = (): void => resolve(true);
-    socket.setTimeout(answerMs, wait).on("error", wait).on("data", wait);
-    socket.on("end", () => resolve(false)).write(label);
+  if (socket === undefined) return undefined;
+  const original = await new Promise<string | undefined>((resolve) => {
+    const giveUp = (): void => resolve(undefined);
+    socket.setTimeout(answerMs, giveUp).on("error", giveUp).on("end", giveUp);
+    socket.on("data", (answer) => resolve(String(answer))).write(label);
   });
   socket.destroy();
-  if (mustWait) {
-    throw new RaftError("locked", `process ${String(pid)} has yet to give the directory back`);
+  if (original !== undefined && kinshipOf(original, label) === "script") return original;
+  throw new RaftError(
+    "locked",
+    `process ${String(pid)} has yet to give ${directory} back: end that process if this lasts`,
+  );
+}
+
+/** Calls `open` once no stand-in has `directory`, for a program that cannot be a client. */
+export async function afterStandIn<Result>(
+  directory: string,
+  signal: AbortSignalLike | undefined,
+  open: () => Promise<Result>,
+): Promise<Result> {
+  const scope = new Scope(new UnfakedClock(), undefined, yieldMs);
+  // No group has this label.
+  const isHeld = (): Promise<boolean> =>
+    dismissStandIn(directory, "any").then(
+      () => false,
+      () => true,
+    );
+  for (; !scope.isOverdue(); await scope.sleep(250)) {
+    if (signal?.aborted !== true && (await isHeld())) continue;
+    try {
+      return await open();
+    } catch (error) {
+      if (!hasCode(error, "locked") || !(await isHeld())) throw error;
+    }
   }
+  return open();
 }

@@ -4,11 +4,17 @@ import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, Store } from "@quorate/coordinate";
 import { assert, hasCode, inSection, messageOf, RaftError } from "@quorate/core";
-import { connectInDirectory, GuestClock, unlessRefused, type Warn } from "@quorate/node";
+import {
+  connectInDirectory,
+  GuestClock,
+  UnfakedClock,
+  unlessRefused,
+  type Warn,
+} from "@quorate/node";
 import { Alerts, Scope, whenAborted, whenChanged } from "@quorate/runtime";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { kinshipOf, labelOf } from "./label.ts";
-import { dismissStandIn, listenForReturn } from "./stand-in.ts";
+import { dismissStandIn, listenForReturn, yieldMs } from "./stand-in.ts";
 
 /** How long an instance has to say that it is ready, and not leaving, in milliseconds. */
 const answerMs = 2000;
@@ -56,7 +62,7 @@ export async function visit(visitor: Visitor): Promise<Store> {
 
 async function clientOf(place: Visitor["places"][number], visitor: Visitor): Promise<Store> {
   const { user, warn } = visitor;
-  await dismissStandIn(place.dataDir, labelOf(place));
+  const original = await dismissStandIn(place.dataDir, labelOf(place));
   const { socket, label } = await connectInDirectory(place.dataDir);
   socket.destroy();
   const kinship = kinshipOf(label, labelOf(place));
@@ -73,7 +79,7 @@ async function clientOf(place: Visitor["places"][number], visitor: Visitor): Pro
   const store = await connectStore({ endpoints, user: user(), onError: warn });
   try {
     await checkReady(store);
-    follow(store, place.dataDir, label, visitor).catch(warn);
+    follow(store, place.dataDir, original ?? label, visitor).catch(warn);
     return store;
   } catch (error) {
     await store.close();
@@ -111,7 +117,13 @@ async function follow(
   // The client gives up its locks through its own member, so that closes last.
   closeHooks.append(async () => {
     closing.abort();
-    await own?.catch(() => {});
+    if (own === undefined) return;
+    // This wait keeps the process alive, which the member of a stand-in does not.
+    await new Scope(new UnfakedClock()).within(
+      yieldMs,
+      own.catch(() => {}),
+    );
+    await own.catch(() => {});
   });
   const clock = new GuestClock();
   const scope = new Scope(clock, closing.signal);

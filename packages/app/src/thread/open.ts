@@ -24,7 +24,8 @@ import { requestOf, serveHooks, uncrossableOption } from "./request.ts";
 
 /** Whether the member that `options` describe is to have a thread of its own. Throws `invalid_options`. */
 export function wantsThread(options: AnyStoreOptions, prefersThread: boolean): boolean {
-  const { thread } = options;
+  // Only a member on a thread can let its process end.
+  const thread = options.isStandIn === true || options.thread;
   if (!(thread ?? (prefersThread && isAllowedByVariable()))) return false;
   const name = uncrossableOption(options);
   if (name === undefined || thread === undefined) return name === undefined;
@@ -73,6 +74,7 @@ export async function runOnThread(
   if (started.status === "rejected") {
     await claimed?.release();
     if (hasCode(started.reason, "aborted")) checkWanted(signal);
+    if (options.isStandIn === true) throw started.reason;
     warnOfNoThread(ports.warn, started.reason);
     return runHere(options, ports);
   }

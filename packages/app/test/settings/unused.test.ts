@@ -69,7 +69,7 @@ test("a client and a fixed member name the settings of an instance", async () =>
   set({ CLUSTER: await freeAddress(), SECRET: "hidden" });
   await run(defaultStore, { mayFound: false });
   expectPrinted(
-    "QUORATE_ENDPOINTS ignores QUORATE_DATA_DIR, QUORATE_ON_LOSS.",
+    "QUORATE_ENDPOINTS ignores QUORATE_ON_LOSS.",
     "QUORATE_CLUSTER ignores QUORATE_ON_LOSS, QUORATE_SECRET.",
     "QUORATE_CLUSTER ignores the option mayFound.",
   );

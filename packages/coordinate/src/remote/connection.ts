@@ -24,7 +24,7 @@ export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbort
   readonly warn: (warning: Error) => void;
   /** Whether the process may end by itself while nothing is in progress and the group has one member. */
   readonly mayEnd: boolean;
-  /** Whether it may do so however many members the group has, and even before it has joined. */
+  /** Whether the process may end at any time, since all its own calls come through a client. */
   readonly isStandIn?: boolean | undefined;
   /** Ends the member's thread, and releases what this thread holds for it. Called once. Never rejects. */
   readonly release: () => Promise<void>;
@@ -63,6 +63,7 @@ export class MemberConnection<Request> {
     this.#remote = link.remote();
     this.#ports = ports;
     this.#activities = new Activities(ports.clock);
+    if (ports.isStandIn === true) this.#activities.end();
     this.#holds = new RemoteHolds(link, ports.clock);
     this.#stopping = ports.newAbortController();
     this.#events = new Events(ports.clock, () => false);
@@ -90,7 +91,7 @@ export class MemberConnection<Request> {
 
   /** Starts the member. If that fails, the connection has ended by the time that the promise rejects. */
   async open(request: Request, signal?: AbortSignalLike): Promise<RunningMember> {
-    const release = this.#ports.isStandIn === true ? () => {} : this.#activities.hold("waiting");
+    const release = this.#activities.hold("waiting");
     try {
       const facts = await this.#remote.waitFor("open", [request], signal);
       return this.#running(new RemoteFacts(this.#link, this.#ports.clock, facts));
@@ -226,8 +227,7 @@ export class MemberConnection<Request> {
     Object.assign(this.#life, outline.life);
     this.#life.setHeldBack(outline.isHeldBack);
     const letProcessEnd = this.#letProcessEnd;
-    const mayEnd =
-      this.#ports.isStandIn === true || (this.#ports.mayEnd && outline.memberCount <= 1);
+    const mayEnd = this.#ports.mayEnd && outline.memberCount <= 1;
     this.#letProcessEnd = mayEnd ? undefined : this.#activities.hold("waiting");
     letProcessEnd?.();
   }

@@ -122,4 +122,12 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    * @default unexpected errors are not reported
    */
   readonly onDefect?: (error: Error) => void;
+
+  /**
+   * Whether the process may end while the server listens and has connections.
+   *
+   * @default false
+   * @internal
+   */
+  readonly letsProcessEnd?: boolean | undefined;
 }

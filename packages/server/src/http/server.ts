@@ -144,6 +144,9 @@ class KvHttpServer implements InstanceHttpServer {
     // For a client that neither sends nor receives anything; longer than any request about a key may wait.
     server.timeout = timeoutMsMax + idleMs;
     this.#follow(server);
+    if (options.letsProcessEnd === true) {
+      this.#listener.acceptor.unref().on("connection", (socket: Socket) => socket.unref());
+    }
   }
 
   attach(replica: KvReplica): void {

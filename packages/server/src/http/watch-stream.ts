@@ -73,7 +73,7 @@ export class WatchStream {
   /** Sends until the watches or the connection end. Rejects only because of a bug. */
   async run(heartbeatMs: number): Promise<void> {
     const response = this.#response;
-    const timer = setInterval(() => this.#beat(), heartbeatMs);
+    const timer = setInterval(() => this.#beat(), heartbeatMs).unref();
     try {
       for (let text = "retry: 1000\n"; isOpen(response); text = "") {
         text += this.#nextPiece();

@@ -199,7 +199,7 @@ export class HttpWatches {
         }
       }
     };
-    return setInterval(() => void look(), timeoutMs / 3);
+    return setInterval(() => void look(), timeoutMs / 3).unref();
   }
 }
 
