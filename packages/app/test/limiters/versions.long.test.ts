@@ -75,8 +75,9 @@ describe.for([
         const shared = store && { store: fastifyLimitStore(store, "hits/") };
         await app.register(plugin, { max: 2, timeWindow: windowMs, ...shared });
         app.get("/", () => "");
-        for (const [at, [rateLimit]] of routes.entries())
+        for (const [at, [rateLimit]] of routes.entries()) {
           app.get(`/${at}`, { config: { rateLimit } }, () => "");
+        }
         return app.listen({ host: "127.0.0.1", port: 0 });
       });
       for (const [at, [, statuses]] of routes.entries()) {
