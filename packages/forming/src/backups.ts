@@ -266,6 +266,7 @@ function savingMemberOf<Query, Answer>(member: Member<Query, Answer>): SavingMem
     claimant: lease,
     isLeader: lease.holder?.mayClaim === true,
     owesClaim: lease.holder?.owesClaim === true,
+    restoredRound: lease.holder?.restoredRound,
     isNaming: () => lease.holder?.isNaming === true,
     isRelieved: () => !network.isCut && isRelieved(member),
     takeSnapshot: () =>

@@ -11,6 +11,8 @@ export interface SavingMember extends SavedGroup {
   readonly isLeader: boolean;
   /** Whether the leader has a claim to write that must not wait for the next renewal. */
   readonly owesClaim: boolean;
+  /** See `LeaseHolder.restoredRound`. */
+  readonly restoredRound: number | undefined;
   /**
    * Whether the leader is about to add entries that name its voters, which its first backup may as well
    * have.
@@ -78,6 +80,7 @@ export class Saver {
   #isInformed = false;
   /** Whether a last backup has begun, which gives its own warning if it fails. */
   #isEnding = false;
+  #restoredRound: number | undefined;
 
   constructor(origin: string, deps: SaverDeps) {
     this.origin = origin;
@@ -102,6 +105,11 @@ export class Saver {
     if (!member.isLeader && backup.attempt === undefined) {
       renewal.dueAt = clock.now() + renewalMs;
       renewal.failure = undefined;
+    }
+    // Until a claim shows the restore, each new leader would stop the group and restore it again.
+    if (renewal.attempt === undefined && member.restoredRound !== this.#restoredRound) {
+      this.#restoredRound = member.restoredRound;
+      if (member.restoredRound !== undefined) renewal.dueAt = clock.now();
     }
     const isHurried =
       member.owesClaim && renewal.attempt === undefined && renewal.failure === undefined;

@@ -99,6 +99,11 @@ export class LeaseHolder {
     return this.mayClaim && this.#written?.round !== this.#deps.record().round;
   }
 
+  /** The committed round that has marked the log as restored, for as long as no claim shows that. */
+  get restoredRound(): number | undefined {
+    return this.#finding.kind === "restored" && !this.#isOutdated ? this.#finding.round : undefined;
+  }
+
   /**
    * Whether voters are about to be named. Until then, the group would not survive the loss of its majority.
    */

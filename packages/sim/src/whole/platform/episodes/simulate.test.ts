@@ -51,3 +51,8 @@ describe.each([
     expect([...unseen]).toEqual([]);
   });
 });
+
+longTest("a group whose disks were put back is not restored again by its next leader", async () => {
+  const run = platformSimulation("forming", "forming").simulate(5109);
+  await expect(run).resolves.toHaveProperty("coverage");
+});
