@@ -248,7 +248,11 @@ export class AppProcess implements Running {
     const sentAt = timeline.now;
     timeline.add(graceMs * usPerMs, "world", () => {
       if (!this.life.isAlive) return;
-      if (this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
+      // A voter that nobody has replaced rightly tries its last backup until it is killed.
+      const isSaving =
+        world.backupTarget.isFaultyFor(this.life) &&
+        this.warnings.some(({ reason }) => reason.includes("leaves without a replacement"));
+      if (isSaving || this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
       else {
         world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
       }

@@ -77,6 +77,14 @@ export class Group implements StoreCheckers {
     this.isContinued = true;
   }
 
+  /** The group has begun from a log of `former`, even if a backup of another history ends at its index. */
+  continuedFrom(former: Group): void {
+    this.isContinued = true;
+    if (this.#source === undefined) return;
+    this.#source = { ...this.#source, group: former };
+    this.#parent &&= former;
+  }
+
   /** Every read of this group must have `keys`, which earlier groups have acknowledged. */
   inherit(keys: readonly string[]): void {
     for (const key of keys) this.#inherited.add(key);
@@ -183,7 +191,7 @@ export class Origins {
       this.of(event.other),
       this.#conditions.now(),
     ];
-    group.isContinued = true;
+    group.continuedFrom(former);
     if (event.isProven !== true) return;
     const keptUntilMs = now - (event.outOfTouchMs ?? Infinity) - lagMsMax;
     const isKept = (place: number): boolean => (former.acknowledgedMs[place] ?? now) < keptUntilMs;

@@ -63,6 +63,11 @@ export class SimulatedTarget {
     this.#affected = affected;
   }
 
+  /** Whether the target is slow or fails for the process with `life`. */
+  isFaultyFor(life: Life): boolean {
+    return this.#faultFor(life) !== undefined;
+  }
+
   /** Whether a write of the process with `life` would succeed in time. */
   worksFor(life: Life): boolean {
     return (this.#faultFor(life) ?? "slow") === "slow";
