@@ -146,7 +146,14 @@ test.concurrent("a script that never closes its store leaves all to the next", a
 test.concurrent.for([
   "void defaultStore();",
   `void defaultStore(); await once(process, "worker");`,
-  `void defaultStore(); await once((await once(process, "worker"))[0], "message"); await sleep(1);`,
+  // The first message to the thread asks it to open the store.
+  `const { prototype } = MessagePort, { postMessage } = prototype;
+    void defaultStore();
+    await once(process, "worker");
+    await new Promise((resolve) => {
+      prototype.postMessage = function (...args) { resolve(postMessage.apply(this, args)); };
+    });
+    await sleep(1);`,
 ])("a program may exit while its thread starts: %#", async (opening, context) => {
   const { start } = await machine(context);
   const program = start(`${opening} process.exit(7);`, { QUORATE_DISCOVER: "local" });
