@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { at, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { decodeStoreCommand, encodeStoreCommand } from "../src/format/command.ts";
+import { decodeStoreCommand, encodeStoreCommand, isUnsupported } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeReleasedCommand, decodeReleasedQuestion } from "../src/format/released.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -81,6 +81,16 @@ test("an implicit lease of format 4 has the steps and the snapshot of FORMAT.md"
   expect(machine.keyCount).toBe(0);
   expect(decodeStoreCommand(bytesOf("03 04 04 0161 0168 64 00 00")).kind).toBe("malformed");
   expect(() => apply(machine, 9, bytesOf(`03 ${clock}`))).toThrow("upgrade this node");
+});
+
+test.for([
+  { format: 2, lastCode: 0x0b },
+  { format: 3, lastCode: 0x12 },
+  { format: 4, lastCode: 0x18 },
+])("the released format $format neither gains nor loses a step", ({ format, lastCode }) => {
+  const codes = Array.from({ length: 256 }, (_, code) => code);
+  const known = codes.filter((code) => !isUnsupported(Uint8Array.of(format, code)));
+  expect(known).toEqual(codes.slice(0x03, lastCode + 1));
 });
 
 test("the decoders that 0.2.0 has published know what they knew then", () => {

@@ -5,6 +5,7 @@ const applier = "packages/store/src/machine/applier.ts";
 const calls = "packages/store/src/member/calls.ts";
 const guard = "packages/store/src/state/guard.ts";
 const rights = "packages/store/src/admin/rights.ts";
+const steps = "packages/store/src/format/steps.ts";
 
 /** A mutant in which `find` is left out, or becomes `replace`. */
 function unchecked(name: string, file: string, why: string, find: string, replace = ""): Mutant {
@@ -82,23 +83,23 @@ export const accessMutants: readonly Mutant[] = [
   ),
   unchecked(
     "grant",
-    applier,
+    steps,
     "Anybody is granted a lease.",
-    "checkCaller(state.admin.access, caller);",
-    ";",
+    "rights: { checkUser: checkCaller }",
+    "rights: {}",
   ),
   unchecked(
     "everybody-is-root",
-    applier,
+    steps,
     "Any user changes the rules, and compacts.",
-    "checkRoot(state.admin.access, caller);",
-    "checkCaller(state.admin.access, caller);",
+    "checkUser: checkRoot",
+    "checkUser: checkCaller",
   ),
   unchecked(
     "revoke",
-    applier,
+    steps,
     "A user deletes the keys of others by revoking their lease.",
-    'yield* guardLease(state, caller, "write", step.id, this.#slicer);',
+    'checkKeys: (view, caller, { id }, slicer) => guardLease(view, caller, "write", id, slicer),',
   ),
   unchecked(
     "write-without-its-caller",

@@ -4,7 +4,7 @@ import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
 import { operationCountMax } from "../model/limits.ts";
 import type { Comparison, Operation, OperationResult, RangeRequest } from "../model/operations.ts";
 import { countings, relations, sortTargets, targets } from "../model/rules.ts";
-import { entryFrom, leaseIdFrom, type Reader, stringFrom, valueFrom } from "./reader.ts";
+import { entryFrom, leaseIdFrom, malformed, type Reader, stringFrom, valueFrom } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 const kinds = ["put", "delete", "range", "transaction", "expiring-put"] as const;
@@ -73,6 +73,13 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
         failure: reader.list(() => operationFrom(reader, room - 1), room),
       };
   }
+}
+
+/** The next operation, which must be a transaction. */
+export function transactionFrom(reader: Reader): Operation & { readonly kind: "transaction" } {
+  const operation = operationFrom(reader);
+  if (operation.kind !== "transaction") throw malformed("this step needs a transaction");
+  return operation;
 }
 
 /** Writes what an operation did. */

@@ -35,6 +35,11 @@ export function signedFrom(reader: Reader): number {
   return reader.flag() ? 0 - reader.number() : reader.number();
 }
 
+/** Reads what `Writer.optionalSigned` wrote. */
+export function optionalSignedFrom(reader: Reader): number | undefined {
+  return reader.flag() ? signedFrom(reader) : undefined;
+}
+
 /** Reads a key, a bound of a range, or a name. By default, its length comes first. */
 export function stringFrom(
   reader: Reader,

@@ -6,7 +6,7 @@ import type { Revision } from "../model/keys.ts";
 import { adminBytesMax, resultBytesMax } from "../model/limits.ts";
 import type { OperationResult } from "../model/operations.ts";
 import { operationResultFrom, writeOperationResult } from "./operation.ts";
-import { leaseIdFrom, malformed, type Reader, readerOf, signedFrom } from "./reader.ts";
+import { leaseIdFrom, malformed, optionalSignedFrom, type Reader, readerOf } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /**
@@ -57,15 +57,13 @@ export function writeStepOutcome(writer: Writer, result: StepOutcome): void {
 
 function writeIncremented(writer: Writer, result: Incremented): void {
   const { succeeded, value, lease, isNewLease } = result;
-  writer.flag(succeeded).flag(value !== undefined);
-  if (value !== undefined) writer.signed(value);
-  writer.lease(lease).flag(isNewLease);
+  writer.flag(succeeded).optionalSigned(value).lease(lease).flag(isNewLease);
 }
 
 function incrementedFrom(reader: Reader): Incremented {
   return {
     succeeded: reader.flag(),
-    value: reader.flag() ? signedFrom(reader) : undefined,
+    value: optionalSignedFrom(reader),
     lease: leaseIdFrom(reader),
     isNewLease: reader.flag(),
   };

@@ -29,6 +29,11 @@ export class Writer {
     return this.flag(value < 0).number(Math.abs(value));
   }
 
+  /** Whether there is a number, and then that number with its sign. */
+  optionalSigned(value: number | undefined): this {
+    return value === undefined ? this.flag(false) : this.flag(true).signed(value);
+  }
+
   /** A big-endian number of `size` bytes. */
   fixed(value: number, size: number): this {
     this.#reserve(size);

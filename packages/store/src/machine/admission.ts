@@ -1,4 +1,5 @@
 import { decodeStoreCommand, isReserved, mayGrow, type Step } from "../format/command.ts";
+import { definitionOf } from "../format/steps.ts";
 import { byteStringOf } from "../model/bytes.ts";
 import { historyDefault } from "../model/limits.ts";
 import { Growth } from "../state/growth.ts";
@@ -61,11 +62,10 @@ export function fitsWhenFull(
   if (!isStrict) return true;
   // A history of more than ordinary size counts as memory, and keeps the values that are replaced.
   if (Math.min(state.historyBytes, state.limits.bytesMax) > historyDefault.bytesMax) return false;
-  // A counter takes no memory that another write frees. If hits waited, locks would queue behind them.
-  const onlyCounts =
+  const isIndependent =
     command.kind === "steps" &&
-    command.steps.every((one) => one.kind === "increment" || !mayGrow(one));
-  return onlyCounts || pendingBytes === 0 || "wait";
+    command.steps.every((one) => definitionOf(one).demand.isIndependent === true || !mayGrow(one));
+  return isIndependent || pendingBytes === 0 || "wait";
 }
 
 /** Whether `step` may add memory to `state`, other than a window, for which others can be dropped. */
@@ -75,9 +75,6 @@ export function needsRoom(
   step: Step,
   growth: Growth = new Growth(state),
 ): boolean {
-  if (!mayGrow(step)) return false;
-  if (step.kind === "write") return growth.mayAdd(step.operation);
-  if (step.kind !== "increment") return true;
-  const isWindow = state.format > 3 && step.ttlMs !== undefined && step.max !== undefined;
-  return (!isWindow || budget === noBudget) && growth.mayCreate(step);
+  const canDropWindows = state.format > 3 && budget !== noBudget;
+  return mayGrow(step) && definitionOf(step).demand.needsRoom(step, growth, canDropWindows);
 }

@@ -1,7 +1,6 @@
 import { type Entry, type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { changedAdmin } from "../admin/changes.ts";
 import { epochOf, isFounding, settledIndexOf, withRestore } from "../admin/restore.ts";
-import { checkCaller, checkRoot } from "../admin/rights.ts";
 import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
 import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
 import {
@@ -10,6 +9,7 @@ import {
   type StepOutcome,
   writeStepOutcome,
 } from "../format/result.ts";
+import { definitionOf } from "../format/steps.ts";
 import { Writer } from "../format/writer.ts";
 import type { Alarm, Caller } from "../model/admin.ts";
 import { bumpedRevision } from "../model/bump.ts";
@@ -25,7 +25,6 @@ import {
   type PutOperation,
 } from "../model/operations.ts";
 import { allHold, Execution } from "../state/execution.ts";
-import { guardIncrement, guardLease, guardOperation } from "../state/guard.ts";
 import type { State } from "../state/state.ts";
 import { type Change, plainKey, tombstone } from "../state/version.ts";
 import {
@@ -110,17 +109,10 @@ export class Applier {
 
   /** Throws unless `caller` may take `step`. As in etcd, alarms come before the rights to keys. */
   *#guard(step: Step, caller: Caller): Work {
-    const { state } = this;
-    if (step.kind === "grant" || step.kind === "revoke") checkCaller(state.admin.access, caller);
-    else if (step.kind !== "write" && step.kind !== "increment") {
-      checkRoot(state.admin.access, caller);
-    }
+    const { rights } = definitionOf(step);
+    rights.checkUser?.(this.state.admin.access, caller);
     this.#heedAlarms(step);
-    if (step.kind === "write") yield* guardOperation(state, caller, step.operation, this.#slicer);
-    else if (step.kind === "increment") guardIncrement(state.admin.access, caller, step);
-    else if (step.kind === "revoke") {
-      yield* guardLease(state, caller, "write", step.id, this.#slicer);
-    }
+    if (rights.checkKeys) yield* rights.checkKeys(this.state, caller, step, this.#slicer);
   }
 
   *#plain(command: PlainCommand, index: LogIndex): Work<PlainResult> {

@@ -1,6 +1,7 @@
 import { none, RaftError } from "@quorate/core";
 import type { CallOptions, Scope } from "@quorate/runtime";
-import type { Action, Step } from "../format/command.ts";
+import type { Step } from "../format/command.ts";
+import type { Action } from "../format/steps.ts";
 import { AccessError } from "../model/access-error.ts";
 import type { AdminChange, Caller } from "../model/admin.ts";
 import type { Increment, Incremented } from "../model/counter.ts";

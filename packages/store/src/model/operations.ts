@@ -147,6 +147,12 @@ export function mayChange(operation: Operation, range: KeyRange): boolean {
   return operation.success.some(changes) || operation.failure.some(changes);
 }
 
+/** Whether `operation` has a put, on any of its branches. */
+export function mayPut(operation: Operation): boolean {
+  if (operation.kind !== "transaction") return operation.kind === "put";
+  return operation.success.some(mayPut) || operation.failure.some(mayPut);
+}
+
 /** Whether `operation` has a put with a time to live, on any of its branches. */
 export function hasTtl(operation: Operation): boolean {
   if (operation.kind === "put") return operation.ttlMs !== undefined;

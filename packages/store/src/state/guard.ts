@@ -1,7 +1,6 @@
 import { reachFrom, type Rights, rightsOf } from "../admin/rights.ts";
 import { AccessError } from "../model/access-error.ts";
 import type { AccessRules, Caller } from "../model/admin.ts";
-import type { Increment } from "../model/counter.ts";
 import { endOf, endOfKeys, type KeyRange, type LeaseId, noLease } from "../model/keys.ts";
 import type { Operation } from "../model/operations.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
@@ -13,14 +12,6 @@ import type { View } from "./view.ts";
 export function guardRead(rules: AccessRules, caller: Caller, range: KeyRange): void {
   const rights = rightsOf(rules, caller);
   if (rights !== undefined) need(rights, "read", range);
-}
-
-/** Checks an increment, which changes the key and tells its value. */
-export function guardIncrement(rules: AccessRules, caller: Caller, { key }: Increment): void {
-  const rights = rightsOf(rules, caller);
-  if (rights === undefined) return;
-  need(rights, "write", { key });
-  need(rights, "read", { key });
 }
 
 /** Checks `operation` with all its branches, whichever would run. */
