@@ -3,7 +3,6 @@ import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
-import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { run, startCommand } from "../command-process.ts";
 import { SmallDisk } from "../small-disk.ts";
@@ -117,7 +116,7 @@ test("a disk that others fill and free: writes are refused and resume, reads go 
   await node.untilLogged("the disk has room again");
 });
 
-longTest("a node that is killed on a full disk starts on it, answers, and resumes", async () => {
+test("a node that is killed on a full disk starts on it, answers, and resumes", async () => {
   const { disk, node } = await alone();
   expect(await node.put("kept")).toBeUndefined();
   await disk.fill();
@@ -139,7 +138,7 @@ longTest("a node that is killed on a full disk starts on it, answers, and resume
   expect(await node.put("after")).toBeUndefined();
 });
 
-longTest("a disk that the log alone would fill twice is never full for long", async () => {
+test("a disk that the log alone would fill twice is never full for long", async () => {
   const { node } = await alone();
   // 36 MB over a state of 1.2 MB.
   for (let number = 0; number < 600;) {
@@ -156,7 +155,7 @@ longTest("a disk that the log alone would fill twice is never full for long", as
   await node.untilState("running");
 });
 
-longTest("a state that outgrows its disk is kept, and grows on when the disk does", async () => {
+test("a state that outgrows its disk is kept, and grows on when the disk does", async () => {
   const { disk, node } = await alone();
   let count = 0;
   while ((await node.put(`more${count}`)) === undefined) count++;
@@ -175,7 +174,7 @@ longTest("a state that outgrows its disk is kept, and grows on when the disk doe
   expect(await node.put("after")).toBeUndefined();
 });
 
-longTest("a flight record without room ends in a message, and leaves no file", async () => {
+test("a flight record without room ends in a message, and leaves no file", async () => {
   const { disk, node } = await alone();
   await disk.fill();
   const path = join(disk.path, "copy.qfr");
@@ -187,7 +186,7 @@ longTest("a flight record without room ends in a message, and leaves no file", a
   expect([again.exit.status, again.stderr]).toEqual([0, ""]);
 });
 
-longTest("a group goes on without the one whose disk is full, and has it back", async () => {
+test("a group goes on without the one whose disk is full, and has it back", async () => {
   const disks = await Promise.all([1, 2, 3].map(() => SmallDisk.mount(diskBytes)));
   const ports = await freePorts(6);
   const members = [1, 2, 3].map((id) => `${id}=127.0.0.1:${ports[id - 1]}`).join(",");
