@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { root } from "./tree.ts";
-import { tallyOf } from "./vitest-run.ts";
+import { leftOut, tallyOf } from "./vitest-run.ts";
 
 const fine = { ok: true, how: "exited with status 0" };
 const ill = { ok: false, how: "exited with status 1" };
@@ -41,6 +41,14 @@ test("tallyOf does not count a test that was left to npm test", () => {
   const assertionResults = [{ status: "passed" }, { status: "pending", meta: { isRepeat: true } }];
   const text = JSON.stringify({ testResults: [{ status: "passed", assertionResults }] });
   expect(tallyOf(text, fine)).toEqual({ passed: 1, failures: [] });
+});
+
+test("a test that needs what the system lacks is named, and not counted", () => {
+  const lacking = { fullName: "it pauses", status: "skipped", meta: { lacks: "signals" } };
+  const assertionResults = [{ status: "passed" }, lacking];
+  const text = JSON.stringify({ testResults: [{ status: "passed", assertionResults }] });
+  expect(tallyOf(text, fine)).toEqual({ passed: 1, failures: [] });
+  expect(leftOut(text)).toEqual(["left out, needs signals: it pauses"]);
 });
 
 test("tallyOf fails a file that could not be loaded", () => {

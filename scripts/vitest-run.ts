@@ -25,7 +25,7 @@ export function followProgress(
   };
 }
 
-/** Runs the tests in `paths`, with the variables of `env`. Only if one fails are there details. */
+/** Runs the tests in `paths`, with the variables of `env`. The details tell what failed or was left out. */
 export async function runVitest(
   paths: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -48,9 +48,10 @@ export async function runVitest(
       ],
       { timeoutMs: 40 * 60_000, env, onLine: followProgress(progress, (line) => lines.push(line)) },
     );
-    const tests = tallyOf(readReport(report), ended);
+    const text = readReport(report);
+    const tests = tallyOf(text, ended);
     const ok = tests.failures.length === 0;
-    return { ok, details: ok ? "" : lines.join("\n"), tests };
+    return { ok, details: [...(ok ? [] : lines), ...leftOut(text)].join("\n"), tests };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -71,16 +72,17 @@ function readReport(path: string): string | undefined {
  * ended badly although no test failed, because of a crash or an error outside of any test.
  */
 export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "how">): Tally {
-  const files = report === undefined ? [] : listOf(at(parseJson(report), "testResults"));
   const failures: string[] = [];
   let passed = 0;
-  for (const file of files) {
+  for (const file of filesIn(report)) {
     const path = relative(root, textAt(file, "name") ?? "a file without a name");
     const tests = listOf(at(file, "assertionResults")).filter((test) => !isRepeat(test));
     for (const test of tests) {
       const status = textAt(test, "status") ?? "unknown";
       if (status === "passed") passed += 1;
-      else failures.push(`${path}: ${textAt(test, "fullName") ?? ""} (${status})`);
+      else if (lackOf(test) === undefined) {
+        failures.push(`${path}: ${textAt(test, "fullName") ?? ""} (${status})`);
+      }
     }
     if (textAt(file, "status") !== "passed" && !tests.some(hasFailed)) {
       failures.push(`${path}: ${textAt(file, "message") ?? "could not be run"}`);
@@ -92,6 +94,23 @@ export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "h
     failures.push(`vitest ${ended.how}, though no test failed: an error outside of any test`);
   }
   return { passed, failures };
+}
+
+/** One line for each test that needs what this system lacks. Such a test neither passes nor fails. */
+export function leftOut(report: string | undefined): readonly string[] {
+  const tests = filesIn(report).flatMap((file) => listOf(at(file, "assertionResults")));
+  return tests.flatMap((test) => {
+    const need = lackOf(test);
+    return need === undefined ? [] : `left out, needs ${need}: ${textAt(test, "fullName") ?? ""}`;
+  });
+}
+
+function filesIn(report: string | undefined): readonly unknown[] {
+  return report === undefined ? [] : listOf(at(parseJson(report), "testResults"));
+}
+
+function lackOf(test: unknown): string | undefined {
+  return textAt(at(test, "meta"), "lacks");
 }
 
 function isRepeat(test: unknown): boolean {

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
+import { needs } from "../../scripts/suite/needs.ts";
 import { forgetPeak, parseStatus, peakBytesOf, residentBytesOf } from "./process-memory.ts";
 
 test("parseStatus reads a field of kibibytes as bytes", () => {
@@ -22,17 +23,15 @@ const program = `
   process.stdin.resume();
 `;
 
-test.runIf(process.platform === "linux")(
-  "a peak is what was in use, until it is forgotten",
-  async () => {
-    const child = testProcesses().node(["--expose-gc", "--eval", program], { input: "open" });
-    const { pid } = child;
-    await child.printed(/./s);
-    // A separate thread returns memory to the kernel.
-    while (residentBytesOf(pid) > 200 * mebi) await delay(10);
-    expect(peakBytesOf(pid)).toBeGreaterThan(256 * mebi);
-    forgetPeak(pid);
-    expect(peakBytesOf(pid)).toBeLessThan(256 * mebi);
-    expect(peakBytesOf(pid)).toBeGreaterThan(0);
-  },
-);
+test("a peak is what was in use, until it is forgotten", async () => {
+  needs("Linux");
+  const child = testProcesses().node(["--expose-gc", "--eval", program], { input: "open" });
+  const { pid } = child;
+  await child.printed(/./s);
+  // A separate thread returns memory to the kernel.
+  while (residentBytesOf(pid) > 200 * mebi) await delay(10);
+  expect(peakBytesOf(pid)).toBeGreaterThan(256 * mebi);
+  forgetPeak(pid);
+  expect(peakBytesOf(pid)).toBeLessThan(256 * mebi);
+  expect(peakBytesOf(pid)).toBeGreaterThan(0);
+});

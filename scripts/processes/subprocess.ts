@@ -1,5 +1,6 @@
 import { type ChildProcess, type Serializable, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { needs } from "../suite/needs.ts";
 
 /** How a process ended. */
 export interface ProcessExit {
@@ -203,6 +204,7 @@ export class Subprocess {
 
   /** Sends a signal, unless the process is gone. */
   signal(name: NodeJS.Signals): void {
+    if (name !== "SIGKILL") needs("signals");
     if (name === "SIGSTOP" || name === "SIGCONT") this.#isPaused = name === "SIGSTOP";
     if (this.isRunning) this.#child.kill(name);
   }

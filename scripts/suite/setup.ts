@@ -1,11 +1,15 @@
-import { beforeAll, expect, TestRunner } from "vitest";
+import { aroundEach, beforeAll, expect, TestRunner } from "vitest";
 import { equalBytes } from "./equal-bytes.ts";
+import { runOn } from "./needs.ts";
 import { partlyVariable, skipRepeats } from "./repeats.ts";
 
 // This runs before each test file, but a worker keeps its testers from one file to the next.
 const isSetUp = Symbol.for("quorate.suite.isSetUp");
 if (!(isSetUp in globalThis)) expect.addEqualityTesters([equalBytes]);
 Reflect.set(globalThis, isSetUp, true);
+
+const { platform } = process;
+if (platform !== "linux") aroundEach((run, test) => runOn(platform, test, run));
 
 const { file } = TestRunner.getCurrentSuite();
 if (process.env[partlyVariable]?.split("\n").includes(file.name) === true) {

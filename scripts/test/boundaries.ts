@@ -41,7 +41,7 @@ function build(folder: string, asked: readonly Probe[]): void {
   mkdirSync(join(modules, "@quorate"), { recursive: true });
   // The types of Node.js are installed, as in the repository: the boundary is that packages do not see them.
   for (const name of ["@types", "oxlint-tsgolint", ".bin"]) {
-    symlinkSync(join(root, "node_modules", name), join(modules, name));
+    symlinkSync(join(root, "node_modules", name), join(modules, name), "junction");
   }
   for (const file of ["tsconfig.base.json", ".oxlintrc.json", "package.json"]) {
     cpSync(join(root, file), join(folder, file));
@@ -55,7 +55,7 @@ function build(folder: string, asked: readonly Probe[]): void {
     for (const file of ["src/index.ts", "src/internal.ts", "src/inside.ts"]) {
       writeFileSync(join(folder, rule.folder, file), "export const here: boolean = true;\n");
     }
-    symlinkSync(join(folder, rule.folder), join(modules, rule.name));
+    symlinkSync(join(folder, rule.folder), join(modules, rule.name), "junction");
   }
   for (const { path, code } of asked) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

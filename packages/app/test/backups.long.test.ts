@@ -6,6 +6,7 @@ import { freePorts } from "@quorate/node";
 import { describe, type TestContext, test } from "vitest";
 import { confinedTo, installedClient, startMinio } from "../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
 import { allReady, type App, newMachine } from "./instances.ts";
 
@@ -24,7 +25,7 @@ async function newService(context: TestContext, kind: "a directory" | "MinIO" | 
       startMinio(processes),
       installedClient(),
     ]);
-    await symlink(join(client, "node_modules"), join(directory, "node_modules"));
+    await symlink(join(client, "node_modules"), join(directory, "node_modules"), "junction");
     common = { ...variables, QUORATE_BACKUP: `s3://${bucket}/shop` };
   }
   const launch = async (
@@ -152,6 +153,7 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
   test.for(["1", "0"])(
     "that crashes ends while its directory hangs, with QUORATE_THREAD=%s",
     async (thread, context) => {
+      needs("a POSIX shell");
       const { launch, target } = await newService(context, "a directory");
       const inTarget = (name: string): string => join(target, name);
       // The instance reads a claim of a later version once a second. Opening that claim hangs once it has

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { freePorts, newSecret } from "@quorate/node";
 import { describe, test, type TestContext } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { App } from "./instances.ts";
 
 const application = fileURLToPath(new URL("instance-child.mjs", import.meta.url));
@@ -16,6 +17,7 @@ async function contained(
   words: readonly string[],
   { script = "", ...variables }: Readonly<Record<string, string>>,
 ): Promise<App> {
+  needs("user namespaces");
   const processes = testProcesses(context);
   const cwd = processes.directory();
   await writeFile(join(cwd, "package.json"), JSON.stringify({ scripts: { start: script } }));

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
 import { describe, type TestContext, test } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { allReady, type App, newMachine } from "./instances.ts";
 
 const command = fileURLToPath(new URL("../../../bin/quorate.js", import.meta.url));
@@ -22,6 +23,7 @@ function warningsOf(apps: readonly App[]): string[] {
 
 /** Runs the command at the end of `line` in a shell, as a user would, and returns its output. */
 async function follow(context: TestContext, line: string, cwd: string): Promise<string> {
+  needs("a POSIX shell");
   const [, words] = line.split("run: npx quorate ");
   const shell = testProcesses(context).start(
     "sh",

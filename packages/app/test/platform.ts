@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
 import { heldPort } from "./held-port.ts";
 import { type App, type Machine, newMachine } from "./instances.ts";
@@ -64,6 +65,7 @@ export class Platform {
   #podCount = 0;
 
   static async open(context: TestContext, options: PlatformOptions = {}): Promise<Platform> {
+    needs("more loopback addresses");
     const names = await Promise.all([NameServer.start(), NameServer.start()]);
     for (const server of names) context.onTestFinished(() => server.close());
     const port = await heldPort(context);

@@ -6,6 +6,7 @@ import { freePorts, newSecret } from "@quorate/node";
 import { describe, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
 import { openStore } from "../src/open-store.ts";
 import { App } from "./instances.ts";
@@ -277,6 +278,7 @@ describe.concurrent("the command inside an instance", { timeout: 360_000 }, () =
   });
 
   test("finds the temporary directory of an instance that cannot make its own", async (context) => {
+    needs("Linux");
     const TMPDIR = testProcesses(context).directory();
     const pod = await newPod(context, { TMPDIR }, "/proc");
     await pod.instance().ready();

@@ -9,6 +9,7 @@ import { expect, onTestFinished } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
 import { heldPort } from "./held-port.ts";
 
@@ -135,6 +136,7 @@ export class Service {
   }
 
   #launch(args: readonly string[]): ServiceInstance {
+    needs("more loopback addresses");
     const count = this.#all.length;
     const host = `127.0.${Math.floor(count / 250) + 1}.${(count % 250) + 1}`;
     const { records } = this.#names;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { connectStore } from "@quorate/client";
 import { connectInDirectory } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { control } from "../../server/test/users.ts";
 import { type MemberStore, openStore } from "../src/open-store.ts";
@@ -17,6 +18,7 @@ async function open(dataDir: string): Promise<MemberStore> {
 }
 
 test("only the owner can reach the socket, which is gone with its store", async () => {
+  needs("POSIX files");
   const dataDir = (await SecretFiles.create()).path("data");
   const folder = join(dataDir, ".sockets");
   await mkdir(folder, { recursive: true });
@@ -32,6 +34,7 @@ test("only the owner can reach the socket, which is gone with its store", async 
 });
 
 test("there is no socket in a folder that leads elsewhere", async () => {
+  needs("POSIX files");
   const files = await SecretFiles.create();
   for (const name of ["data", "elsewhere"]) await mkdir(files.path(name));
   await symlink(files.path("elsewhere"), files.path("data/.sockets"));
@@ -40,6 +43,7 @@ test("there is no socket in a folder that leads elsewhere", async () => {
 });
 
 test("a socket in a folder that others can write to is not trusted", async () => {
+  needs("POSIX files");
   const dataDir = (await SecretFiles.create()).path("data");
   await open(dataDir);
   await chmod(join(dataDir, ".sockets"), 0o777);

@@ -20,6 +20,7 @@ import {
 } from "vitest";
 import { ProcessGroup, type Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
 import { isAboutLoad } from "./cluster.ts";
@@ -269,7 +270,8 @@ test("whoever reads the output may stop before its end", async () => {
   }
 });
 
-test.runIf(process.platform === "linux")("get fails if its output cannot be written", async () => {
+test("get fails if its output cannot be written", async () => {
+  needs("Linux");
   await runHere(["put", "key", "value", ...endpoints]);
   const within = ["sh", "-c", 'exec "$@" > /dev/full', "sh"];
   const { exit, stderr } = await run(["get", "key", ...endpoints], { within });
@@ -366,6 +368,7 @@ longTest("serve says which address it cannot listen on, with status 2", async ()
 });
 
 test("serve makes no data directory that it cannot use, and says why", async () => {
+  needs("POSIX files");
   const { options } = await serveOptions("unused");
   const result = await run([...options, "--data-dir", "/dev/null/x"]);
   expect(result.exit.status).toBe(1);

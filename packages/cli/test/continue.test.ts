@@ -7,6 +7,7 @@ import { askInDirectory, connectInDirectory } from "@quorate/node";
 import type { ContinuationPlan, FormingStatus } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { ControlSocket } from "../../node/src/forming/control.ts";
 import { startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
@@ -93,6 +94,7 @@ test("stops waiting at its deadline, and a repeated order joins the one in force
 });
 
 test("does not trust a socket that another user may have put there", async () => {
+  needs("POSIX files");
   const { directory, run } = await waiting();
   await chmod(join(directory, ".sockets"), 0o777);
   expect((await run("--yes")).stderr).toContain("its sockets are not trusted");

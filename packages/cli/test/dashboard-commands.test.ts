@@ -5,6 +5,7 @@ import { KvStore } from "@quorate/server";
 import { expect, test } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { plainRequest } from "../../server/test/plain-request.ts";
@@ -26,6 +27,7 @@ async function serving(
 
 /** Runs a command with `--open`, and returns the link that it has printed and given to the browser. */
 async function opened(files: SecretFiles, commandLine: readonly string[]): Promise<URL> {
+  needs("a POSIX shell");
   const BROWSER = await files.write("a browser", '#!/bin/sh\nprintf "%s\\n" "$@" > "$0.link"\n');
   await chmod(BROWSER, 0o700);
   const { link } = await serving([...commandLine, "--open"], { BROWSER });

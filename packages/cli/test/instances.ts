@@ -5,6 +5,7 @@ import { freePorts, newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
 import type { ProcessExit, ProcessGroup, Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { until as untilWithin } from "../../node/test/until.ts";
 import { type CommandSetting, startCommand } from "./command-process.ts";
 
@@ -40,6 +41,7 @@ export class Instances {
 
   /** All are killed at the end of the test, and their data is removed. */
   static async prepare(context: TestContext): Promise<Instances> {
+    needs("more loopback addresses");
     return new Instances(testProcesses(context), await freePorts(2));
   }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { startCommand } from "./command-process.ts";
 import { connected, served } from "../../server/test/served-store.ts";
 import { until } from "../../node/test/until.ts";
@@ -8,6 +9,7 @@ import { until } from "../../node/test/until.ts";
 const stubborn = 'trap "" TERM; sleep 100 & echo $QUORATE_FENCE; wait';
 
 function run(url: string, line: string, script?: string) {
+  needs("a POSIX shell");
   const argv = [...line.split(" "), ...(script === undefined ? [] : ["--", "sh", "-c", script])];
   const child = startCommand(argv, { env: { QUORATE_ENDPOINTS: url }, input: "open" });
   const lines: string[] = [];

@@ -7,6 +7,7 @@ import process from "node:process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { program, run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
 import { until } from "../../node/test/until.ts";
@@ -157,6 +158,7 @@ longTest("a campaign that is interrupted says what it has seen", async () => {
 });
 
 longTest("a run whose reader goes away ends quietly", async () => {
+  needs("a POSIX shell");
   const command = ["sim", "--seed", "3", "--print"];
   const { stdout, stderr } = await execute("sh", [
     "-c",

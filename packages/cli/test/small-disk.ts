@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 
 const exec = promisify(execFile);
 
@@ -24,6 +25,7 @@ export class SmallDisk {
 
   /** Mounts one with room for `bytes`, for the test that runs. Throws if this system lets nobody do that. */
   static async mount(bytes: number): Promise<SmallDisk> {
+    needs("user namespaces");
     const processes = testProcesses();
     const path = processes.directory();
     const script = `mount -t tmpfs -o size=${bytes} tmpfs ${path} && echo mounted && exec sleep infinity`;

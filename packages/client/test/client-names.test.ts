@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { ClientRequests } from "../src/calls/requests.ts";
 import { atEnd, cleanUp, client, deadEnd, failure, node } from "./client-fixture.ts";
@@ -16,6 +17,7 @@ const refusal = JSON.stringify({
 });
 
 test("Client waits for a name that is slow to look up, and says why no address answers", async () => {
+  needs("more loopback addresses");
   const { url } = await node();
   await withStoppedClock(async (advance) => {
     const spy = vi.spyOn(dns, "lookup").mockImplementation(async () => {
@@ -37,10 +39,11 @@ test("Client waits for a name that is slow to look up, and says why no address a
   });
 });
 
-test.runIf(process.platform === "linux").each([
+test.each([
   ["refuses", (response: ServerResponse) => response.writeHead(503).end(refusal)],
   ["is frozen", () => {}],
 ])("Client turns to another address of a name whose first node %s", async (_, answer) => {
+  needs("more loopback addresses");
   const { port } = new URL((await node()).url);
   let count = 0;
   const first = createServer((_request, response) => {

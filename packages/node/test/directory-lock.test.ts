@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { RaftError } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { until } from "./until.ts";
@@ -18,6 +19,7 @@ async function codeOf(attempt: Promise<unknown>): Promise<string> {
 }
 
 test("lockDirectory refuses a directory that this process has, until it is released", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   const lock = await lockDirectory(directory);
   await expect(lockDirectory(directory)).rejects.toThrow(
@@ -31,6 +33,7 @@ test("lockDirectory refuses a directory that this process has, until it is relea
 });
 
 test("lockDirectory names the directory and the process that has it", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   const holder = startChild("lock-child.mjs", [directory]);
   expect(await holder.firstLine()).toBe("held");
@@ -40,6 +43,7 @@ test("lockDirectory names the directory and the process that has it", async () =
 });
 
 test("a killed holder leaves nothing that stands in the way", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   for (let round = 0; round < sized(1, 3); round++) {
     const holder = startChild("lock-child.mjs", [directory]);
@@ -106,6 +110,7 @@ longTest("lockDirectory works where the path is too long for a socket", async ()
 });
 
 test("a holder removes what a process left that crashed before it published", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   await writeFile(join(directory, ".locking-1-0123456789abcdef"), "");
   const lock = await lockDirectory(directory);
@@ -115,6 +120,7 @@ test("a holder removes what a process left that crashed before it published", as
 });
 
 test("a socket that answers, but not as a holder, is in the way only as long as it lives", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   // Whoever asks may hang up before it has read this.
   const server = createServer((socket) => socket.on("error", () => {}).end("trying"));
@@ -128,6 +134,7 @@ test("a socket that answers, but not as a holder, is in the way only as long as 
 });
 
 test("a visitor that never hangs up does not keep a lock from being released", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   const lock = await lockDirectory(directory);
   const [name = ""] = await readdir(directory);
@@ -148,6 +155,7 @@ test("a visitor that never hangs up does not keep a lock from being released", a
 test.each([".lock-77-0123456789abcdef", ".locking-77-0123456789abcdef"])(
   "an attempt that fails because of %s leaves no lock behind",
   async (name) => {
+    needs("POSIX files");
     const directory = await temporaryDirectory();
     // Takes the place of a socket, and cannot be removed as one.
     await mkdir(join(directory, name));
@@ -164,6 +172,7 @@ test("lockDirectory fails for a directory that is not there", async () => {
 });
 
 test("lockDirectory needs no temporary directory, however long the path is", async () => {
+  needs("Linux");
   const directory = join(await temporaryDirectory(), ...Array<string>(20).fill("d".repeat(150)));
   await mkdir(directory, { recursive: true });
   vi.stubEnv("TMPDIR", "/nowhere");
@@ -175,6 +184,7 @@ test("lockDirectory needs no temporary directory, however long the path is", asy
 });
 
 test("an attempt that nobody wants any more does not wait for others", async () => {
+  needs("POSIX files");
   const directory = await temporaryDirectory();
   // Whoever asks may hang up before it has read this.
   const server = createServer((socket) => socket.on("error", () => {}).end("trying"));

@@ -7,6 +7,7 @@ import { getSystemErrorName } from "node:util";
 import { AssertionError, RaftError } from "@quorate/core";
 import { diskConformance } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { takesDirectWrites } from "../src/disk/direct.ts";
 import { dropBytes, openFile, openNodeDisk } from "../src/disk/disk.ts";
 import { storageError, syncError } from "../src/system/storage-error.ts";
@@ -41,17 +42,16 @@ test("openNodeDisk refuses a path that is no directory", async () => {
   await expect(openNodeDisk(path)).rejects.toThrow(`storage_failed: cannot create the directory`);
 });
 
-test.runIf(process.platform === "linux")(
-  "openNodeDisk gives up where the parent exists and takes no directories",
-  async () => {
-    for (const path of ["/proc/quorate", "/proc/quorate/1"]) {
-      const error = `cannot create the directory ${path}: ENOENT`;
-      await expect(openNodeDisk(path)).rejects.toThrow(error);
-    }
-  },
-);
+test("openNodeDisk gives up where the parent exists and takes no directories", async () => {
+  needs("Linux");
+  for (const path of ["/proc/quorate", "/proc/quorate/1"]) {
+    const error = `cannot create the directory ${path}: ENOENT`;
+    await expect(openNodeDisk(path)).rejects.toThrow(error);
+  }
+});
 
 test("NodeDisk lists the regular files that could be its own, and nothing else", async () => {
+  needs("POSIX files");
   const path = await temporaryDirectory();
   const disk = await openNodeDisk(path);
   await (await disk.create("0001.log")).close();
@@ -161,14 +161,16 @@ test("a full disk may recover, and nothing else may: least of all a failed sync"
   expect(storageError("write f", system("EIO")).cause).toBeInstanceOf(Error);
 });
 
-test.runIf(process.platform !== "win32")("an exceeded quota is a full disk, named or not", () => {
+test("an exceeded quota is a full disk, named or not", () => {
+  needs("POSIX files");
   const errno = -constants.errno.EDQUOT;
   const error = Object.assign(new Error("told"), { errno, code: getSystemErrorName(errno) });
   expect(storageError("write f", error).code).toBe("disk_full");
 });
 
 // Linux has a device that is always full.
-test.runIf(process.platform === "linux")("a full file system is reported as such", async () => {
+test("a full file system is reported as such", async () => {
+  needs("Linux");
   const path = await temporaryDirectory();
   await symlink("/dev/full", join(path, "full"));
   const file = await (await openNodeDisk(path)).open("full");

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { machineAnswers } from "../src/addresses/reachability.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
@@ -12,6 +13,7 @@ const listener = `
 `;
 
 test("a machine answers for a process that is stopped, until nothing more fits", async () => {
+  needs("Linux");
   const child = testProcesses().node(["-e", listener]);
   const port = Number(await child.firstLine());
   const address = { host, port };

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { mkdir, symlink } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { tlsOfSecrets } from "../src/tls/secret.ts";
 import { secretsIn, type SecretSource } from "../src/tls/secret-text.ts";
 import { SecretFiles } from "./secret-files.ts";
@@ -54,6 +55,7 @@ describe("a secret", () => {
   });
 
   test("is read through the links of a mount, which is no file itself", async () => {
+    needs("POSIX files");
     const files = await SecretFiles.create();
     await mkdir(files.path("..2026"));
     await files.write("..2026/quorate", one);

@@ -5,6 +5,7 @@ import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { diskConformance } from "@quorate/wal/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import type { FlightRecordResult } from "../src/disk/flight-files.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { openHostDisks } from "../src/host/disks.ts";
@@ -159,7 +160,8 @@ describe("the disk of a copy", () => {
     await file.close();
   });
 
-  test.runIf(process.platform === "linux")("syncs names unless they are durable", async () => {
+  test("syncs names unless they are durable", async () => {
+    needs("Linux");
     const dataDir = await temporaryDirectory();
     await mkdir(join(dataDir, "host-logs", "old"), { recursive: true });
     const disks = await openHostDisks(dataDir, 1024);

@@ -2,6 +2,7 @@ import net from "node:net";
 import { RaftError } from "@quorate/core";
 import { FrameReader } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { readRefusal, refusalFrame } from "../src/network/handshake.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import {
@@ -132,6 +133,7 @@ test("a handshake that dawdles is ended, and too many end the oldest", async () 
 });
 
 test("who floods a node with handshakes is in its own way, not in that of others", async () => {
+  needs("more loopback addresses");
   const one = await openNode(1, { handshakeCountMax: 4 });
   const early = connectStranger(one.address, helloBytes().subarray(0, 10));
   await new Promise((done) => early.socket.once("connect", done));

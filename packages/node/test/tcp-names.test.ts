@@ -1,6 +1,7 @@
 import { promises as dns } from "node:dns";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { freePorts } from "../src/addresses/free-ports.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import { deafReceiver, openNode, pointTo } from "./tcp-nodes.ts";
@@ -51,6 +52,7 @@ test("an attempt that fails says what it was waiting for", async () => {
 });
 
 test("a failure names every address that a name stands for", async () => {
+  needs("more loopback addresses");
   const [port] = await freePorts(1);
   resolveLate(0, "127.0.0.1", "127.0.0.2");
   expect((await failuresAt(`n2.example:${port}`, 5000))[0]).toBe(

@@ -5,6 +5,7 @@ import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { gather } from "../../../etcd/test/backups.ts";
 import { Connection } from "../../../etcd/test/client.ts";
 import { startGroup } from "../../../etcd/test/group.ts";
@@ -30,6 +31,7 @@ function connect(...given: ConstructorParameters<typeof Connection>): Connection
 }
 
 longTest("members started as etcd found a cluster, grow, die, return and leave", async () => {
+  needs("POSIX files");
   const files = await SecretFiles.create();
   await symlink(program, files.path("etcd"));
   const setting = { program: files.path("etcd"), cwd: files.path("") };

@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { freePorts } from "@quorate/node";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { run, startCommand } from "../command-process.ts";
@@ -24,6 +25,7 @@ async function commandLineIn(
   pod: number,
   ids: string,
 ): Promise<string[]> {
+  needs("a POSIX shell");
   const env = { HOSTNAME: `quorate-${pod}`, IDS: ids, PATH: `${files.path("")}:/usr/bin:/bin` };
   const { stdout } = await promisify(execFile)("sh", ["-euc", script], { env });
   return stdout.trimEnd().split("\n");

@@ -7,6 +7,7 @@ import { freeRange } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { until } from "../../../node/test/until.ts";
 import { run, startCommand } from "../command-process.ts";
 import { runHere } from "../run-here.ts";
@@ -34,6 +35,7 @@ afterEach(async () => {
 });
 
 function start(commandLine: readonly string[]): Subprocess {
+  needs("signals");
   const process = startCommand(commandLine, { cwd: directory });
   processes.push(process);
   return process;

@@ -7,6 +7,7 @@ import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { until } from "../../../node/test/until.ts";
 import { type CommandSetting, run, startCommand } from "../command-process.ts";
 
@@ -39,6 +40,7 @@ async function directoryWithTokens(): Promise<string> {
 }
 
 test("SIGHUP makes a node read its files again, and does not end it, under nohup neither", async () => {
+  needs("a POSIX shell");
   const directory = await directoryWithTokens();
   const node = await startNode(directory, { within: ["nohup"] });
   await writeFile(join(directory, "tokens"), "none");
@@ -52,6 +54,7 @@ test("SIGHUP makes a node read its files again, and does not end it, under nohup
 });
 
 longTest("a node that is stopped ends although nobody reads its log", async () => {
+  needs("a POSIX shell");
   const directory = await directoryWithTokens();
   const pipe = join(directory, "log");
   execFileSync("mkfifo", [pipe]);

@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { warnOfWeakSync } from "./host.ts";
 import { heapSettings, oldGenerationBytes } from "./old-generation.ts";
 import { heapBytesMax, limitsOfProcess, processBytesMax } from "./process-memory.ts";
@@ -42,6 +43,7 @@ test("in Deno, the size of the heap follows from its own variable", () => {
 });
 
 test("an exceeded quota is a full disk, also as Deno words it", () => {
+  needs("POSIX files");
   const error = new Error(`Disk quota exceeded (os error ${constants.errno.EDQUOT})`);
   expect(storageError("write", error).code).toBe("disk_full");
 });

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
+import { needs } from "../../../../scripts/suite/needs.ts";
 import { LocalProcesses, localProcesses } from "./local-processes.ts";
 import { type ProcessTable, processTable } from "./process-table.ts";
 
@@ -44,7 +45,8 @@ test("another copy of the library, or another thread, sees this process run", ()
   expect(new LocalProcesses(processTable()).stateOf(localProcesses().self)).toBe("running");
 });
 
-test.runIf(process.platform === "linux")("a process outlasts its process group", async () => {
+test("a process outlasts its process group", async () => {
+  needs("a POSIX shell");
   const table = machine();
   const [own, other] = [new LocalProcesses(table), new LocalProcesses(table)];
   own.outlivedBy("unknown");
@@ -58,7 +60,8 @@ test.runIf(process.platform === "linux")("a process outlasts its process group",
   expect(other.stateOf(own.self)).toBe("gone");
 });
 
-test.runIf(process.platform === "linux")("a reused id and a zombie have ended", async () => {
+test("a reused id and a zombie have ended", async () => {
+  needs("Linux");
   const table = processTable();
   assert(table !== undefined, "Linux has one");
   expect(table.hasEnded(process.pid, table.start)).toBe(false);
