@@ -5,7 +5,7 @@ const stage = (name: string, run: Stage["run"]): Stage => ({ name, run });
 const good = stage("good", async () => ({ ok: true, details: "" }));
 const bad = stage("bad", async () => ({ ok: false, details: "what is wrong" }));
 const broken = stage("broken", async () => {
-  throw new Error("no such tool");
+  throw new Error("no such tool", { cause: new Error("no such file") });
 });
 
 test("runStages runs all, counts, and shows the details of failures", async () => {
@@ -17,7 +17,7 @@ test("runStages runs all, counts, and shows the details of failures", async () =
   expect(printed).toMatch(/^FAIL bad .* s$/m);
   expect(printed).toMatch(/^ok {3}good .* s$/m);
   expect(printed).toContain("what is wrong");
-  expect(printed).toContain("no such tool");
+  expect(printed).toMatch(/no such tool[^]*no such file/);
 });
 
 test("runStages prints one line for a stage that passes, and counts its tests instead of it", async () => {

@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import type { Ended } from "./child.ts";
 import type { Progress } from "./progress.ts";
 
@@ -53,7 +54,7 @@ export async function runStages(
   for (const { name, run } of stages) {
     const before = performance.now();
     const { ok, details, tests } = await run().catch((error: unknown): Verdict => {
-      return { ok: false, details: error instanceof Error ? String(error.stack) : String(error) };
+      return { ok: false, details: inspect(error) };
     });
     const seconds = ((performance.now() - before) / 1000).toFixed(1);
     const count = tests === undefined ? "" : `  ${tests.passed + tests.failures.length} tests`;

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "quorate/testing";
 import { describe, type TestContext, test } from "vitest";
+import { fetchFresh } from "../processes/fetch.ts";
 import type { ProcessGroup, Subprocess } from "../processes/group.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { root } from "../tree.ts";
@@ -42,7 +43,7 @@ class Shop {
     );
     await process.printed(/listening on port/);
     const post = async (path: string): Promise<string> =>
-      (await fetch(`http://localhost:${PORT}${path}`, { method: "POST" })).text();
+      (await fetchFresh(`http://localhost:${PORT}${path}`, { method: "POST" })).text();
     return { process, post };
   }
 

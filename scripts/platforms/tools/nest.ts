@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { specifierOf, subpaths } from "../../bundle/subpaths.ts";
+import { fetchFresh } from "../../processes/fetch.ts";
 import { addPackages } from "./packages.ts";
 import { copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
@@ -47,7 +48,7 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
     await checkRateLimit(app);
     await checkPage(app);
     await checkFailingJob(app);
-    assert.equal((await fetch(`${app.origin}/readyz`)).status, 200);
+    assert.equal((await fetchFresh(`${app.origin}/readyz`)).status, 200);
     await app.stop();
   });
 }

@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { fetchFresh } from "../../processes/fetch.ts";
 import { addPackages } from "./packages.ts";
 import { type App, copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
@@ -50,7 +51,7 @@ export async function tryNextDev(
       );
       renameSync(join(folder, "edit"), path);
       await app.until(`edit ${round} is loaded`, async () => {
-        const response = await fetch(`${app.origin}/eager`);
+        const response = await fetchFresh(`${app.origin}/eager`);
         const text = await response.text();
         assert.equal(response.status, 200);
         return text.startsWith(`edit ${round}`) ? text : undefined;
@@ -128,14 +129,17 @@ async function checkAll(app: App): Promise<void> {
   await checkLock(app, 1);
   await checkPage(app);
   await checkFailingJob(app);
-  assert.match(await (await fetch(`${app.origin}/edge`)).text(), /^Error: Quorate needs Node.js/);
-  assert.equal(await (await fetch(`${app.origin}/eager`)).text(), "edit 0, a RaftError");
+  assert.match(
+    await (await fetchFresh(`${app.origin}/edge`)).text(),
+    /^Error: Quorate needs Node.js/,
+  );
+  assert.equal(await (await fetchFresh(`${app.origin}/eager`)).text(), "edit 0, a RaftError");
 }
 
 /** Three requests at once get three numbers, from `first` on. */
 async function checkLock({ origin }: App, first: number): Promise<void> {
   const post = async (): Promise<string> =>
-    (await fetch(`${origin}/api/export`, { method: "POST" })).text();
+    (await fetchFresh(`${origin}/api/export`, { method: "POST" })).text();
   assert.deepEqual(
     (await Promise.all([post(), post(), post()])).toSorted(),
     [0, 1, 2].map((more) => `{"number":${first + more}}`),

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, readFileSync } from "node:fs";
+import { connect } from "node:net";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { outputOf } from "../../child.ts";
@@ -115,10 +116,10 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     },
   };
   try {
-    await app.until("it listens", () => fetch(`${app.origin}/favicon.ico`).catch(() => undefined));
+    await app.until("it listens", () => accepts(Number(port)));
     await use(app);
   } catch (error) {
-    throw new Error(`${String(error)}\n${start.args.join(" ")} has printed:\n${output}`, {
+    throw new Error(`${start.args.join(" ")} has printed:\n${output}`, {
       cause: error,
     });
   } finally {
@@ -127,4 +128,15 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     kill();
     await ended;
   }
+}
+
+/** Only connects: for a request, `next dev` would compile a page. */
+function accepts(port: number): Promise<true | undefined> {
+  const socket = connect(port, "127.0.0.1");
+  return once(socket, "connect")
+    .then(
+      () => true as const,
+      () => undefined,
+    )
+    .finally(() => socket.destroy());
 }

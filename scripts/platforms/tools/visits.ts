@@ -1,12 +1,13 @@
 // What both examples promise, as their visitors see it.
 import assert from "node:assert/strict";
+import { fetchFresh } from "../../processes/fetch.ts";
 import { type App, password } from "./project.ts";
 
 const authorization = `Basic ${btoa(`admin:${password}`)}`;
 
 /** The text of a resource of the mounted dashboard; after a `POST`, if there is a `body`. */
 export async function fromDashboard({ origin }: App, path: string, body?: object): Promise<string> {
-  const response = await fetch(`${origin}/admin/quorate${path}`, {
+  const response = await fetchFresh(`${origin}/admin/quorate${path}`, {
     headers: { authorization, "content-type": "application/json" },
     ...(body && { method: "POST", body: JSON.stringify(body) }),
   });
@@ -17,7 +18,7 @@ export async function fromDashboard({ origin }: App, path: string, body?: object
 
 /** The page is closed to strangers, and has its files. */
 export async function checkPage(app: App): Promise<void> {
-  assert.equal((await fetch(`${app.origin}/admin/quorate/v1/kv`)).status, 401);
+  assert.equal((await fetchFresh(`${app.origin}/admin/quorate/v1/kv`)).status, 401);
   const html = await fromDashboard(app, "");
   const [, script = ""] = /<script[^>]* src="[^"]*(\/assets\/[^"]+)"/.exec(html) ?? [];
   assert(
@@ -42,7 +43,7 @@ export async function checkFailingJob(app: App, count = 1): Promise<void> {
 /** Of seven calls at once, five are allowed, and the others are told how long to wait. */
 export async function checkRateLimit({ origin }: App): Promise<void> {
   const responses = await Promise.all(
-    Array.from({ length: 7 }, () => fetch(`${origin}/api/hello`)),
+    Array.from({ length: 7 }, () => fetchFresh(`${origin}/api/hello`)),
   );
   const answers = responses.map(({ status, headers }) => `${status} ${headers.has("retry-after")}`);
   assert.deepEqual(answers.toSorted(), [

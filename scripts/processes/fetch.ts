@@ -1,0 +1,9 @@
+/**
+ * `fetch` on a connection that is closed afterwards. A server of Node.js that has been blocked or starved for
+ * longer than its keep-alive timeout resets its open connections, even those on which a request is waiting.
+ */
+export function fetchFresh(url: string | URL, init: RequestInit = {}): Promise<Response> {
+  const headers = new Headers(init.headers);
+  headers.set("connection", "close");
+  return fetch(url, { ...init, headers });
+}
