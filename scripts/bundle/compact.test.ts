@@ -9,7 +9,7 @@ test("withoutBlanks keeps names and the lines of calls", () => {
 
 test("withoutBlanks joins the items of a list, but keeps a line for each call", () => {
   const code = "x = [\n\ta,\n\tf(),\n\t`;\n}`\n];\nif (x) {\n\twhile (g());\n}\n";
-  expect(withoutBlanks(code)).toBe("x=[a,\nf(),`;\n}`];\nif(x){\nwhile(g());\n}\n");
+  expect(withoutBlanks(code)).toBe("x=[a,\nf(),`;\n}`];\nif(x){\nwhile(g());}\n");
 });
 
 test.for([

@@ -1,4 +1,10 @@
-import { minifySync, parseSync, Visitor } from "rolldown/utils";
+import { type ESTree, minifySync, parseSync, Visitor } from "rolldown/utils";
+
+// The bundler's minifier keeps either all blanks, for which the package has no room, or no lines. Then an
+// uncaught error would print a whole chunk, since Node.js shows the line that has thrown.
+
+/** The characters that may be removed, and a noncharacter of Unicode for each. */
+const [layout, placeholders] = [" \t\n;", "\ufdd0\ufdd1\ufdd2\ufdd3"];
 
 /** Two characters that would be read differently without the blank between them. */
 const inseparable = /^(?:[\w$/\P{ASCII}]{2}|\+\+|--|<!|->|\d\.)$/u;
@@ -14,22 +20,24 @@ const needlessBreak = new RegExp(`${beforeClosing}|${beforePlain}`, "g");
  * stack traces can be read without source maps. Throws if the result is not the same program.
  */
 export function withoutBlanks(code: string): string {
-  const tight = replacedInCode(code, /[ \t]+/g, (around) => (inseparable.test(around) ? " " : ""));
-  const compact = replacedInCode(tight, needlessBreak, () => "");
+  const compact = withLiteralsHidden(code)
+    .replace(/[ \t]+/g, (blanks, at: number) =>
+      inseparable.test(code.charAt(at - 1) + code.charAt(at + blanks.length)) ? " " : "",
+    )
+    .replace(needlessBreak, "")
+    .replace(/[\ufdd0-\ufdd3]/g, (each) => layout.charAt(placeholders.indexOf(each)));
   if (reprinted(compact) !== reprinted(code)) throw new Error("a blank that matters was removed");
   return compact;
 }
 
-/** Replaces `pattern` outside literals and empty statements. `by` gets the two characters around a match. */
-function replacedInCode(code: string, pattern: RegExp, by: (around: string) => string): string {
+/** `code` with placeholders for what looks like layout, but is part of a literal or is an empty statement. */
+function withLiteralsHidden(code: string): string {
   const isText = new Uint8Array(code.length);
-  const mark = ({ start, end }: { readonly start: number; readonly end: number }): void => {
-    isText.fill(1, start, end);
-  };
+  const mark = ({ start, end }: ESTree.Span): void => void isText.fill(1, start, end);
   const visitor = new Visitor({ Literal: mark, TemplateElement: mark, EmptyStatement: mark });
   visitor.visit(parseSync("in.mjs", code).program);
-  return code.replace(pattern, (found, at: number) =>
-    isText[at] === 1 ? found : by(code.charAt(at - 1) + code.charAt(at + found.length)),
+  return code.replace(new RegExp(`[${layout}]`, "g"), (each, at: number) =>
+    isText[at] === 1 ? placeholders.charAt(layout.indexOf(each)) : each,
   );
 }
 
@@ -42,10 +50,11 @@ export function minified(code: string): string {
   });
 }
 
-/** An ES module on one line, with the same statements. Only its functions and classes keep their names. */
+/** An ES module with the same statements and lines. Only its functions and classes keep their names. */
 export function withShortNames(code: string): string {
   const mangle = { toplevel: true, keepNames: true };
-  return printed("chunk.mjs", code, { module: true, compress: false, mangle });
+  const codegen = { removeWhitespace: false };
+  return printed("chunk.mjs", code, { module: true, compress: false, mangle, codegen });
 }
 
 /** V8 keeps every source, and takes two bytes for each character if it has a single one beyond Latin-1. */

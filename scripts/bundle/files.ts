@@ -140,10 +140,10 @@ function requireAnywhere(): Plugin {
   };
 }
 
-/**
- * Minifies the libraries, and the simulator's copy for bundlers, which no service runs. The rest of our code
- * loses only its blanks.
- */
+/** The chunks of the simulator, which no service runs, and the copy of etcd's API for bundlers. */
+const rarelyDebugged = /^(sim\.|sim-stage-|simulate-whole-|etcd\.js)/;
+
+/** Minifies the libraries. Our own code loses its blanks, and a few chunks the names of their variables. */
 function compact(): Plugin {
   return {
     name: "compact",
@@ -154,8 +154,8 @@ function compact(): Plugin {
     generateBundle(_, files) {
       for (const file of Object.values(files)) {
         if (file.type !== "chunk") continue;
-        const shorten = file.fileName === "sim.js" ? withShortNames : withoutBlanks;
-        file.code = inAscii(shorten(file.code));
+        const code = rarelyDebugged.test(file.fileName) ? withShortNames(file.code) : file.code;
+        file.code = inAscii(withoutBlanks(code));
       }
     },
   };
