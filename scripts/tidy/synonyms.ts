@@ -13,60 +13,6 @@ export interface Synonym {
   readonly except?: RegExp;
 }
 
-/** A word that is used in no identifier and no path. `words` is a pattern in lower case. */
-function coined(words: string, instead: string, except?: RegExp): Synonym {
-  const capitalized = words.replaceAll(/(?<=^|\|)\w/g, (letter) => letter.toUpperCase());
-  const name = new RegExp(`((?<![A-Za-z])(${words})|${capitalized})s?(?![a-z])`);
-  return except === undefined ? { name, instead } : { name, instead, except };
-}
-
-/** The simulator's injected bugs, two fields, and the functions that say what is wrong with an input. */
-const releasedUses =
-  /\/(sim|dashboard)\/|(inspect|errors?)\.ts:flaw$|:(address|clusterId|command|confState|on|snapshot)Flaw$/;
-
-/** Words for which the field has its own. */
-export const coinedWords: readonly Synonym[] = [
-  coined("judge|judged|jury", "check, checker", /sim\/src\/(stage|world)\/.*:jury$/),
-  coined("conduct|manner", "behaviour"),
-  coined("errand", "workload"),
-  coined("mischief", "nemesis, fault"),
-  coined("flaw|flawed", "problem, violation or injected bug", releasedUses),
-  coined("door", "listener, server or API", /^packages\/sim\/|DoorLimits$/),
-  coined("mend|mended|mending", "repair", /:(mend|mendDisk|mended|Mended|onMended)$/),
-  coined("patience|patient", "timeout, deadline or call budget", /views\.ts:patience$/),
-  coined("tape", "queue, reader or writer"),
-  coined("interlude", "exclusive task"),
-  coined("farewell", "graceful shutdown"),
-  coined("lobby", "pending handshakes"),
-  coined("passage|fare", "link probe, link health"),
-  coined("borrower|borrowing|lending|loan", "fetch or serve entries"),
-  coined("keeper", "what it does: snapshotter, watchdog"),
-  coined("succession|vacancy", "failover, leaderless"),
-  coined("reign", "term"),
-  coined("reel|footage|camera", "recording, recorder"),
-  coined("agenda", "event queue"),
-  coined("chronicle", "ghost state"),
-  coined(
-    "seat|seated|seating",
-    "voter, member or host",
-    /^examples\/|box-office|^packages\/sim\/(src\/(world|explore)|test)\//,
-  ),
-  coined("standby", "learner"),
-  // The released status of an instance has the phase `stranded`.
-  coined("stranded", "leaderless", /(instance\.ts|forming-cards\.tsx):stranded$/),
-  coined("sighting", "probe result"),
-  // On the wire, the announcement of an instance is in the field `card`.
-  { name: /Card|^cards/, instead: "announcement", folder: "packages/forming/" },
-  { name: /^standing|Standing/, instead: "membership", folder: "packages/forming/" },
-  {
-    name: /^(look|tell|hear)([A-Z]|$)/,
-    instead: "poll, emit, receive",
-    folder: "packages/forming/src/",
-  },
-  { name: /^(disk|memory)Room/i, instead: "disk guard, memory guard" },
-  { name: /^Pace$/, instead: "send rate or time slicer" },
-];
-
 const core = "packages/core/src/";
 
 /** One word for each thing (the terms of the paper), with units and qualifiers last. */
@@ -106,7 +52,6 @@ export const synonyms: readonly Synonym[] = [
       /^packages\/(host\/src\/api|sim\/src\/stage|sim\/src\/whole\/computers|core\/test)\/host\.ts:/,
   },
   { name: /^(max|min)[A-Z]/, instead: "…Max, …Min: qualifiers come last", of: "value" },
-  ...coinedWords,
 ];
 
 /** File names that say nothing about the contents. */

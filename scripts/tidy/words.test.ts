@@ -15,9 +15,6 @@ test.each([
   "interface I { readonly maxBytes: number }",
   "const { size: maxSize } = options;",
   "function f(payload: Uint8Array) {}",
-  "class LockJudge {}",
-  "const errands = [];",
-  "function nameFlaw() {}",
   "interface Host {}",
   "type Host = () => void;",
 ])("houseWords refuses %j", (text) => {
@@ -33,9 +30,6 @@ test.each([
   "function maxOf(a: readonly number[]) {}",
   "const messages = 1;",
   'const a = "currentTerm";',
-  "const amended = 1;",
-  "const foreign = 1;",
-  "function snapshotFlaw() {}",
 ])("houseWords accepts %j", (text) => {
   expect(houseWords({ path, text })).toEqual([]);
 });
@@ -57,12 +51,6 @@ test("houseWords refuses a file whose name says nothing", () => {
     expect(houseWords(file), name).toMatchObject([{ line: 1, rule: "house-words" }]);
   }
   expect(houseWords({ path: "packages/wal/src/database.ts", text: "" })).toEqual([]);
-});
-
-test("houseWords refuses a coined word in a path, unless it is published", () => {
-  const findingsAt = (at: string) => houseWords({ path: `packages/${at}`, text: "" });
-  expect(findingsAt("sim/src/judges/all.ts")).toMatchObject([{ line: 1, rule: "house-words" }]);
-  expect(findingsAt("sim/src/plan/flaw.ts")).toEqual([]);
 });
 
 test("nothingUndone refuses work left undone, in code and in prose", () => {

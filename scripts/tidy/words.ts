@@ -1,6 +1,6 @@
 import ts from "typescript";
 import { type Finding, isTypeScript, lineAt, parse, type SourceText, walk } from "./source.ts";
-import { coinedWords, emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
+import { emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
 
 /**
  * Identifiers use the project's word for a thing. Only declarations are checked, not names from elsewhere.
@@ -14,13 +14,6 @@ export function houseWords(
   const findings: Finding[] = [];
   if (emptyFileName.test(file.path)) {
     const message = "the file's name does not say what is inside";
-    findings.push({ path: file.path, line: 1, rule: "house-words", message });
-  }
-  const inPath = coinedWords.find(
-    (word) => word.name.test(file.path) && !word.except?.test(file.path),
-  );
-  if (inPath !== undefined) {
-    const message = `in the path: say ${inPath.instead}`;
     findings.push({ path: file.path, line: 1, rule: "house-words", message });
   }
   walk(tree, (node) => {
