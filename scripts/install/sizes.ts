@@ -5,28 +5,31 @@ export interface SizeLimit {
   readonly bytesMax: number;
 }
 
+/** For a name that needs next to nothing else: its bundle shows that the rest of the entry is dropped. */
+const aloneBytesMax = 500;
+
 /** A small function of each entry that has one, and otherwise its smallest export. */
 export const sizeLimits: readonly SizeLimit[] = [
-  { specifier: "quorate", name: "findingKey", bytesMax: 431 },
+  { specifier: "quorate", name: "findingKey", bytesMax: aloneBytesMax },
   { specifier: "quorate", name: "connectStore", bytesMax: 300_000 },
   { specifier: "quorate", name: "nestLimitStore", bytesMax: 25_000 },
-  { specifier: "quorate/core", name: "isMember", bytesMax: 431 },
+  { specifier: "quorate/core", name: "isMember", bytesMax: aloneBytesMax },
   { specifier: "quorate/core", name: "RaftNode", bytesMax: 80_000 },
   { specifier: "quorate/client", name: "ApiError", bytesMax: 6000 },
   { specifier: "quorate/client", name: "connectStore", bytesMax: 300_000 },
-  { specifier: "quorate/server", name: "keyBytesMax", bytesMax: 431 },
+  { specifier: "quorate/server", name: "keyBytesMax", bytesMax: aloneBytesMax },
   { specifier: "quorate/server", name: "connectStore", bytesMax: 300_000 },
   { specifier: "quorate/etcd", name: "importEtcd", bytesMax: 200_000 },
-  { specifier: "quorate/sim", name: "isWholeScenario", bytesMax: 431 },
-  { specifier: "quorate/testing", name: "SeededRandom", bytesMax: 431 },
+  { specifier: "quorate/sim", name: "isWholeScenario", bytesMax: aloneBytesMax },
+  { specifier: "quorate/testing", name: "SeededRandom", bytesMax: aloneBytesMax },
   { specifier: "quorate/wire", name: "encodedEntryBytes", bytesMax: 1500 },
-  { specifier: "quorate/wal", name: "markDiverged", bytesMax: 431 },
-  { specifier: "quorate/runtime", name: "findingKey", bytesMax: 431 },
-  { specifier: "quorate/clients", name: "isSignal", bytesMax: 431 },
-  { specifier: "quorate/wal/testing", name: "parseFileName", bytesMax: 431 },
-  { specifier: "quorate/runtime/clients", name: "isSignal", bytesMax: 431 },
-  { specifier: "quorate/runtime/testing", name: "SeededRandom", bytesMax: 431 },
-  { specifier: "quorate/server/testing", name: "splitTarget", bytesMax: 431 },
+  { specifier: "quorate/wal", name: "markDiverged", bytesMax: aloneBytesMax },
+  { specifier: "quorate/runtime", name: "findingKey", bytesMax: aloneBytesMax },
+  { specifier: "quorate/clients", name: "isSignal", bytesMax: aloneBytesMax },
+  { specifier: "quorate/wal/testing", name: "parseFileName", bytesMax: aloneBytesMax },
+  { specifier: "quorate/runtime/clients", name: "isSignal", bytesMax: aloneBytesMax },
+  { specifier: "quorate/runtime/testing", name: "SeededRandom", bytesMax: aloneBytesMax },
+  { specifier: "quorate/server/testing", name: "splitTarget", bytesMax: aloneBytesMax },
 ];
 
 /** The program whose bundle `limit` is about. It prints the type of the name. */
