@@ -194,8 +194,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/forwarding.ts",
-        find: "    if (recent.has(requestId)) return false;\n",
-        replace: "    if (recent.has(requestId)) return true;\n",
+        find: "    if (recent.ids.has(requestId)) return false;\n",
+        replace: "    if (recent.ids.has(requestId)) return true;\n",
       },
     ],
     why: "A forwarded command that the network delivers twice is proposed twice.",

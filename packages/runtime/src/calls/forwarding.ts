@@ -12,6 +12,14 @@ export type RequestId = number;
  */
 export const recentRequestCountMax = 8192;
 
+/** The latest request ids of one peer. */
+interface RecentRequests {
+  readonly ids: Set<RequestId>;
+  /** The same ids by age. To find its oldest member, a `Set` walks past all that were deleted. */
+  readonly ring: RequestId[];
+  count: number;
+}
+
 /**
  * Forwards commands to the leader, and returns answers to nodes that forwarded theirs here.
  *
@@ -22,8 +30,7 @@ export const recentRequestCountMax = 8192;
 export class Forwarding {
   readonly #network: Network;
   #lastRequestId: RequestId;
-  /** The latest request ids of each peer, oldest first. */
-  readonly #recent = new Map<NodeId, Set<RequestId>>();
+  readonly #recent = new Map<NodeId, RecentRequests>();
 
   constructor(network: Network, random: Random) {
     this.#network = network;
@@ -45,19 +52,14 @@ export class Forwarding {
 
   /** Whether this request of `peer` is seen for the first time. */
   isNew(peer: NodeId, requestId: RequestId): boolean {
-    const recent = this.#recent.get(peer);
-    if (recent === undefined) {
-      this.#recent.set(peer, new Set([requestId]));
-      return true;
-    }
-    if (recent.has(requestId)) return false;
-    recent.add(requestId);
-    if (recent.size > recentRequestCountMax) {
-      for (const oldest of recent) {
-        recent.delete(oldest);
-        break;
-      }
-    }
+    const recent: RecentRequests = this.#recent.get(peer) ?? { ids: new Set(), ring: [], count: 0 };
+    if (recent.count === 0) this.#recent.set(peer, recent);
+    if (recent.ids.has(requestId)) return false;
+    const place = recent.count++ % recentRequestCountMax;
+    const oldest = recent.ring[place];
+    if (oldest !== undefined) recent.ids.delete(oldest);
+    recent.ring[place] = requestId;
+    recent.ids.add(requestId);
     return true;
   }
 
