@@ -9,6 +9,7 @@ import {
   InstanceLife,
   type LibraryHost,
   MembersCalls,
+  type ProposalOptions,
   type ReadOptions,
   rejoiningReason,
   rejoiningRefusal,
@@ -90,13 +91,11 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return this.#current.replica.id;
   }
 
-  propose(command: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
+  propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
     const isHeld = this.#mustWait;
     // A command that has to wait is copied, since the caller may change its bytes as soon as this returns.
-    const kept =
-      command instanceof Uint8Array && (this.#waiting !== undefined || isHeld)
-        ? Uint8Array.from(command)
-        : command;
+    const mustCopy = (this.#waiting !== undefined || isHeld) && options?.isInternal !== true;
+    const kept = mustCopy && command instanceof Uint8Array ? Uint8Array.from(command) : command;
     return this.#gatedCall(options, (replica, left) => replica.propose(kept, left), isHeld);
   }
 

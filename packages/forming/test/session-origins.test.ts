@@ -2,8 +2,8 @@ import { at, newEntry, RaftError } from "@quorate/core";
 import {
   exactlyOnce,
   InstanceLife,
-  openOwnSession,
   openSession,
+  ReplicaSession,
   type StateMachine,
 } from "@quorate/runtime";
 import { expect, test } from "vitest";
@@ -57,7 +57,9 @@ test("a command after a long pause has an outcome, though the first answer is lo
     if (index === 2) throw new RaftError("leadership_lost", "the leader is gone");
     return { index, result: at(results, 0) };
   };
-  const session = await openOwnSession({ propose }, new InstanceLife(), { clock: world.clock });
+  const { clock } = world;
+  const own = new ReplicaSession({ propose }, new InstanceLife(), { clock }, { isOwn: true });
+  const session = await own.open();
   world.clock.advance(600_000);
   expect(await world.done(session.propose("one"))).toMatchObject({ result: Uint8Array.of(1) });
 });

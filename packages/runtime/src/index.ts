@@ -104,7 +104,7 @@ export {
   type Session,
   type SessionOptions,
 } from "./sessions/session.ts";
-export type { Proposer } from "./sessions/attempts.ts";
+export type { Proposer } from "./sessions/submission.ts";
 export {
   decodeSessionCommand,
   encodeSessionCommand,

@@ -72,7 +72,7 @@ export {
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export { checkStateMachine, isMaker, type StateMachineMaker } from "./options/state-machine.ts";
-export { Attempts } from "./sessions/attempts.ts";
+export { Envelope } from "./sessions/command.ts";
 export {
   InstanceLife,
   lifeOf,
@@ -81,7 +81,8 @@ export {
   setLife,
 } from "./sessions/life.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
-export { openOwnSession } from "./sessions/session.ts";
+export { appliedOnce, ReplicaSession } from "./sessions/session.ts";
+export { submit } from "./sessions/submission.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
 export {
   decodeEntriesResponse,

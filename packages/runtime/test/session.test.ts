@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   type CallOptions,
+  decodeSessionCommand,
   exactlyOnce,
   openSession,
   type Proposer,
@@ -89,6 +90,43 @@ test("a command is repeated as it was, whatever its caller does with the bytes",
   bytes.fill("b");
   await cluster.until(() => call.isSettled);
   expect(textOf(call.value.result)).toBe("1:a");
+  await cluster.close();
+});
+
+test("a command is repeated as it was, whatever its proposer does with the bytes", async () => {
+  const cluster = await newCluster();
+  const lossy = new LosesAnswers(cluster.leader.replica);
+  const session = await opened(cluster, {
+    propose: (command, options) => lossy.propose(command, options).finally(() => command.fill(0)),
+  });
+  lossy.lossCount = 1;
+  expect(textOf((await propose(cluster, session, "a")).result)).toBe("1:a");
+  await cluster.close();
+});
+
+test("a command whose new session is never confirmed is not applied, and others wait on", async () => {
+  const cluster = await newCluster();
+  const lossy = new LosesAnswers(cluster.leader.replica);
+  const losesOpenings: Proposer = {
+    propose: (command, options) =>
+      (decodeSessionCommand(command).kind === "open" ? lossy : cluster.leader.replica).propose(
+        command,
+        options,
+      ),
+  };
+  const session = await opened(cluster, losesOpenings, { timeoutMs: 100 });
+  await settled(cluster, session.close());
+  lossy.lossCount = Number.POSITIVE_INFINITY;
+  const [hasty, patient] = [
+    session.propose("a", { timeoutMs: 200 }),
+    session.propose("b", { timeoutMs: 5000 }),
+  ];
+  expect((await settled(cluster, hasty)).error).toMatchObject({
+    code: "unavailable",
+    outcome: "not-applied",
+  });
+  lossy.lossCount = 0;
+  expect(textOf((await settled(cluster, patient)).value.result)).toBe("1:b");
   await cluster.close();
 });
 
@@ -246,18 +284,16 @@ test.for(["before", "while"])(
   async (when) => {
     const cluster = await newCluster();
     const { replica } = cluster.leader;
-    const closing = new AbortController();
     let countLeft = Infinity;
     const closesSoon: Proposer = {
       async propose(command, options) {
         if (--countLeft !== 0) return replica.propose(command, options);
-        const close = (): Promise<void> => replica.close().then(() => closing.abort());
-        if (when === "before") await close();
-        else cluster.clock.defer(() => void close());
+        if (when === "before") await replica.close();
+        else cluster.clock.defer(() => void replica.close());
         return replica.propose(command, options);
       },
     };
-    const session = await opened(cluster, closesSoon, { closing: closing.signal });
+    const session = await opened(cluster, closesSoon);
     await settled(cluster, session.close());
     // The first attempt finds the session closed, and the second is to open another.
     countLeft = 2;

@@ -49,7 +49,7 @@ function submit(proposals: Proposals, bench: Bench, name: number, timeoutMs: num
   proposals.submit(
     Uint8Array.of(name),
     timeoutMs,
-    undefined,
+    {},
     () => bench.ended.set(name, "applied"),
     ({ code }) => bench.ended.set(name, code),
   );
@@ -87,4 +87,22 @@ test("a command that waited at a leader which has closed is handed to the next o
   bench.clock.advance(20);
   expect(bench.forwarded).toEqual([7, 7]);
   expect(bench.ended.size).toBe(0);
+});
+
+test("a follower copies the command of a user, and not that of the library", () => {
+  const { proposals, bench } = newProposals();
+  const command = Uint8Array.of(1);
+  for (const options of [{}, { isInternal: true }]) {
+    proposals.submit(
+      command,
+      1000,
+      options,
+      () => {},
+      () => {},
+    );
+  }
+  command[0] = 2;
+  bench.isConnected = true;
+  proposals.retry();
+  expect(bench.forwarded).toEqual([1, 2]);
 });

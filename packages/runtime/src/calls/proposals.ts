@@ -10,6 +10,7 @@ import {
 import { type ForwardResult, type Runs, RunWriter } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
+import type { ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -127,16 +128,17 @@ export class Proposals {
     return this.#bytes;
   }
 
-  /** Accepts a copy of a command from a user of this replica. Without a leader, it waits for one. */
+  /** Accepts a command from a user of this replica. Without a leader, it waits for one. */
   submit(
     command: Uint8Array | string,
     timeoutMs: number,
-    signal: AbortSignalLike | undefined,
+    { signal, overtakes = false, isInternal = false }: ProposalOptions,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
-    overtakes = false,
   ): void {
-    const proposal = this.#accept(bytesOf("a command", command), timeoutMs, resolve, reject, false);
+    const bytes = bytesOf("a command", command);
+    const own = bytes instanceof RaftError ? bytes : this.#admit(bytes, isInternal);
+    const proposal = this.#accept(own, timeoutMs, resolve, reject, false);
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
     if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
@@ -144,7 +146,7 @@ export class Proposals {
 
   /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
   submitRemote(command: Uint8Array, timeoutMs: number, reply: Reply): void {
-    const proposal = this.#accept(command, timeoutMs, reply, reply, true);
+    const proposal = this.#accept(this.#admit(command, false), timeoutMs, reply, reply, true);
     if (proposal !== undefined) this.#handOver(proposal);
   }
 
@@ -237,14 +239,12 @@ export class Proposals {
   }
 
   #accept(
-    command: Uint8Array | RaftError,
+    own: Uint8Array | RaftError,
     timeoutMs: number,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
     remote: boolean,
   ): Proposal | undefined {
-    const own =
-      command instanceof RaftError ? command : (this.#refusal(command) ?? this.#copy(command));
     if (own instanceof RaftError) {
       if (!remote) this.#tally(own);
       reject(own);
@@ -267,9 +267,13 @@ export class Proposals {
     return proposal;
   }
 
-  /** A copy of `command` for the next entry, or the reason why it cannot be copied. */
-  #copy(command: Uint8Array): Uint8Array | RaftError {
-    const { term, lastIndex } = this.#deps.node;
+  /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
+  #admit(command: Uint8Array, isImmutable: boolean): Uint8Array | RaftError {
+    const refusal = this.#refusal(command);
+    if (refusal !== undefined) return refusal;
+    const { role, term, lastIndex } = this.#deps.node;
+    // A leader always copies, because that also encodes its next entry.
+    if (isImmutable && role !== "leader") return command;
     try {
       return this.#writer.copy(command, term, lastIndex + 1);
     } catch (cause) {

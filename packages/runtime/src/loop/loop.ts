@@ -10,7 +10,7 @@ import {
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
-import { checkCallOptions, type ProposalOptions } from "../options/call.ts";
+import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import { interruptionOf } from "../api/failure.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
@@ -159,13 +159,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
     return new Promise((resolve, reject) => {
       const refusal = this.#refusalOf(options);
-      if (refusal !== undefined) {
-        reject(refusal);
-        return;
-      }
-      const { timeoutMs = this.#options.callTimeoutMs, signal, overtakes } = options;
+      if (refusal !== undefined) throw refusal;
+      const { timeoutMs = this.#options.callTimeoutMs } = options;
       try {
-        this.#parts.proposals.submit(command, timeoutMs, signal, resolve, reject, overtakes);
+        this.#parts.proposals.submit(command, timeoutMs, options, resolve, reject);
       } catch (error) {
         this.#onBroken(error);
       }
@@ -441,9 +438,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
-  #refusalOf(options: CallOptions): RaftError | undefined {
+  #refusalOf(options: ProposalOptions): RaftError | undefined {
     const state = this.#parts.shutdown.isWaiting ? ({ kind: "closed" } as const) : this.#state;
-    return refusalIn(state) ?? checkCallOptions(options);
+    const check = options?.isInternal === true ? checkNotAborted : checkCallOptions;
+    return refusalIn(state) ?? check(options);
   }
 
   /**

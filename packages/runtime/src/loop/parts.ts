@@ -420,8 +420,7 @@ export class ReplicaParts<Query, Answer> {
     if (registry === undefined) return undefined;
     return new CommandGate(registry, {
       tickMs,
-      propose: (command, reply) =>
-        this.proposals.submit(command, callTimeoutMs, undefined, reply, reply),
+      propose: (command, reply) => this.proposals.submit(command, callTimeoutMs, {}, reply, reply),
       onChanged: () => this.proposals.retry(),
       ...this.#callsHost(),
     });

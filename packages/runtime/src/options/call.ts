@@ -2,10 +2,15 @@ import { RaftError, shown, shownForNumber } from "@quorate/core";
 import { abortedUntouched, isSignal } from "./abort-signal.ts";
 import type { CallOptions } from "../api/replica.ts";
 
-/** The options of a proposal, with one that only a companion uses. */
+/** The options of a proposal, with those that only a companion uses. */
 export interface ProposalOptions extends CallOptions {
   /** Whether the command may pass those that its leader holds back, since it depends on none of them. */
   readonly overtakes?: boolean;
+  /**
+   * Whether the library itself has made the call. The options are then valid, and the bytes of the command
+   * never change, so that a follower need not copy them.
+   */
+  readonly isInternal?: boolean;
 }
 
 /** The longest timeout of a call, in milliseconds: the limit of timers on every platform. */
@@ -27,7 +32,12 @@ export function checkCallOptions(options: CallOptions): RaftError | undefined {
   }
   if (signal === undefined) return undefined;
   if (!isSignal(signal)) return invalid("signal must be an AbortSignal");
-  if (!signal.aborted) return undefined;
+  return checkNotAborted(options);
+}
+
+/** Returns the error for a call whose signal has aborted before it began. */
+export function checkNotAborted({ signal }: CallOptions): RaftError | undefined {
+  if (!signal?.aborted) return undefined;
   return abortedUntouched("aborted before the call began", signal.reason);
 }
 

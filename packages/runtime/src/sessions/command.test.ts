@@ -1,6 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeSessionCommand, encodeSessionCommand, type SessionCommand } from "./command.ts";
+import {
+  decodeSessionCommand,
+  encodeSessionCommand,
+  Envelope,
+  type SessionCommand,
+} from "./command.ts";
 import { uint48Max } from "./uint48.ts";
 
 const hi = Uint8Array.of(0x68, 0x69);
@@ -121,4 +126,16 @@ test.each<SessionCommand>([
   { ...once, key: new Uint8Array(65) },
 ])("what is outside the format is not encoded: %j", (command) => {
   expect(() => encodeSessionCommand(command)).toThrow("invalid_argument");
+});
+
+test("an envelope is first sealed without a copy, and what it has returned never changes", () => {
+  const command = Uint8Array.of(1, 2, 3);
+  const envelope = new Envelope(command);
+  const heads = [
+    { kind: "once", stamp: 1, ttlMs: 2, key: new Uint8Array(64).fill(7) },
+    { kind: "command", stamp: 3, session: 4, sequence: 6, floor: 5 },
+  ] as const;
+  const sealed = heads.map((head) => envelope.seal(head));
+  expect(sealed).toEqual(heads.map((head) => encodeSessionCommand({ command, ...head })));
+  expect(sealed[0]?.buffer).toBe(envelope.command.buffer);
 });

@@ -122,6 +122,37 @@ export function encodeSessionCommand(command: SessionCommand): Uint8Array {
   }
 }
 
+/** The most bytes that precede a command of the inner machine, which are those with the longest key. */
+const roomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
+
+/** A copy of a command of the inner machine, with room before it for the fields of a session. */
+export class Envelope {
+  readonly #bytes: Uint8Array;
+  #isSealed = false;
+
+  constructor(command: Uint8Array) {
+    this.#bytes = new Uint8Array(roomBytes + command.length);
+    this.#bytes.set(command, roomBytes);
+  }
+
+  get command(): Uint8Array {
+    return this.#bytes.subarray(roomBytes);
+  }
+
+  /**
+   * Encodes the command with `fields`. The first call copies nothing. Later ones do, because an earlier
+   * result may be in a log or on its way, and must never change.
+   */
+  seal(fields: Omit<CommandOfSession, "command"> | Omit<CommandOnce, "command">): Uint8Array {
+    const head = encodeSessionCommand({ command: nothing, ...fields });
+    const start = roomBytes - head.length;
+    const bytes = this.#isSealed ? this.#bytes.slice(start) : this.#bytes.subarray(start);
+    this.#isSealed = true;
+    bytes.set(head);
+    return bytes;
+  }
+}
+
 function encodeCommandOfSession(given: CommandOfSession): Uint8Array {
   const { stamp, session, sequence, floor, command } = given;
   if (floor > sequence) {

@@ -1,13 +1,17 @@
-import { expected, hasCode, type LogIndex, RaftError } from "@quorate/core";
+import { type LogIndex, none, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
-import { callTimeoutMsMax, checkCallOptions } from "../options/call.ts";
+import { callTimeoutMsMax } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
+import { Scope } from "../time/scope.ts";
+import { StopSignal } from "../time/stop-signal.ts";
+import { WaitQueue } from "../time/wait-queue.ts";
 import { SequenceWindow } from "./sequence-window.ts";
-import { type Attempted, Attempts, type CallBudget, type Proposer } from "./attempts.ts";
-import { encodeSessionCommand } from "./command.ts";
+import { encodeSessionCommand, Envelope } from "./command.ts";
 import { type InstanceLife, lifeOf } from "./life.ts";
+import type { SessionResult } from "./result.ts";
+import { type Proposer, submit, type Submitter } from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
 
 /** Options of a session. */
@@ -17,8 +21,6 @@ export interface SessionOptions {
    * stamped.
    */
   readonly clock: Clock;
-  /** Aborts when the replica has ended, so that no timer of the session outlasts it. @internal */
-  readonly closing?: CallOptions["signal"];
   /**
    * How long the group remembers the session after its last use, in milliseconds: at least 1, and longer
    * than any call may take. A session that expires between two calls is replaced without the caller
@@ -88,34 +90,18 @@ export async function openSession(replica: Proposer, options: SessionOptions): P
       "a session needs a replica: await startReplica(…) first",
     );
   }
-  const session = new ReplicaSession(replica, lifeOf(replica), options);
-  await session.open();
-  return session;
+  return new ReplicaSession(replica, lifeOf(replica), options).open();
 }
 
 /** How long a group remembers the session of an instance that was killed, in milliseconds. */
 const instanceTtlMs = 120_000;
 
-/**
- * Opens a session that lasts as long as its process. Instances come and go all day, so a session
- * that is given the `life` of an instance is closed when the instance ends, and expires soon if the
- * instance is killed.
- */
-export async function openOwnSession(
-  replica: Proposer,
-  life: InstanceLife | undefined,
-  options: SessionOptions,
-): Promise<Session> {
-  if (life === undefined) return openSession(replica, options);
-  const session = new ReplicaSession(
-    replica,
-    life,
-    { ...options, ttlMs: instanceTtlMs },
-    instanceTtlMs / 2,
-  );
-  await session.open();
-  life.sessions.add(session);
-  return session;
+/** The options of a session that only the library sets. */
+interface InternalOptions {
+  /** Whether the session is the library's own, and lasts as long as its process. */
+  readonly isOwn?: boolean;
+  /** How many commands may be in flight. Further ones wait. */
+  readonly flyingCountMax?: number;
 }
 
 /** How the group identifies a session, and the numbers of its commands. */
@@ -124,164 +110,193 @@ interface Identity {
   /** The instance's `originCount` when the session was opened. */
   readonly originCount: number | undefined;
   readonly window: SequenceWindow;
+  /** Whether the group has answered that it does not know the session. */
+  isExpired: boolean;
 }
 
-class ReplicaSession implements Session {
-  readonly #clock: Clock;
+/**
+ * Numbers the commands for one replica. It opens a session when a command needs one: at first, and
+ * whenever the group has forgotten the last.
+ */
+export class ReplicaSession implements Submitter {
+  readonly replica: Proposer;
+  readonly clock: Clock;
+  readonly retryMs: number;
+  readonly closing: StopSignal = new StopSignal();
+  readonly #life: InstanceLife | undefined;
+  /**
+   * Whether this is an instance's own session. Instances come and go all day, so such a session is closed
+   * when its instance ends, and expires soon if the instance is killed.
+   */
+  readonly #isBrief: boolean;
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
-  /** After so long without use, it is replaced before the next command, whose outcome could get lost. */
-  readonly #idleMsMax: number;
-  readonly #attempts: Attempts;
-  readonly #closing: SessionOptions["closing"];
-  readonly #life: InstanceLife | undefined;
-  #identity: Identity = { id: 0, originCount: undefined, window: new SequenceWindow() };
-  #isReopening = false;
+  readonly #flyingCountMax: number;
+  /** The commands that wait for a session, or for a place among those in flight. */
+  readonly #waiters = new WaitQueue();
+  #identity: Identity = { id: none, originCount: 0, window: new SequenceWindow(), isExpired: true };
+  #isOpening = false;
+  #flyingCount = 0;
   #usedAt = 0;
+  #end: RaftError | undefined;
 
   constructor(
     replica: Proposer,
     life: InstanceLife | undefined,
-    { clock, closing, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
-    idleMsMax: number = Infinity,
+    { clock, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
+    { isOwn = false, flyingCountMax = Infinity }: InternalOptions = {},
   ) {
-    this.#idleMsMax = idleMsMax;
-    this.#clock = clock;
-    this.#closing = closing;
+    this.replica = replica;
+    this.clock = clock;
+    this.retryMs = within(1, 60_000, "retryMs", retryMs);
     this.#life = life;
-    this.#ttlMs = ttlMs;
+    this.#isBrief = isOwn && life !== undefined;
+    this.#ttlMs = this.#isBrief ? instanceTtlMs : ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
-    within(1, 60_000, "retryMs", retryMs);
-    this.#attempts = new Attempts({ replica, clock, closing, retryMs });
+    this.#flyingCountMax = flyingCountMax;
   }
 
-  /** Opens the session, or another one in its place. */
-  async open(budget: CallBudget = this.#budget({})): Promise<void> {
-    let originCount: number | undefined;
-    const encode = (): Uint8Array => {
-      originCount = this.#life?.originCount;
-      return encodeSessionCommand({ kind: "open", stamp: this.#stamp(), ttlMs: this.#ttlMs });
+  /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
+  async open(): Promise<Session> {
+    await this.#register();
+    return {
+      propose: async (command: unknown, options: CallOptions = {}) => {
+        const bytes = bytesOf("a command", command);
+        if (bytes instanceof RaftError) throw bytes;
+        const scope = Scope.ofCall(this.clock, options, this.#timeoutMs);
+        return this.propose(new Envelope(bytes), scope);
+      },
+      close: (options) => this.close(options),
     };
-    const { applied } = await this.#attempts.make(encode, budget);
-    this.#identity = { id: applied.index, originCount, window: new SequenceWindow() };
-    this.#usedAt = this.#clock.now();
   }
 
-  async propose(command: Uint8Array | string, options: CallOptions = {}): Promise<AppliedOnce> {
-    const bytes = bytesOf("a command", command);
-    if (bytes instanceof RaftError) throw bytes;
-    // Not `slice`: a Buffer's `slice` shares its memory.
-    const own = new Uint8Array(bytes);
-    const budget = this.#budget(options);
-    const isIdle = this.#clock.now() - this.#usedAt > this.#idleMsMax;
-    if (isIdle) await this.#replace(this.#identity, budget);
+  /** Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. */
+  async propose(envelope: Envelope, scope: Scope): Promise<AppliedOnce> {
     for (;;) {
-      const identity = this.#identity;
-      const attempted = await this.#attempt(own, identity, budget);
-      this.#usedAt = this.#clock.now();
-      const { result, applied, isRepeated } = attempted;
-      switch (result.kind) {
-        case "applied":
-          return { index: applied.index, result: result.result, isReplay: false };
-        case "replayed":
-          return { index: result.index, result: result.result, isReplay: true };
-        case "expired":
-          break;
-        default:
-          throw new RaftError(
-            "invalid_argument",
-            "the group has already seen another command under this number",
-          );
+      if (this.#end !== undefined) throw this.#end;
+      const what = "a leader: is a majority of the group running?";
+      const identity =
+        this.#enter() ?? (await scope.until(what, this.#waiters, () => this.#enter()));
+      const sequence = identity.window.begin();
+      try {
+        if (sequence === undefined) {
+          const reason = "too many commands are waiting for the oldest one of the session";
+          throw new RaftError("busy", reason);
+        }
+        scope.checkInTime();
+        const encode = (): Uint8Array =>
+          envelope.seal({
+            kind: "command",
+            stamp: this.stamp(),
+            session: this.#idOf(identity),
+            sequence,
+            floor: identity.window.floor,
+          });
+        const { applied, result, isRepeated } = await submit(this, encode, scope);
+        this.#usedAt = this.clock.now();
+        if (result.kind !== "expired") return appliedOnce(applied.index, result) ?? numberReused();
+        identity.isExpired = true;
+        // Only after a single attempt is the command known not to be applied, and may take a new number.
+        if (isRepeated) {
+          const reason = "the session has expired, and with it the outcome of the command";
+          throw new RaftError("session_expired", reason);
+        }
+      } finally {
+        if (sequence !== undefined) identity.window.end(sequence);
+        this.#flyingCount -= 1;
+        this.#waiters.notify(1);
       }
-      if (isRepeated) {
-        const message = "the session has expired, and with it the outcome of the command";
-        throw new RaftError("session_expired", message);
-      }
-      // This was the only attempt, so the command was not applied.
-      await this.#replace(identity, budget);
     }
   }
 
   async close(options: CallOptions = {}): Promise<void> {
     const identity = this.#identity;
     const encode = (): Uint8Array =>
-      encodeSessionCommand({ kind: "close", stamp: this.#stamp(), session: this.#idOf(identity) });
-    await this.#attempts.make(encode, this.#budget(options));
+      encodeSessionCommand({ kind: "close", stamp: this.stamp(), session: this.#idOf(identity) });
+    await submit(this, encode, Scope.ofCall(this.clock, options, this.#timeoutMs));
   }
 
-  async #attempt(command: Uint8Array, identity: Identity, budget: CallBudget): Promise<Attempted> {
-    const { window } = identity;
-    const sequence = window.begin();
-    if (sequence === undefined) {
-      throw new RaftError(
-        "busy",
-        "too many commands are waiting for the oldest one of the session",
-      );
-    }
-    const encode = (): Uint8Array =>
-      encodeSessionCommand({
-        kind: "command",
-        stamp: this.#stamp(),
-        session: this.#idOf(identity),
-        sequence,
-        floor: window.floor,
-        command,
-      });
-    try {
-      return await this.#attempts.make(encode, budget);
-    } finally {
-      window.end(sequence);
-    }
+  /** Fails waiting and later commands with `error`, and leaves no timer. Call this when the replica ends. */
+  stop(error: RaftError): void {
+    this.#end = error;
+    this.#waiters.fail(error);
+    this.closing.abort();
   }
 
-  /** Replaces the session `expired` with a new one. One call opens it for all that wait. */
-  async #replace(expired: Identity, budget: CallBudget): Promise<void> {
-    for (;;) {
-      if (this.#clock.now() >= budget.deadline) {
-        throw new RaftError(
-          "unavailable",
-          "the session had expired, and there was no time to open another",
-        );
+  handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
+    // The proposer may be a user's, which is free to change the bytes, or to move them to another thread.
+    return this.replica.propose(command.slice(), scope.left);
+  }
+
+  /** The time of day, within the range that a command can hold. */
+  protected stamp(): number {
+    return Math.min(uint48Max, Math.max(0, Math.floor(this.clock.wall())));
+  }
+
+  /** Takes a place among the commands in flight. Returns undefined if the command has to wait. */
+  #enter(): Identity | undefined {
+    const identity = this.#identity;
+    // A session that is about to expire could take the outcome of the command with it.
+    const isIdle = this.#isBrief && this.clock.now() - this.#usedAt > this.#ttlMs / 2;
+    if (identity.isExpired || isIdle) {
+      if (!this.#isOpening) void this.#openForWaiters();
+      return undefined;
+    }
+    if (this.#flyingCount >= this.#flyingCountMax) return undefined;
+    this.#flyingCount += 1;
+    return identity;
+  }
+
+  /**
+   * Tries to open a session for as long as commands wait for one. None of them has been applied, so an
+   * error whose outcome is unknown is never passed on to them.
+   */
+  async #openForWaiters(): Promise<void> {
+    const former = this.#identity;
+    this.#isOpening = true;
+    do {
+      try {
+        await this.#register();
+      } catch (cause) {
+        if (!(cause instanceof RaftError)) {
+          this.#waiters.fail(new RaftError("unavailable", "no session was opened", { cause }));
+        } else if (cause.outcome === "unknown" || cause.code === "unavailable") {
+          await new Scope(this.clock, this.closing).sleep(this.retryMs);
+        } else this.#waiters.fail(cause);
       }
-      // A caller that has given up finds out at its next attempt.
-      if (this.#identity !== expired || budget.signal?.aborted === true) return;
-      if (this.#isReopening) await this.#attempts.pause(budget);
-      else await this.#reopen(budget);
-    }
+    } while (this.#identity === former && this.#waiters.count > 0);
+    this.#isOpening = false;
+    this.#waiters.notify(this.#flyingCountMax);
   }
 
-  /** Opens another session for a command that was not applied. */
-  async #reopen(budget: CallBudget): Promise<void> {
-    this.#isReopening = true;
-    try {
-      await this.open(budget);
-    } catch (cause) {
-      const isStopped = hasCode(cause, "stopped") && this.#closing?.aborted === true;
-      // Whatever became of the new session, the command was not applied.
-      if (isStopped || hasCode(cause, "closed")) {
-        throw new RaftError("closed", expected(cause).reason, { cause });
-      }
-      const message = "the session has expired, and another could not be opened";
-      throw new RaftError("unavailable", message, { cause });
-    } finally {
-      this.#isReopening = false;
-    }
+  /** Has the group open a session, which takes the place of the current one. */
+  async #register(): Promise<void> {
+    let originCount: number | undefined;
+    const encode = (): Uint8Array => {
+      originCount = this.#life?.originCount;
+      return encodeSessionCommand({ kind: "open", stamp: this.stamp(), ttlMs: this.#ttlMs });
+    };
+    const scope = new Scope(this.clock, undefined, this.#timeoutMs);
+    const { index: id } = (await submit(this, encode, scope)).applied;
+    if (this.#isBrief && this.#identity.id === none) this.#life?.sessions.add(this);
+    this.#identity = { id, originCount, window: new SequenceWindow(), isExpired: false };
+    this.#usedAt = this.clock.now();
   }
 
   /** Another group may have given the same id to somebody else. It is told one that no session has. */
   #idOf({ id, originCount }: Identity): LogIndex {
     return originCount === this.#life?.originCount ? id : uint48Max;
   }
+}
 
-  #budget(options: CallOptions): CallBudget {
-    const problem = checkCallOptions(options);
-    if (problem !== undefined) throw problem;
-    const deadline = this.#clock.now() + (options.timeoutMs ?? this.#timeoutMs);
-    return { deadline, signal: options.signal };
-  }
+/** Returns what `result`, of the entry at `index`, says of a command that was applied, now or earlier. */
+export function appliedOnce(index: LogIndex, result?: SessionResult): AppliedOnce | undefined {
+  if (result?.kind === "applied") return { index, result: result.result, isReplay: false };
+  if (result?.kind !== "replayed") return undefined;
+  return { index: result.index, result: result.result, isReplay: true };
+}
 
-  /** The time of day, within the range that a command can hold. */
-  #stamp(): number {
-    return Math.min(uint48Max, Math.max(0, Math.floor(this.#clock.wall())));
-  }
+function numberReused(): never {
+  const reason = "the group has already seen another command under this number";
+  throw new RaftError("invalid_argument", reason);
 }

@@ -116,13 +116,15 @@ export class Scope {
     return { signal: this.#signal, timeoutMs: this.leftMs };
   }
 
-  /**
-   * Returns the options for a step that may take effect. Throws after the deadline, because that
-   * step would time out at once and leave its outcome unknown.
-   * @internal
-   */
+  /** Returns the options for a step that may take effect. Throws as `checkInTime` does. @internal */
   leftToWrite(): CallOptions & { readonly timeoutMs: number } {
-    if (!this.isOverdue()) return this.left;
+    this.checkInTime();
+    return this.left;
+  }
+
+  /** Throws after the deadline, when a write would time out at once with an unknown outcome. @internal */
+  checkInTime(): void {
+    if (!this.isOverdue()) return;
     throw this.#timeoutError(`${this.#timeoutMs} ms passed before the call could be handed over`);
   }
 
@@ -161,13 +163,14 @@ export class Scope {
   /**
    * Calls `attempt`, at least once, until it succeeds or fails with an error that `policy` does not
    * retry. An attempt in progress is not interrupted. Between attempts, rejects as `wait` does.
+   * A caller that has already made the first attempt passes it as `first`.
    * @internal
    */
-  async retry<T>(attempt: () => Promise<T>, policy: RetryPolicy): Promise<T> {
+  async retry<T>(attempt: () => Promise<T>, policy: RetryPolicy, first?: Promise<T>): Promise<T> {
     const { shouldRetry = isTransient } = policy;
     for (let failureCount = 1; ; failureCount++) {
       try {
-        return await attempt();
+        return await (failureCount === 1 && first !== undefined ? first : attempt());
       } catch (error) {
         if (error instanceof RaftError && error.outcome === "unknown") this.mayHaveApplied = true;
         if (this.isRunning && !shouldRetry(error, failureCount)) throw error;

@@ -1,11 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { type LogIndex, none } from "@quorate/core";
-import {
-  type CallOptions,
-  decodeSessionResult,
-  type ReadOptions,
-  type Replica,
-} from "@quorate/runtime";
+import { type CallOptions, Envelope, type ReadOptions, type Replica } from "@quorate/runtime";
 import {
   CompactedError,
   decodePlainResult,
@@ -13,16 +8,18 @@ import {
   type KvAnswer,
   type KvQuery,
   type LeaseId,
+  outcomeOfNamed,
   type PlainCommand,
   type RawWriteOptions,
   refusalOfPlain,
   restoreOf,
   type Revision,
+  sealNamed,
   type StoreMember,
 } from "@quorate/store";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
-import { encodeOnce } from "./own-writes.ts";
+import { stampNow } from "./own-writes.ts";
 
 /** A replica of the key-value store. */
 export type KvReplica = Replica<KvQuery, KvAnswer>;
@@ -116,26 +113,9 @@ export async function propose(
     const { index, result } = await replica.propose(bytes, options);
     return writeOf(index, result, false);
   }
-  const { index: at, result } = await replica.propose(encodeOnce(bytes, idempotency), options);
-  const outcome = decodeSessionResult(result);
-  switch (outcome?.kind) {
-    case "applied":
-      return writeOf(at, outcome.result, false);
-    case "replayed":
-      return writeOf(outcome.index, outcome.result, true);
-    case "expired":
-      throw new ApiError(
-        "session_expired",
-        "the session has expired, or the outcome of the write is no longer known",
-      );
-    case "reused":
-      throw new ApiError(
-        "idempotency_conflict",
-        "another write was already made under this key or number",
-      );
-    default:
-      throw otherVersion(at);
-  }
+  const named = sealNamed(new Envelope(bytes), idempotency, stampNow());
+  const { index, result, isReplay } = outcomeOfNamed(await replica.propose(named, options));
+  return writeOf(index, result, isReplay);
 }
 
 function writeOf(index: LogIndex, result: Uint8Array, isReplay: boolean): KeyWritten {

@@ -3,11 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
 import { idempotencyOf, sealHeader } from "@quorate/client/internal";
 import type { LogIndex } from "@quorate/core";
-import { encodeSessionCommand } from "@quorate/runtime";
 import { type Admin, type Caller, type Idempotency, restoreOf } from "@quorate/store";
-
-/** How long a key is remembered after its last use, in milliseconds: a day. */
-const onceTtlMs = 24 * 60 * 60 * 1000;
 
 // The group knows a repeated write by its name and a mere checksum, and answers with the first result. So no
 // user may use the names of another, and no client a session whose number a restored group has given again.
@@ -58,16 +54,6 @@ export function ownIdempotencyOf(
   if (idempotency?.kind !== "once" || caller.user === "") return idempotency;
   const hash = createHash("sha256").update(JSON.stringify([caller.user, idempotency.key]));
   return { kind: "once", key: hash.digest().toString("latin1") };
-}
-
-/** Encodes `command` for proposing, so that it is applied only once for the same `idempotency`. */
-export function encodeOnce(command: Uint8Array, idempotency: Idempotency): Uint8Array {
-  const stamp = stampNow();
-  if (idempotency.kind === "command") {
-    return encodeSessionCommand({ ...idempotency, stamp, command });
-  }
-  const key = Buffer.from(idempotency.key, "latin1");
-  return encodeSessionCommand({ kind: "once", stamp, ttlMs: onceTtlMs, key, command });
 }
 
 /** The time of day for stamping session commands. */

@@ -14,6 +14,13 @@ export class Writer {
     return bytes;
   }
 
+  /** Like `take`, but returns a view, which the next write overwrites. */
+  lend(): Uint8Array {
+    const bytes = this.#bytes.subarray(0, this.length);
+    this.length = 0;
+    return bytes;
+  }
+
   /** A varint. Below 128, that is one byte. */
   number(value: number): this {
     this.#reserve(8);

@@ -19,7 +19,7 @@ import { storeFormat } from "../model/limits.ts";
 import { Bumper } from "./bumper.ts";
 import { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
-import { OnceProposer } from "./proposer.ts";
+import { MemberSession } from "./proposer.ts";
 import { Pruner } from "./pruner.ts";
 import { Views } from "./views.ts";
 import { VoterCheck } from "./voter-check.ts";
@@ -62,7 +62,7 @@ export class MemberParts {
   readonly skippedRenewals: SkippedRenewals;
   readonly #clocks: Clocks;
   readonly departure: Departure;
-  readonly #proposer: OnceProposer;
+  readonly #session: MemberSession;
   readonly #formatMax: number;
 
   constructor(
@@ -100,8 +100,8 @@ export class MemberParts {
       hasOverdueKeys: (time) => this.keyExpiry.hasOverdue(time),
     });
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
-    this.#proposer = new OnceProposer(this.group, this.views);
-    this.writes = new Writes(this, machine, this.#proposer, options);
+    this.#session = new MemberSession(this.group, this.views);
+    this.writes = new Writes(this, machine, this.#session, options);
     this.renewals = new Renewals(this.group, times, this.checkpoints);
     this.skippedRenewals = new SkippedRenewals(this.group, times, this.checkpoints, this.keyExpiry);
     this.departure = new Departure(this.group, options);
@@ -159,7 +159,7 @@ export class MemberParts {
         : new RaftError("closed", reason);
     this.group.end = error;
     this.views.stop(error);
-    this.#proposer.stop(error);
+    this.#session.stop(error);
     this.renewals.stop();
     this.pruner.stop();
     this.departure.stop();

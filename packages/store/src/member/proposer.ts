@@ -1,17 +1,16 @@
 import { expected, isTransient, RaftError } from "@quorate/core";
 import {
+  type Applied,
   type AppliedOnce,
-  Attempts,
+  appliedOnce,
   decodeSessionCommand,
   decodeSessionResult,
-  encodeSessionCommand,
-  openOwnSession,
-  type Proposer,
+  type Envelope,
+  type ProposalOptions,
   rejoiningRefusal,
+  ReplicaSession,
   type Scope,
-  type Session,
-  StopSignal,
-  WaitQueue,
+  submit,
 } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
 import { byteArrayOf } from "../model/bytes.ts";
@@ -23,139 +22,78 @@ import type { Views } from "./views.ts";
 const flyingCountMax = 512;
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 const onceTtlMs = 24 * 60 * 60 * 1000;
-/** How long to wait before another attempt, in milliseconds. */
-const retryMs = 20;
 
-/** Proposes commands so that each is applied at most once. */
-export class OnceProposer {
+/**
+ * The session of a store's member. An instance may change its group between two attempts at a write, so
+ * each attempt is checked against the group in which it is made.
+ */
+export class MemberSession extends ReplicaSession {
   readonly #group: Group;
-  readonly #replica: Proposer;
-  readonly #closing = new StopSignal();
-  readonly #attempts: Attempts;
-  /** The calls that wait for the session to open, or for room among its commands in flight. */
-  readonly #waiters = new WaitQueue();
-  #session: Session | undefined;
-  #isOpening = false;
-  #flyingCount = 0;
+  readonly #views: Views;
+  /** Whether the instance has been held back since its last read, so that its log may count as restored. */
+  #mayBeRestored: boolean;
 
   constructor(group: Group, views: Views) {
+    const { replica, life, clock, timeoutMs } = group;
+    super(replica, life, { clock, timeoutMs }, { isOwn: true, flyingCountMax });
     this.#group = group;
-    this.#replica = guarded(group, views);
-    this.#attempts = new Attempts({
-      replica: this.#replica,
-      clock: group.clock,
-      retryMs,
-      closing: this.#closing,
-    });
+    this.#views = views;
+    this.#mayBeRestored = group.isHeldBack;
+    life?.heldBackListeners?.add(() => void (this.#mayBeRestored = true));
   }
 
   /**
-   * Proposes `command` in this member's own session, and repeats it until there is an answer or the
-   * deadline has passed.
-   */
-  async inSession(command: Uint8Array, scope: Scope): Promise<AppliedOnce> {
-    if (this.#group.end !== undefined) throw this.#group.end;
-    let hasPlace = false;
-    const enter = (): Session | undefined => {
-      hasPlace = this.#session !== undefined && this.#flyingCount < flyingCountMax;
-      if (hasPlace) this.#flyingCount += 1;
-      return hasPlace ? this.#session : undefined;
-    };
-    try {
-      if (this.#session === undefined && !this.#isOpening) void this.#open();
-      const what = "a leader: is a majority of the group running?";
-      const session = enter() ?? (await scope.until(what, this.#waiters, enter));
-      return await session.propose(command, scope.leftToWrite());
-    } finally {
-      if (hasPlace) this.#flyingCount -= 1;
-      this.#waiters.notify(1);
-    }
-  }
-
-  /**
-   * Proposes `command` under an idempotency key or a number in the caller's session, with which the
+   * Proposes a command under an idempotency key or a number in the caller's session, with which the
    * caller can repeat it.
    */
-  async named(command: Uint8Array, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
-    const stamp = Math.max(0, Math.floor(this.#group.clock.wall()));
-    const bytes = encodeSessionCommand(
-      name.kind === "once"
-        ? { kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key), command }
-        : { ...name, stamp, command },
-    );
-    const { signal, timeoutMs } = scope.leftToWrite();
-    const endMs = this.#group.clock.now() + timeoutMs;
+  async proposeNamed(envelope: Envelope, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
+    const command = sealNamed(envelope, name, this.stamp());
+    scope.checkInTime();
     // A caller with a session of its own also repeats its commands itself, perhaps at another
     // member.
-    const { index, result } =
-      name.kind === "once"
-        ? (await this.#attempts.make(() => bytes, { deadline: endMs, signal })).applied
-        : await this.#replica.propose(bytes, { signal, timeoutMs });
-    const outcome = decodeSessionResult(result);
-    switch (outcome?.kind) {
-      case "applied":
-        return { index, result: outcome.result, isReplay: false };
-      case "replayed":
-        return { index: outcome.index, result: outcome.result, isReplay: true };
-      case "reused":
-        throw new RaftError(
-          "idempotency_conflict",
-          "another write was made under this key or number",
-        );
-      default:
-        throw new RaftError(
-          "session_expired",
-          "the session has expired, or the outcome of the write is no longer known",
-        );
-    }
+    if (name.kind !== "once") return outcomeOfNamed(await this.handOver(command, scope));
+    return outcomeOfNamed((await submit(this, () => command, scope)).applied);
   }
 
-  stop(error: RaftError): void {
-    this.#waiters.fail(error);
-    this.#closing.abort();
+  override handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
+    return this.#mayBeRestored ? this.#sendAfterRead(command, scope) : this.#send(command, scope);
   }
 
-  async #open(): Promise<void> {
-    const { clock, life, timeoutMs } = this.#group;
-    const options = { clock, timeoutMs, closing: this.#closing };
-    this.#isOpening = true;
-    do {
-      const opened = await openOwnSession(this.#replica, life, options).catch(expected);
-      if (!(opened instanceof RaftError)) this.#session = opened;
-      else if (opened.outcome === "unknown" || opened.code === "unavailable") {
-        await this.#group.sleep(retryMs);
-      } else this.#waiters.fail(opened);
-    } while (this.#session === undefined && this.#waiters.count > 0);
-    this.#isOpening = false;
-    this.#waiters.notify(flyingCountMax);
+  /** Reads what the group has committed first, so that the write cannot precede a bump that is due. */
+  async #sendAfterRead(command: Uint8Array, scope: Scope): Promise<Applied> {
+    await this.#group.catchUp(scope.left).catch(unsent);
+    this.#mayBeRestored = this.#group.isHeldBack;
+    scope.checkInTime();
+    return this.#send(command, scope);
+  }
+
+  #send(command: Uint8Array, scope: Scope): Promise<Applied> {
+    const { life, end } = this.#group;
+    const refusal = life && end === undefined ? refusalOf(command, this.#views) : undefined;
+    const options: ProposalOptions = { isInternal: true, ...scope.left };
+    return refusal === undefined ? this.replica.propose(command, options) : Promise.reject(refusal);
   }
 }
 
-/**
- * Wraps the replica so that every attempt at a write is checked first. An instance may change its
- * group between two attempts, and each attempt must suit the group in which it is made.
- */
-function guarded(group: Group, views: Views): Proposer {
-  const { replica, life } = group;
-  if (life === undefined) return replica;
-  const propose: Proposer["propose"] = (command, options) => {
-    const refusal = group.end === undefined ? refusalOf(command, views) : undefined;
-    return refusal === undefined ? replica.propose(command, options) : Promise.reject(refusal);
-  };
-  // While an instance is held back, its log may be marked as restored. A write that only waited for the
-  // end of the pause would then precede the bump, so it first reads what the group has committed.
-  let mayBeRestored = group.isHeldBack;
-  life.heldBackListeners?.add(() => void (mayBeRestored = true));
-  const proposeAfterRead: Proposer["propose"] = async (command, options = {}) => {
-    const scope = views.deadlineOf(options);
-    await group.catchUp(scope.left).catch(unsent);
-    mayBeRestored = group.isHeldBack;
-    return propose(command, scope.leftToWrite());
-  };
-  return {
-    propose: (command, options) => (mayBeRestored ? proposeAfterRead : propose)(command, options),
-    status: () => replica.status(),
-  };
+/** Encodes a command so that it is applied only once under `name`. `stamp` is the time of day. */
+export function sealNamed(envelope: Envelope, name: Idempotency, stamp: number): Uint8Array {
+  if (name.kind !== "once") {
+    const { kind, session, sequence, floor } = name;
+    return envelope.seal({ kind, stamp, session, sequence, floor });
+  }
+  return envelope.seal({ kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key) });
+}
+
+/** Returns the first result of a command from `sealNamed`, or throws why there is none. */
+export function outcomeOfNamed({ index, result }: Applied): AppliedOnce {
+  const outcome = decodeSessionResult(result);
+  const applied = appliedOnce(index, outcome);
+  if (applied !== undefined) return applied;
+  if (outcome?.kind === "reused") {
+    throw new RaftError("idempotency_conflict", "another write was made under this key or number");
+  }
+  const reason = "the session has expired, or the outcome of the write is no longer known";
+  throw new RaftError("session_expired", reason);
 }
 
 /** Throws the error for a write that was never proposed, because the read before it has failed. */

@@ -1,5 +1,5 @@
 import { at, RaftError } from "@quorate/core";
-import { checkCallOptions, type Scope } from "@quorate/runtime";
+import { checkCallOptions, Envelope, Scope } from "@quorate/runtime";
 import {
   checkStep,
   formatOf,
@@ -18,7 +18,7 @@ import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
 import type { CompleteMemberOptions } from "./options.ts";
-import type { OnceProposer } from "./proposer.ts";
+import type { MemberSession } from "./proposer.ts";
 import type { Views } from "./views.ts";
 
 /**
@@ -94,7 +94,7 @@ export class Writes {
   readonly #parts: WriteParts;
   readonly #machine: StoreMachine;
   readonly #views: Views;
-  readonly #proposer: OnceProposer;
+  readonly #session: MemberSession;
   readonly #options: CompleteMemberOptions;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
@@ -104,13 +104,13 @@ export class Writes {
   constructor(
     parts: WriteParts,
     machine: StoreMachine,
-    proposer: OnceProposer,
+    session: MemberSession,
     options: CompleteMemberOptions,
   ) {
     this.#parts = parts;
     this.#machine = machine;
     this.#views = parts.views;
-    this.#proposer = proposer;
+    this.#session = session;
     this.#options = options;
   }
 
@@ -161,8 +161,8 @@ export class Writes {
 
   #begin(step: Step, options: RawWriteOptions): Batch {
     this.#flush();
-    const { timeoutMs = this.#options.callTimeoutMs } = options;
-    const scope = this.#views.deadlineOf(options);
+    const { timeoutMs = this.#options.callTimeoutMs, signal } = options;
+    const scope = new Scope(this.#parts.group.clock, signal, timeoutMs);
     writeStep(this.#writer, step);
     this.#batch = {
       options,
@@ -193,35 +193,35 @@ export class Writes {
     const batch = this.#batch;
     if (batch === undefined) return;
     this.#batch = undefined;
-    const command = this.#writer.take();
+    const command = this.#writer.lend();
     if (batch.mayEndEarly && batch.callers.length > 1) batch.format = Math.max(batch.format, 3);
     // The first step may have begun the command in an older format than later steps need.
     command[0] = batch.format;
-    this.#dispatch(command, batch);
+    this.#dispatch(new Envelope(command), batch);
   }
 
-  #dispatch(command: Uint8Array, batch: Batch): void {
-    this.#send(command, batch).catch((error: unknown) => {
+  #dispatch(envelope: Envelope, batch: Batch): void {
+    this.#send(envelope, batch).catch((error: unknown) => {
       const { callers } = batch;
       if (batch.demand === "ordinary") this.#wasRefused = isMemoryRefusal(error);
       // The release of a lock must not fail because the reserve has no room for another lock.
       const isForOthers = isMemoryRefusal(error) && callers.some((caller) => caller.mayGrow);
       callers.forEach((caller, place) => {
-        if (isForOthers && !caller.mayGrow) this.#dispatchAlone(command, batch, place);
+        if (isForOthers && !caller.mayGrow) this.#dispatchAlone(envelope, batch, place);
         else caller.reject(error);
       });
     });
   }
 
   /** Proposes the step at `place` of a batch again, in an entry of its own. */
-  #dispatchAlone(command: Uint8Array, batch: Batch, place: number): void {
+  #dispatchAlone({ command }: Envelope, batch: Batch, place: number): void {
     const caller = at(batch.callers, place);
     const step = command.subarray(batch.callers[place - 1]?.end ?? 1, caller.end);
-    const alone = new Writer().number(batch.format).raw(step).take();
-    this.#dispatch(alone, { ...batch, callers: [{ ...caller, end: alone.length }] });
+    const alone = new Writer().number(batch.format).raw(step).lend();
+    this.#dispatch(new Envelope(alone), { ...batch, callers: [{ ...caller, end: alone.length }] });
   }
 
-  async #send(command: Uint8Array, batch: Batch): Promise<void> {
+  async #send(envelope: Envelope, batch: Batch): Promise<void> {
     const { options, scope, callers } = batch;
     const { idempotency } = options;
     const { group, groupClock, keyExpiry } = this.#parts;
@@ -234,8 +234,8 @@ export class Writes {
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#proposer.inSession(reading ? withFirstStep(reading, command) : command, scope)
-      : this.#proposer.named(command, idempotency, scope));
+      ? this.#session.propose(reading ? withFirstStep(reading, envelope) : envelope, scope)
+      : this.#session.proposeNamed(envelope, idempotency, scope));
     if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
       await this.#views.untilApplied(index, scope);
@@ -248,7 +248,7 @@ export class Writes {
     if (reading !== undefined) outcomes.shift();
     callers.forEach((caller, place) => {
       const outcome = outcomes[place];
-      if (outcome === undefined) this.#dispatchAlone(command, batch, place);
+      if (outcome === undefined) this.#dispatchAlone(envelope, batch, place);
       else if (outcome.kind !== "failed") {
         const result = this.#resultOf(outcome, caller);
         caller.resolve({ revision: outcome.revision, index, isReplay, result });
@@ -292,10 +292,10 @@ function isMemoryRefusal(error: unknown): boolean {
 }
 
 /** Returns `command` with `step` before its own steps, in the format of `step`. */
-function withFirstStep(step: Step, command: Uint8Array): Uint8Array {
+function withFirstStep(step: Step, { command }: Envelope): Envelope {
   const writer = new Writer();
   writeStep(writer, step);
-  return writer.raw(command.subarray(1)).take();
+  return new Envelope(writer.raw(command.subarray(1)).lend());
 }
 
 /**

@@ -4,10 +4,10 @@ import {
   type Clock,
   type InstanceLife,
   lifeOf,
-  openOwnSession,
   type Proposer,
   type ReadOptions,
   type Replica,
+  ReplicaSession,
   Scope,
   type Session,
 } from "@quorate/runtime";
@@ -169,10 +169,10 @@ export class Caller {
           "the replica was started with another state machine",
         );
       }
-      const session = await openOwnSession(proposer, this.#life, {
-        clock: this.#clock,
-        timeoutMs,
-      });
+      const options = { clock: this.#clock, timeoutMs };
+      const session = await new ReplicaSession(proposer, this.#life, options, {
+        isOwn: true,
+      }).open();
       if (fields.size > 0) {
         await session.propose(encodeTypedCommand({ name: undefined, args: [], fields }));
       }

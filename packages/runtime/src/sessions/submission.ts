@@ -1,0 +1,178 @@
+import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
+import type { Clock, Timer } from "../api/ports.ts";
+import type { Applied, CallOptions } from "../api/replica.ts";
+import { retrying, routinely } from "../time/routine.ts";
+import { Scope } from "../time/scope.ts";
+import { decodeSessionResult, type SessionResult } from "./result.ts";
+
+/**
+ * What a session proposes its commands to: a replica whose state machine is wrapped in
+ * `exactlyOnce`.
+ */
+export interface Proposer {
+  propose(command: Uint8Array, options?: CallOptions): Promise<Applied>;
+  /**
+   * Returns the proposer's status, whose `leader` is `none` while commands wait for a leader.
+   * Without this method, a leader is assumed to exist.
+   */
+  status?(): { readonly leader: NodeId };
+  /**
+   * Whether commands wait for a leader, for a proposer that hands them on without knowing who leads.
+   * @internal
+   */
+  waitsForLeader?(): boolean;
+}
+
+/** Where attempts go, and how they are timed. */
+export interface AttemptsDeps {
+  readonly replica: Proposer;
+  readonly clock: Clock;
+  /** How long to wait before repeating an attempt that failed, in milliseconds. */
+  readonly retryMs: number;
+}
+
+/** What the submissions of one session share. */
+export interface Submitter extends AttemptsDeps {
+  /** Aborts when the replica has ended, which cuts the pauses between attempts short. */
+  readonly closing?: CallOptions["signal"];
+  /** Makes one attempt, with the time that `scope` has left. Nobody may change `command`. */
+  handOver(command: Uint8Array, scope: Scope): Promise<Applied>;
+}
+
+/** The answer to a command, which is the first answer to any of its attempts. */
+export interface Attempted {
+  readonly applied: Applied;
+  readonly result: SessionResult;
+  /** Whether another attempt may have been applied too. */
+  readonly isRepeated: boolean;
+}
+
+/**
+ * After one of these errors, the replica accepts no further attempts. Other errors that report the end of a
+ * replica may be about the leader that had the command. If it was this replica, the next attempt is refused
+ * with one of these.
+ */
+const final: ReadonlySet<ErrorCode> = new Set(["closed", "removed"]);
+
+/** After one of these errors the command was not applied, and the next leader may take it. */
+const passing: ReadonlySet<ErrorCode> = new Set(["unavailable", "superseded"]);
+
+/** With less time left than this, in milliseconds, an attempt is not repeated just because it takes long. */
+const silenceMsMin = 100;
+
+/**
+ * Proposes what `encode` returns, calling it again for each attempt, until an attempt is answered. So the
+ * command may end up in the log more than once. Rejects only when no attempt is pending: with the last
+ * error whose outcome is unknown if there is one, and otherwise with the last error.
+ */
+export function submit(
+  submitter: Submitter,
+  encode: () => Uint8Array,
+  scope: Scope,
+): Promise<Attempted> {
+  return new Promise((resolve, reject) => {
+    void new Submission(submitter, encode, scope, { resolve, reject }).attempt();
+  });
+}
+
+/** The attempts at one command. Each may take all the time that is left, so that several may be pending. */
+class Submission {
+  readonly #submitter: Submitter;
+  readonly #encode: () => Uint8Array;
+  readonly #scope: Scope;
+  readonly #caller: Caller;
+  #pendingCount = 0;
+  /** The error of the last attempt whose outcome is unknown. */
+  #unknown: RaftError | undefined;
+  /** When the next attempt begins. */
+  #next: Timer | undefined;
+  #isAnswered = false;
+
+  constructor(submitter: Submitter, encode: () => Uint8Array, scope: Scope, caller: Caller) {
+    this.#submitter = submitter;
+    this.#encode = encode;
+    this.#scope = scope;
+    this.#caller = caller;
+  }
+
+  async attempt(): Promise<void> {
+    this.#repeatIfSilent(this.#scope.leftMs);
+    this.#pendingCount += 1;
+    try {
+      this.#onAnswer(await this.#submitter.handOver(this.#encode(), this.#scope));
+    } catch (error) {
+      this.#onError(error);
+    }
+  }
+
+  #onAnswer(applied: Applied): void {
+    const result = resultOf(applied);
+    this.#isAnswered = true;
+    this.#next?.cancel();
+    const isRepeated = this.#unknown !== undefined || this.#pendingCount > 1;
+    this.#caller.resolve({ applied, result, isRepeated });
+  }
+
+  #onError(error: unknown): void {
+    if (this.#isAnswered) return;
+    this.#pendingCount -= 1;
+    this.#next?.cancel();
+    if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;
+    if (this.#mayPass(error)) void this.#repeatAfterPause();
+    else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
+  }
+
+  /** Whether another attempt may succeed after `error`. */
+  #mayPass(error: unknown): boolean {
+    if (!(error instanceof RaftError) || final.has(error.code)) return false;
+    if (!this.#scope.isRunning || this.#scope.isOverdue(this.#submitter.retryMs)) return false;
+    return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
+  }
+
+  async #repeatAfterPause(): Promise<void> {
+    const { clock, closing, retryMs } = this.#submitter;
+    const pause = new Scope(clock, closing);
+    let isWanted = true;
+    this.#next = {
+      cancel() {
+        isWanted = false;
+        pause.stop();
+      },
+    };
+    await pause.sleep(retryMs);
+    // A pause that is cut short still lets other events go first.
+    if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
+    if (isWanted) void this.attempt();
+  }
+
+  /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */
+  #repeatIfSilent(leftMs: number): void {
+    if (leftMs < silenceMsMin) return;
+    this.#next = this.#submitter.clock.setTimer(leftMs / 2, () => {
+      // The node that has the command may have lost it. If it is only slow, its answer still counts. But
+      // without a leader, all attempts would wait, and then reach the next one together.
+      if (waitsForLeader(this.#submitter.replica)) this.#repeatIfSilent(leftMs / 2);
+      else void this.attempt();
+    });
+    routinely(this.#next, retrying);
+  }
+}
+
+/** Who waits for a command. */
+interface Caller {
+  resolve(attempted: Attempted): void;
+  reject(error: unknown): void;
+}
+
+function waitsForLeader(replica: Proposer): boolean {
+  return replica.waitsForLeader?.() ?? replica.status?.().leader === none;
+}
+
+function resultOf({ index, result }: Applied): SessionResult {
+  const decoded = decodeSessionResult(result);
+  if (decoded !== undefined && decoded.kind !== "malformed") return decoded;
+  throw new RaftError(
+    "unsupported_version",
+    `the result of the entry at ${index} is not of a session: was the state machine made by exactlyOnce?`,
+  );
+}
