@@ -231,7 +231,10 @@ export class Claim {
       const lost = this.#shared.lease.signal;
       try {
         if (lost.reason instanceof HeldBackError) throw lost.reason;
-        await this.#connection.scope(lost).retry(() => this.#delete(), backoff);
+        const first = this.#delete();
+        await first.catch(() =>
+          this.#connection.scope(lost).retry(() => this.#delete(), backoff, first),
+        );
       } catch (error) {
         if (error instanceof HeldBackError) await this.#deleteAbandoned();
       }

@@ -1,4 +1,11 @@
-import { isDiskFull, isError, RaftError, shown, withUnknownOutcome } from "@quorate/core";
+import {
+  isDiskFull,
+  isError,
+  isTransient,
+  RaftError,
+  shown,
+  withUnknownOutcome,
+} from "@quorate/core";
 import {
   type AbortSignalLike,
   type CallOptions,
@@ -180,13 +187,13 @@ export class Claims {
     const unlisten = onAbort(signal, (cause) => giveUp("aborted", "aborted while waiting", cause));
     const leave = this.#waiting.add(wait);
     if (this.closing.aborted) wait.abort(() => this.closing.reason);
-    const tryOnce = (): Promise<Claim | undefined> =>
-      this.#try(request, wait, progress).catch((error: unknown) => {
-        progress.failure = error;
-        throw error;
-      });
+    const first = this.#try(request, wait, progress);
     try {
-      return await this.connection.scope(wait).retry(tryOnce, backoff);
+      return await first.catch(() => {
+        const shouldRetry = (error: unknown): boolean => isTransient((progress.failure = error));
+        const again = (): Promise<Claim | undefined> => this.#try(request, wait, progress);
+        return this.connection.scope(wait).retry(again, { shouldRetry, ...backoff }, first);
+      });
     } catch (error) {
       throw timedOut === undefined ? error : await timedOut();
     } finally {
