@@ -1,4 +1,5 @@
 import { assert, at, RaftError } from "@quorate/core";
+import { decodeSessionCommand, lifeOf } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { decodeStoreCommand } from "../src/format/command.ts";
@@ -155,6 +156,33 @@ test("a write of format 3 does not follow its member into a group that is held a
     all.map(({ data }) => decodeStoreCommand(data)),
   );
   expect(JSON.stringify(commands)).not.toContain('"increment"');
+});
+
+test("a write that waits for a read does not carry its session into another group", async () => {
+  const world = new Stores();
+  const { younger } = await world.twoGroups();
+  const { store, replica } = younger;
+  assert(replica !== undefined, "it has joined");
+  const propose = vi.spyOn(replica, "propose");
+  await world.done(store.write(put("old")));
+  for (const isHeldBack of [true, false]) lifeOf(replica)?.setHeldBack(isHeldBack);
+  let resume = (): void => {};
+  vi.spyOn(replica, "read").mockImplementationOnce(async (query) => {
+    await new Promise<void>((resolve) => (resume = resolve));
+    return replica.read(query);
+  });
+  const writing = store.write(put("new"), longCall);
+  await world.run(1);
+  world.split([]);
+  await world.untilJoined(younger, 2);
+  await world.done(store.range(all));
+  resume();
+  await world.done(writing);
+  const [former, ...later] = propose.mock.calls
+    .map(([bytes]) => decodeSessionCommand(Buffer.from(bytes)))
+    .flatMap((command) => (command.kind === "command" ? [command.session] : []));
+  // In this group, that id may belong to another member's session.
+  expect(later).not.toContain(former);
 });
 
 longTest("survivors that continue share one bump, and then make the writes that wait", async () => {

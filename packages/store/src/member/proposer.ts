@@ -61,8 +61,11 @@ export class MemberSession extends ReplicaSession {
 
   /** Reads what the group has committed first, so that the write cannot precede a bump that is due. */
   async #sendAfterRead(command: Uint8Array, scope: Scope): Promise<Applied> {
+    const { originCount } = this.#views;
     await this.#group.catchUp(scope.left).catch(unsent);
     this.#mayBeRestored = this.#group.isHeldBack;
+    // The command names a session, whose id another group may have given to somebody else.
+    if (originCount !== this.#views.originCount) throw rejoiningRefusal();
     scope.checkInTime();
     return this.#send(command, scope);
   }
