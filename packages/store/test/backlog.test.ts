@@ -158,7 +158,7 @@ describe("deletes in bulk", () => {
     expect(treeOf(bulk)).toBe(treeOf(single));
   });
 
-  // A chunk has 256 leases.
+  // A record of the history has 256 deletes.
   test.for([
     [0, 1e9],
     [255, 1e9],
@@ -167,28 +167,25 @@ describe("deletes in bulk", () => {
     [5000, 0],
     [5000, 100_000],
     [5000, 300_000],
-  ] as const)(
-    "of whole chunks are forgotten like single ones, within the limits %o",
-    ([countMax, bytesMax]) => {
-      const twins = filled(countMax, bytesMax);
-      const { bulk, single } = twins;
-      for (const count of [256, 512, 256, 1000, 24, 768, 256, 928]) {
-        twins.expire(count, false);
-        expect(summaryOf(bulk)).toEqual(summaryOf(single));
-        // This write turns the second delete of the fourth chunk into an ordinary change.
-        if (bulk.implicit.count === 4000 - 1024) twins.write(put(`k${(769 * 2377) % 4000}`));
-        // Pruning does that to every delete that the history still has.
-        if (count === 768) bulk.prune(Infinity);
-      }
-      expect(snapshotOf(viewOf(bulk))).toBe(snapshotOf(viewOf(single)));
-      bulk.prune(Infinity);
-      expect(treeOf(bulk)).toBe(treeOf(single));
-    },
-  );
+  ] as const)("are forgotten like single ones, within the limits %o", ([countMax, bytesMax]) => {
+    const twins = filled(countMax, bytesMax);
+    const { bulk, single } = twins;
+    for (const count of [256, 512, 256, 1000, 24, 768, 256, 928]) {
+      twins.expire(count, false);
+      expect(summaryOf(bulk)).toEqual(summaryOf(single));
+      // This write turns the second delete of the fourth record into an ordinary change.
+      if (bulk.implicit.count === 4000 - 1024) twins.write(put(`k${(769 * 2377) % 4000}`));
+      // Pruning does that to every delete that the history still has.
+      if (count === 768) bulk.prune(Infinity);
+    }
+    expect(snapshotOf(viewOf(bulk))).toBe(snapshotOf(viewOf(single)));
+    bulk.prune(Infinity);
+    expect(treeOf(bulk)).toBe(treeOf(single));
+  });
 
   // Each of these deletes counts as 262 bytes.
   test.for([-1, 0, 1, 261, 262])(
-    "are forgotten exactly, with room for a chunk and %i bytes",
+    "are forgotten exactly, with room for a record and %i bytes",
     (more) => {
       const twins = new Twins(5000, 256 * 262 + more);
       const keys = Array.from({ length: 768 }, (_, number) => `k${1000 + number}`);
@@ -205,11 +202,10 @@ describe("deletes in bulk", () => {
     },
   );
 
-  test("of whole chunks that nobody watches take little effort, even if the step may end more", async () => {
+  test("that nobody watches are reported 256 at a time, even if the step may end more", async () => {
     const revisions: number[] = [];
     const observer = { ...nobody, onRevision: (revision: number) => revisions.push(revision) };
-    const slicer = new TimeSlicer(1000, { defer: queueMicrotask });
-    const machine = new StoreMachine(slicer, observer);
+    const machine = new StoreMachine(undefined, observer);
     machine.prunesAtOnce = false;
     const twins = new Twins(0, 0);
     for (let first = 0; first < 4096; first += 256) {
@@ -217,10 +213,10 @@ describe("deletes in bulk", () => {
       twins.write(...keys.map((key) => expiring(key, 5)));
     }
     await machine.snapshots.restore(Readable.from(twins.bulk.snapshots.save()));
-    await slicer.rest();
+    revisions.length = 0;
     const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: endedKeyCountMax };
-    const results = machine.apply([entryOf(100, encodeStoreCommand([clock, expire]))]);
-    expect(results).not.toBeInstanceOf(Promise);
+    machine.applyNow([entryOf(100, encodeStoreCommand([clock, expire]))]);
+    expect(revisions).toHaveLength(16);
     expect([machine.staleCount, revisions.at(-1)]).toEqual([4096, machine.revision]);
   });
 
@@ -371,19 +367,7 @@ describe("a group with a backlog", () => {
     ).toEqual(group.all.map(() => [1, 0]));
   });
 
-  test("ends more keys with each step, and leaves other calls 20 ms between two", async () => {
-    const group = await withBacklog(Array.from({ length: 14_000 }, (_, number) => `k${number}`));
-    const { machine } = group.leader.store;
-    const ended: number[] = [];
-    await group.until(() => machine.keyCount < 14_001);
-    for (let left = 14_001; ended.length < 4; left = machine.keyCount) {
-      await group.run(ended.length === 0 ? 10 : 20);
-      ended.push(left - machine.keyCount);
-    }
-    expect(ended).toEqual([1024, 1152, 1280, 1408]);
-  });
-
-  test("takes small steps in quick succession if the keys that are due lie among others", async () => {
+  test("takes small steps in quick succession", async () => {
     const group = await withBacklog([]);
     const { store } = group.leader;
     const writes = Array.from({ length: 12_000 }, (_, number) => {

@@ -3,9 +3,9 @@ import { guarded, simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
 const calls = "packages/store/src/member/calls.ts";
-const chunk = "packages/store/src/state/lease-chunk.ts";
 const clock = "packages/store/src/leases/group-clock.ts";
 const expiry = "packages/store/src/leases/key-expiry.ts";
+const implicit = "packages/store/src/state/implicit-leases.ts";
 const machine = "packages/store/src/machine/machine.ts";
 const writes = "packages/store/src/member/writes.ts";
 
@@ -115,7 +115,9 @@ export const expiringKeyMutants: readonly Mutant[] = [
     id: "K50-own-key-dropped",
     ...dropping,
     ...simulated,
-    patches: [{ file: chunk, find: "!onlyWindows || isWindowAt(chunk, slot)", replace: "true" }],
+    patches: [
+      { file: implicit, find: "onlyWindows && !isWindowAt(chunk, slot)", replace: "false" },
+    ],
     why: "Any expiring key is dropped to make room for windows.",
   },
   {

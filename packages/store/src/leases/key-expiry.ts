@@ -3,20 +3,17 @@ import { Alerts, routinely, type Scope, type Timer, WaitQueue } from "@quorate/r
 import type { Step } from "../format/command.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
-import { endedKeyCountMax, singleKeyCountMax } from "../model/limits.ts";
+import { singleKeyCountMax } from "../model/limits.ts";
 import type { Clocks } from "./clocks.ts";
 import type { GroupClock } from "./group-clock.ts";
 import type { KeyTimes } from "./key-times.ts";
 
 /** How long leases stay undated, in milliseconds, so that many share the entry that dates them. */
 const datingMs = 250;
-/** The least time between two entries that end keys, in milliseconds. See `#ending` for the exception. */
+/** The least time between two entries that end keys, in milliseconds. */
 const gapMs = 20;
-/**
- * By how many keys each step of a backlog may exceed the one before it. The first steps cost more for each
- * key, because their code is not compiled yet, and the history has to forget ordinary changes for them.
- */
-const growthCount = 128;
+/** The same while more keys are due than one entry ends. */
+const backlogGapMs = 2.5;
 /** How long to wait after a failure, in milliseconds. */
 const retryMs = 50;
 /** How often the leader looks whether its time of day has jumped, in milliseconds. */
@@ -54,8 +51,6 @@ export class KeyExpiry {
   #isWorking = false;
   /** No round begins before this time, unless somebody waits for it. */
   #restsUntil = 0;
-  /** The most keys that the next step may end. */
-  #countMax = singleKeyCountMax;
   /** Whether the voters, or their clocks, may have changed since they were last read. */
   #isInDoubt = false;
   /** The `jumpCount` of the clocks at the last look. Other parts read them too, and may see a jump first. */
@@ -171,13 +166,11 @@ export class KeyExpiry {
     const now = group.clock.now();
     if (reading === undefined) return group.sleep(retryMs);
     const ending = this.#ending(now);
-    const steps = [...this.#datings(now), ...(ending ? [ending.step] : []), ...this.#drops()];
+    const steps = [...this.#datings(now), ...ending, ...this.#drops()];
     if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return;
     await group.propose([reading, ...steps]);
     const isBehind = machine.implicit.hasEnding(groupClock.timeAt(now));
-    this.#restsUntil = ending === undefined ? 0 : now + (isBehind ? ending.gapMs : gapMs);
-    const grown = Math.min(this.#countMax + growthCount, endedKeyCountMax);
-    this.#countMax = isBehind ? grown : singleKeyCountMax;
+    this.#restsUntil = ending.length === 0 ? 0 : now + (isBehind ? backlogGapMs : gapMs);
   }
 
   /** Leases are dated in every command that is proposed anyway, and otherwise when that is due. */
@@ -189,19 +182,11 @@ export class KeyExpiry {
     });
   }
 
-  /**
-   * Returns the step that ends the keys that are due, and the time until the next if that leaves any. Keys
-   * that cannot end in whole chunks need more steps, which therefore follow one another more closely.
-   */
-  #ending(now: number): { step: Step; gapMs: number } | undefined {
+  #ending(now: number): Step[] {
     const { machine, times, groupClock } = this.#parts;
     const untilMs = Math.floor(groupClock.timeAt(now));
     const isDue = machine.implicit.hasEnding(untilMs) || times.undatedDueAt <= now;
-    if (!isDue) return undefined;
-    const count = machine.implicit.affordableCount(untilMs, singleKeyCountMax);
-    const countMax = Math.min(Math.max(count, singleKeyCountMax), this.#countMax);
-    const step: Step = { kind: "expire-keys", untilMs, countMax };
-    return { step, gapMs: gapMs * Math.min(1, count / endedKeyCountMax) };
+    return isDue ? [{ kind: "expire-keys", untilMs, countMax: singleKeyCountMax }] : [];
   }
 
   /** Drops somewhat more windows than it must, so that not every new one causes an entry. */

@@ -9,6 +9,9 @@ import type { MachineObserver } from "./observer.ts";
 /** A step that ends expiring keys. */
 type EndingStep = Extract<Step, { kind: "expire-keys" | "drop-windows" }>;
 
+/** How many deletes share a record of the history, which keeps all their versions until it is forgotten. */
+const bulkCountMax = 256;
+
 /** Deletes the keys that `step` ends, each at a revision of its own, and reports that to `observer`. */
 export function* endKeys(
   state: State,
@@ -17,25 +20,28 @@ export function* endKeys(
   { slicer, observer }: { readonly slicer: TimeSlicer; readonly observer: MachineObserver },
 ): Work {
   const isDrop = step.kind === "drop-windows";
-  const batches = state.implicit.removeEnding(step.untilMs, step.countMax, isDrop);
-  const count = batches.reduce((sum, { items }) => sum + items.length, 0);
-  if (isDrop) state.droppedCount += count;
+  const ended = state.implicit.removeEnding(step.untilMs, step.countMax, isDrop);
+  if (isDrop) state.droppedCount += ended.length;
   // A step that ends many keys, or as many as it may, is the sign of a backlog.
-  const isBulk = count >= Math.min(step.countMax, singleKeyCountMax);
-  for (const batch of batches) {
-    const { items, bounds } = batch;
+  if (ended.length < Math.min(step.countMax, singleKeyCountMax)) {
+    for (const version of ended) {
+      state.expire(version, index);
+      if (slicer.spend(2 + report(state, state.history.end - 1, version.key, observer))) yield;
+    }
+    return;
+  }
+  for (let from = 0; from < ended.length; from += bulkCountMax) {
+    const versions = ended.slice(from, from + bulkCountMax);
     let position = state.history.end;
-    if (isBulk) state.expireInBulk(batch, index, isDrop ? -Infinity : step.untilMs);
-    if (isBulk && observer.isInterestedIn?.(bounds.first, bounds.last) === false) {
-      state.revision += items.length;
+    const { first, last } = state.expireInBulk(versions, index, isDrop ? -Infinity : step.untilMs);
+    if (observer.isInterestedIn?.(first, last) === false) {
+      state.revision += versions.length;
       observer.onRevision(state.revision);
-      if (slicer.spend(items.length / 8)) yield;
+      if (slicer.spend(versions.length / 8)) yield;
       continue;
     }
-    for (const version of items) {
-      if (!isBulk) state.expire(version, index);
-      const effort = report(state, position++, version.key, observer);
-      if (slicer.spend(effort + (isBulk ? 0.25 : 2))) yield;
+    for (const { key } of versions) {
+      if (slicer.spend(0.25 + report(state, position++, key, observer))) yield;
     }
   }
 }

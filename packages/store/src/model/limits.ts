@@ -35,10 +35,7 @@ export const groupTimeMsMax: number = Number.MAX_SAFE_INTEGER - ttlMsMax - 1;
 
 /** The most keys that one step ends or drops. */
 export const endedKeyCountMax = 8192;
-/**
- * The most keys that the leader lets one step end or drop if members have to read each of them. A step that
- * ends this many deletes them in bulk.
- */
+/** The most keys that a leader of this version puts into one step. So many are deleted in bulk. */
 export const singleKeyCountMax = 1024;
 
 /** How much history a group keeps for watches and older reads. The newest revision is always kept. */

@@ -1,7 +1,6 @@
 import { at, type LogIndex } from "@quorate/core";
 import type { Revision } from "../model/keys.ts";
 import { PersistentQueue, type QueueView } from "../tree/persistent-queue.ts";
-import type { Batch, KeyTotals } from "./key-totals.ts";
 import { type Change, tombstone, Version } from "./version.ts";
 
 /** The part of `History` that changes nothing. */
@@ -14,8 +13,6 @@ export interface HistoryView extends QueueView<Change> {
 export interface BulkDelete {
   /** The last versions of the keys, in the order of their deletes. */
   readonly versions: readonly Version[];
-  /** What the versions add up to. Undefined once one of the deletes has become an ordinary change. */
-  totals: KeyTotals | undefined;
   /** The position of the first delete in the history. */
   readonly position: number;
   /** The revision of the first delete. */
@@ -60,8 +57,6 @@ export class History implements HistoryView {
   /** Turns the delete at `position` into an ordinary change, and returns that. */
   expand(position: number): Change {
     const change = this.at(position);
-    const bulk = this.bulkAt(position);
-    if (bulk !== undefined) bulk.totals = undefined;
     this.#items.replace(position, change);
     return change;
   }
@@ -77,9 +72,9 @@ export class History implements HistoryView {
     this.#items.push(change);
   }
 
-  /** Adds the deletes of the keys of `batch`, at the revisions from `revision` on. */
-  pushBulk({ items: versions, totals }: Batch<Version>, revision: Revision, index: LogIndex): void {
-    const bulk = { versions, totals, position: this.end, revision, index };
+  /** Adds the deletes of `versions`, at the revisions from `revision` on. */
+  pushBulk(versions: readonly Version[], revision: Revision, index: LogIndex): void {
+    const bulk = { versions, position: this.end, revision, index };
     for (let count = versions.length; count > 0; count--) this.#items.push(bulk);
   }
 

@@ -2,36 +2,20 @@ import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { endOfKeys } from "../model/keys.ts";
 import { firstNumberFrom, numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
+import type { Keyed } from "../tree/leaf.ts";
 import { Tree } from "../tree/tree.ts";
 import { AllLeases } from "./all-leases.ts";
 import { ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
-import { Batch, type Counted } from "./key-totals.ts";
 import type { ImplicitLease } from "./lease-chunk.ts";
 import { type Lease, newLease } from "./view.ts";
 
 const allOf = (view: ImplicitLeaseView, first = 0): ImplicitLease[] => [...view.from(first)].flat();
 
-const keyOf = (number: number): string => `${number % 7 === 0 ? "_quorate/" : "k"}${number}`;
+const keyOf = (number: number): string => `k${number}`;
 
-/** A version of `key`. Its hashes and its size depend on `serial`. */
-function itemOf(key: string, serial = key.length): Counted {
-  return { key, firstHash: serial, secondHash: -7 * serial, valueBytes: serial % 2000 };
-}
-
-/** A table of `count` leases, of which the one with each number ends at `endOf` that number. */
-function tableOf(count: number, endOf: (number: number) => number): ImplicitLeases<Counted> {
-  const table = new ImplicitLeases<Counted>();
-  for (let number = 1; number <= count; number++) {
-    table.attach(table.add(number, 5, false, endOf(number)), itemOf("k"));
-  }
-  return table;
-}
-
-function expectToAddUp({ items, totals, bounds }: Batch<Counted>): void {
-  const counted = new Batch();
-  for (const item of items) counted.add(item);
-  expect(totals).toEqual(counted.totals);
-  expect(items.filter(({ key }) => key < bounds.first || key > bounds.last)).toEqual([]);
+/** A version of `key`, which `serial` distinguishes from others. */
+function itemOf(key: string, serial = 0): Keyed & { serial: number } {
+  return { key, serial };
 }
 
 test.for([1, 15, 16, 2 ** 28 - 1, 2 ** 28, 1_798_524_411_825_001, Number.MAX_SAFE_INTEGER])(
@@ -52,7 +36,7 @@ test("other ids have no number", () => {
 test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i", (seed) => {
   const random = new SeededRandom(seed);
   const below = (count: number): number => random.uint32() % count;
-  const table = new ImplicitLeases<Counted>();
+  const table = new ImplicitLeases<Keyed>();
   let list: ImplicitLease[] = [];
   const copies: [ImplicitLeaseView, ImplicitLease[]][] = [];
   for (let round = 0; round < 30; round++) {
@@ -86,11 +70,9 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
     const ending = list
       .filter(({ endsAt, isWindow }) => endsAt <= untilMs && (isWindow || !onlyWindows))
       .slice(0, countMax);
-    const batches = table.removeEnding(untilMs, countMax, onlyWindows);
-    expect(batches.flatMap(({ items }) => items)).toEqual(
+    expect(table.removeEnding(untilMs, countMax, onlyWindows)).toEqual(
       ending.map(({ key, number }) => itemOf(key, number)),
     );
-    for (const batch of batches) expectToAddUp(batch);
     list = list.filter((one) => !ending.includes(one));
     const windows = list.filter(({ isWindow }) => isWindow);
     const ends = windows.map(({ endsAt }) => endsAt).filter(Number.isFinite);
@@ -118,7 +100,7 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
 });
 
 test("granted and implicit leases are walked in one order", () => {
-  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Counted>()];
+  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Keyed>()];
   const numbered = Array.from({ length: 700 }, (_, place) => numberedLeaseId(place + 1));
   const ids = ["0000000000000001", ...numbered, "ff00000000000000"];
   for (const id of ids) {
@@ -138,21 +120,11 @@ test("granted and implicit leases are walked in one order", () => {
 });
 
 test("leases that end together leave no chunk behind, and the one found last is gone too", () => {
-  const table = tableOf(1000, () => 5);
+  const table = new ImplicitLeases<Keyed>();
+  for (let number = 1; number <= 1000; number++)
+    table.attach(table.add(number, 5, false, 5), itemOf("k"));
   expect(table.has(numberedLeaseId(7))).toBe(true);
-  expect(table.removeEnding(5, 1000, false).flatMap(({ items }) => items)).toHaveLength(1000);
+  expect(table.removeEnding(5, 1000, false)).toHaveLength(1000);
   expect(table.has(numberedLeaseId(7))).toBe(false);
   expect([...table.from(0)]).toEqual([]);
-});
-
-test("a step can afford eight times as many leases if their chunks end as a whole", () => {
-  expect(tableOf(20_000, () => 5).affordableCount(5, 1024)).toBe(8192);
-  expect(tableOf(20_000, (number) => 5 + (number % 2)).affordableCount(5, 1024)).toBe(1024);
-  expect(tableOf(3000, () => 5).affordableCount(5, 1024)).toBe(3000);
-  expect(tableOf(3000, () => 5).affordableCount(4, 1024)).toBe(0);
-});
-
-test("leases that end in many chunks, a few in each, share their batches", () => {
-  const batches = tableOf(20_000, (number) => 5 + (number % 64)).removeEnding(5, 1000, false);
-  expect(batches.map(({ items }) => items.length)).toEqual([132, 132, 48]);
 });

@@ -1,52 +1,49 @@
-import { at } from "@quorate/core";
+import { assert, at } from "@quorate/core";
 import type { LeaseId } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
-import { Batch, type Counted } from "./key-totals.ts";
+import { counted } from "../model/numbers.ts";
+import type { Keyed } from "../tree/leaf.ts";
+import { Hash, HashSum } from "./hash.ts";
 import {
   type Chunk,
   copyOf,
-  countSlot,
-  type Due,
-  dueCountOf,
   earliestEndOf,
   endAt,
   fieldCount,
   type ImplicitLease,
   isAttached,
-  isDueAt,
   isWindowAt,
   joined,
   keyAt,
   leaseAt,
-  LeaseTotals,
   numberAt,
-  setItem,
   slotFor,
   ttlAt,
   unattached,
-  vacate,
 } from "./lease-chunk.ts";
 
 /** The part of `ImplicitLeases` that changes nothing. */
 export type ImplicitLeaseView = Pick<
-  ImplicitLeases<Counted>,
+  ImplicitLeases<Keyed>,
   "count" | "lastNumber" | "has" | "get" | "from"
 >;
 
 const slotCountMax = 256;
 /** A chunk is rebuilt when a smaller share of its slots is in use. */
 const usedShareMin = 2 / 3;
-/** So many leases of a chunk that ends as a whole cost as much as one lease that ends by itself. */
-const wholeChunkGain = 8;
 
 /**
  * All implicit leases, in the order of their numbers. That order serves both to find a lease by its
  * id and to find those that are due, since each chunk knows its earliest end. Copying the table
  * takes constant time, as it does for a `Tree`. Each lease refers to the newest version
- * of its key, its *item*, so that the key can expire without being looked up. Each chunk also knows what
- * its leases and their keys add up to, so that it can end as a whole without a look at any of them.
+ * of its key, its *item*, so that the key can expire without being looked up.
  */
-export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
+export class ImplicitLeases<Item extends Keyed> {
+  count = 0;
+  windowCount = 0;
+  /** The total length of the keys of all windows. */
+  windowKeyBytes = 0;
+  readonly hashes: HashSum = new HashSum();
   /** The greatest number that a lease has ever had. */
   lastNumber = 0;
   /** No lease ends before this time. `hasEnding` can make the bound exact. */
@@ -103,7 +100,8 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
     const chunk = this.#own(this.#placeWithRoom());
     chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
     const slot = chunk.items.push(unattached) - 1;
-    countSlot(chunk, slot, 1, this);
+    chunk.count += 1;
+    this.#count(chunk, slot, 1);
     this.#noteEnd(chunk, endsAt);
     this.lastNumber = number;
     const id = numberedLeaseId(number);
@@ -115,9 +113,11 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
   attach(id: LeaseId, item: Item): boolean {
     if (!this.has(id)) return false;
     const shared = at(this.#chunks, this.#place);
+    const key = keyAt(shared, this.#slot);
     // Copies of the table show only the key, so they may share a newer version of it.
-    const chunk = keyAt(shared, this.#slot) === item.key ? shared : this.#own(this.#place);
-    setItem(chunk, this.#slot, item, this);
+    const chunk = key === item.key ? shared : this.#own(this.#place);
+    chunk.items[this.#slot] = item;
+    if (isWindowAt(chunk, this.#slot)) this.windowKeyBytes += item.key.length - key.length;
     return true;
   }
 
@@ -127,7 +127,7 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
     const chunk = this.#own(this.#place);
     const slot = this.#slot;
     this.#foundId = undefined;
-    vacate(chunk, slot, this);
+    this.#vacate(chunk, slot);
     // The number of a lease that a failed transaction has begun is used again.
     const isLast = slot === chunk.items.length - 1;
     if (isLast) [chunk.items.length, chunk.fields.length] = [slot, fieldCount * slot];
@@ -146,9 +146,9 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
         if (numberAt(chunk, slot) > last) return lookedCount;
         if (chunk.items[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
-        countSlot(chunk, slot, -1, this);
+        this.#count(chunk, slot, -1);
         chunk.fields[fieldCount * slot + 2] = endsAt;
-        countSlot(chunk, slot, 1, this);
+        this.#count(chunk, slot, 1);
         this.#noteEnd(chunk, endsAt);
       }
     }
@@ -157,46 +157,32 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
 
   /**
    * Removes the first `countMax` leases, by their numbers, that end no later than `untilMs`, and returns
-   * the versions of their keys in order, in batches of about a chunk.
+   * the versions of their keys in order.
    */
-  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Batch<Item>[] {
-    const batches: Batch<Item>[] = [];
+  removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Item[] {
+    const ended: Item[] = [];
     const sparse: number[] = [];
-    const due = { untilMs, onlyWindows };
-    const countMin = this.count - countMax;
     this.#foundId = undefined;
-    for (let place = 0; place < this.#chunks.length && this.count > countMin; place++) {
-      const chunk = at(this.#chunks, place);
-      const count = Math.min(dueCountOf(chunk, due), this.count - countMin);
-      if (count === 0) continue;
-      if ((batches.at(-1)?.items.length ?? Infinity) > slotCountMax / 2) batches.push(new Batch());
-      const batch = at(batches, batches.length - 1);
-      if (count === chunk.leases.count) this.#removeWhole(place, batch);
-      else this.#removeSome(place, due, count, batch);
-      if (isSparse(at(this.#chunks, place))) sparse.push(place);
+    for (let place = 0; place < this.#chunks.length && ended.length < countMax; place++) {
+      let chunk = at(this.#chunks, place);
+      if (earliestEndOf(chunk) > untilMs) continue;
+      for (let slot = 0; slot < chunk.items.length && ended.length < countMax; slot++) {
+        const item = chunk.items[slot];
+        if (item === undefined || endAt(chunk, slot) > untilMs) continue;
+        if (onlyWindows && !isWindowAt(chunk, slot)) continue;
+        assert(isAttached(item), "an implicit lease has a key");
+        ended.push(item);
+        chunk = this.#own(place);
+        this.#vacate(chunk, slot);
+      }
+      if (isSparse(chunk)) sparse.push(place);
     }
     // A rebuild moves the later chunks, and takes the empty ones before it along.
     for (const place of sparse.reverse()) {
       const chunk = this.#chunks[place];
       if (chunk !== undefined && isSparse(chunk)) this.#rebuild(place);
     }
-    return batches;
-  }
-
-  /**
-   * Returns how many of the leases that end by `untilMs` can be removed with the effort that `singleCount`
-   * of them would take one by one. It never stops within a chunk, so the result may be less than that.
-   */
-  affordableCount(untilMs: number, singleCount: number): number {
-    const due = { untilMs, onlyWindows: false };
-    let [sum, effort] = [0, 0];
-    for (const chunk of this.#chunks) {
-      const count = dueCountOf(chunk, due);
-      effort += count === chunk.leases.count ? count / wholeChunkGain : count;
-      if (effort > singleCount) break;
-      sum += count;
-    }
-    return sum;
+    return ended;
   }
 
   /** Whether any lease ends no later than `untilMs`. If none does, `endsAtBound` is later afterwards. */
@@ -240,26 +226,26 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
     if (endsAt < this.endsAtBound) this.endsAtBound = endsAt;
   }
 
-  /** Removes the first `count` leases that are `due` in the chunk at `place`, and adds them to `batch`. */
-  #removeSome(place: number, due: Due, count: number, batch: Batch<Item>): void {
-    const chunk = this.#own(place);
-    const keptCount = chunk.leases.count - count;
-    for (let slot = 0; chunk.leases.count > keptCount; slot++) {
-      if (!isDueAt(chunk, slot, due)) continue;
-      const item = chunk.items[slot];
-      if (isAttached(item)) batch.add(item);
-      vacate(chunk, slot, this);
+  /** Adds the lease in `slot` to the totals if `sign` is 1, and removes it if it is -1. */
+  #count(chunk: Chunk, slot: number, sign: number): void {
+    const endsAt = endAt(chunk, slot);
+    const hash = new Hash().number(numberAt(chunk, slot)).number(ttlAt(chunk, slot));
+    if (endsAt !== Infinity) hash.number(endsAt);
+    if (isWindowAt(chunk, slot)) {
+      hash.word(1);
+      this.windowCount += sign;
+      this.windowKeyBytes = counted(this.windowKeyBytes, keyAt(chunk, slot).length, sign);
     }
+    this.count += sign;
+    this.hashes.count(hash, sign);
   }
 
-  /** Removes all leases of the chunk at `place`, and adds them to `batch`. */
-  #removeWhole(place: number, batch: Batch<Item>): void {
-    const { items, leases, keys, bounds } = at(this.#chunks, place);
-    batch.items = batch.items.concat(items.every(isAttached) ? items : items.filter(isAttached));
-    batch.totals.countAll(keys, 1);
-    batch.bounds.include(bounds.first, bounds.last);
-    this.countAll(leases, -1);
-    this.#ownChunks()[place] = joined(this.#owner, []);
+  /** Removes the lease in `slot`. */
+  #vacate(chunk: Chunk, slot: number): void {
+    this.#count(chunk, slot, -1);
+    if (endAt(chunk, slot) === chunk.endsAtMin) chunk.endsAtMin = NaN;
+    chunk.items[slot] = undefined;
+    chunk.count -= 1;
   }
 
   /** The place of the last chunk that begins with `number` or a lesser one, or else 0. */
@@ -286,12 +272,12 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
   /** Leaves the unused slots out of the chunk at `place`, and joins it to a neighbour if both are small. */
   #rebuild(place: number): void {
     const chunks = this.#ownChunks();
-    const { count } = at(chunks, place).leases;
+    const { count } = at(chunks, place);
     const fits = (other: Chunk | undefined): boolean =>
-      other !== undefined && count + other.leases.count <= slotCountMax / 2;
+      other !== undefined && count + other.count <= slotCountMax / 2;
     let first = place > 0 && fits(chunks[place - 1]) ? place - 1 : place;
     const end = first === place && fits(chunks[place + 1]) ? place + 2 : place + 1;
-    while (first > 0 && at(chunks, first - 1).leases.count === 0) first -= 1;
+    while (first > 0 && at(chunks, first - 1).count === 0) first -= 1;
     const chunk = joined(this.#owner, chunks.slice(first, end));
     if (chunk.items.length === 0) chunks.splice(first, end - first);
     else chunks.splice(first, end - first, chunk);
@@ -310,6 +296,6 @@ export class ImplicitLeases<Item extends Counted> extends LeaseTotals {
   }
 }
 
-function isSparse({ leases, items }: Chunk): boolean {
-  return leases.count <= usedShareMin * items.length;
+function isSparse({ count, items }: Chunk): boolean {
+  return count <= usedShareMin * items.length;
 }

@@ -1,15 +1,20 @@
-import { assert, at } from "@quorate/core";
+import { assert } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import { endOf, endOfKeys, type KeyRange } from "../model/keys.ts";
 import type { Tree } from "../tree/tree.ts";
 import type { History } from "./history.ts";
-import { type Batch, GrowingBounds, type KeyBounds } from "./key-totals.ts";
 import type { Version } from "./version.ts";
 
 /** A pass through the tree costs as much as looking up one in so many of its keys. */
 const keysPerLookup = 16;
 /** Pruning that has begun waits for another backlog only if at most this share of the tree is stale. */
 const staleShareMax = 1 / 8;
+
+/** Says where some keys are: none comes before `first` or after `last`. */
+export interface KeyBounds {
+  readonly first: ByteString;
+  readonly last: ByteString;
+}
 
 /** How many stale versions a tree has, and where. Its summaries still count them. */
 export interface StaleOutline extends KeyBounds {
@@ -28,8 +33,10 @@ export function mayHaveStale({ first, last }: StaleOutline, range: KeyRange): bo
  * Keys expire in the order of their leases, which has nothing to do with the order of the tree. Looking
  * up each key in a large tree would take ten times as long as one pass through the tree afterwards.
  */
-export class StaleVersions extends GrowingBounds implements StaleOutline {
+export class StaleVersions implements StaleOutline {
   count = 0;
+  first: ByteString = endOfKeys;
+  last: ByteString = "";
   /** Pruning waits until the leases that end by this time are gone. Undefined if it need not wait. */
   backlogUntilMs: number | undefined;
   readonly #keys: Tree<Version>;
@@ -40,7 +47,6 @@ export class StaleVersions extends GrowingBounds implements StaleOutline {
   #passFrom: ByteString | undefined;
 
   constructor(keys: Tree<Version>, history: History) {
-    super();
     this.#keys = keys;
     this.#history = history;
   }
@@ -49,13 +55,17 @@ export class StaleVersions extends GrowingBounds implements StaleOutline {
     return { count: this.count, first: this.first, last: this.last };
   }
 
-  /** Marks the versions of `batch`, whose deletes are about to be added to the history in this order. */
-  add({ items: versions, bounds }: Batch<Version>, untilMs: number): void {
-    const { end } = this.#history;
-    for (let place = 0; place < versions.length; place++) {
-      at(versions, place).endPosition = end + place;
+  /** Marks `versions`, whose deletes are about to be added to the history in this order. */
+  add(versions: readonly Version[], untilMs: number): KeyBounds {
+    let position = this.#history.end;
+    let [first, last] = [endOfKeys, ""];
+    for (const version of versions) {
+      version.endPosition = position++;
+      if (version.key < first) first = version.key;
+      if (version.key > last) last = version.key;
     }
-    this.include(bounds.first, bounds.last);
+    if (first < this.first) this.first = first;
+    if (last > this.last) this.last = last;
     // Even if the leader never catches up, a backlog ends, and the next one cannot stop the pruning.
     if (this.count <= staleShareMax * this.#keys.weight) this.backlogUntilMs ??= untilMs;
     this.count += versions.length;
@@ -63,6 +73,7 @@ export class StaleVersions extends GrowingBounds implements StaleOutline {
     // A pass also meets tombstones, of which there may be one for each change in the history.
     const passLength = this.#keys.weight + this.#history.end - this.#history.start;
     if (keysPerLookup * (this.#few?.length ?? 0) > passLength) this.#few = undefined;
+    return { first, last };
   }
 
   /**

@@ -25,7 +25,7 @@ test("a key that expires leaves the same digest and sizes as one that is deleted
   deleted.implicit.remove(lease);
 
   const { state: expired } = withExpiringKey();
-  const versions = expired.implicit.removeEnding(5, 1, false).flatMap(({ items }) => items);
+  const versions = expired.implicit.removeEnding(5, 1, false);
   for (const version of versions) expired.expire(version, 2);
 
   expect(figuresOf(expired)).toEqual(figuresOf(deleted));

@@ -13,8 +13,8 @@ import { AllLeases } from "./all-leases.ts";
 import { Hash, HashSum } from "./hash.ts";
 import { type BulkDelete, History } from "./history.ts";
 import { ImplicitLeases } from "./implicit-leases.ts";
-import { type Batch, KeyTotals, overhead } from "./key-totals.ts";
-import { StaleVersions } from "./stale-versions.ts";
+import { KeyTotals, overhead } from "./key-totals.ts";
+import { type KeyBounds, StaleVersions } from "./stale-versions.ts";
 import { heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
 import { type Checkpoint, keyCountOf, type Lease, pourCheckpoint, type View } from "./view.ts";
@@ -156,14 +156,17 @@ export class State implements View {
   }
 
   /**
-   * Does what `expire` would do for each key of `batch`, at the revisions from the next on, but leaves
+   * Does what `expire` would do for each of `versions`, at the revisions from the next on, but leaves
    * them in the tree as stale versions. They stay there while leases remain that end by `untilMs`.
    */
-  expireInBulk(batch: Batch<Version>, index: LogIndex, untilMs: number): void {
-    this.#keyTotals.countAll(batch.totals, -1);
-    this.#countBulk(batch.items.length, batch.totals, 1);
-    this.stale.add(batch, untilMs);
-    this.history.pushBulk(batch, this.revision + 1, index);
+  expireInBulk(versions: readonly Version[], index: LogIndex, untilMs: number): KeyBounds {
+    for (const version of versions) {
+      this.#keyTotals.count(version, -1);
+      this.#countPast(version.key, version, 1);
+    }
+    const bounds = this.stale.add(versions, untilMs);
+    this.history.pushBulk(versions, this.revision + 1, index);
+    return bounds;
   }
 
   /** Takes back the newest change. */
@@ -199,7 +202,7 @@ export class State implements View {
   forgetOldest(): number {
     const { history, keys } = this;
     const bulk = history.bulkAt(history.start);
-    if (bulk !== undefined) return this.#forgetWhole(bulk) ?? this.#forgetInBulk(bulk);
+    if (bulk !== undefined) return this.#forgetInBulk(bulk);
     const change = history.at(history.start);
     const { before, after } = change;
     history.shift();
@@ -287,24 +290,6 @@ export class State implements View {
     return history.end - history.start > limits.countMax || this.historyBytes > limits.bytesMax;
   }
 
-  /** Forgets all of `bulk` and returns the effort, unless some of it has to stay or has already gone. */
-  #forgetWhole({ versions, totals, position, revision }: BulkDelete): number | undefined {
-    const { history, limits } = this;
-    const { length } = versions;
-    if (totals === undefined || position < history.start || revision + length > this.revision) {
-      return undefined;
-    }
-    const leftBytes = this.historyBytes - changeBytes * length - totals.contentBytes;
-    const leftCount = history.end - history.start - length;
-    if (leftBytes < limits.bytesMax && leftCount < limits.countMax) return undefined;
-    for (let count = length; count > 0; count--) history.shift();
-    this.#countBulk(length, totals, -1);
-    this.compactedRevision = Math.max(this.compactedRevision, revision + length);
-    if (totals.arrayBytes === 0) return 0.5 + length / 64;
-    for (const version of versions) this.#values.release(version);
-    return 0.5 + length / 4;
-  }
-
   #forgetInBulk(bulk: BulkDelete): number {
     const { history } = this;
     const { versions, position, revision } = bulk;
@@ -369,12 +354,6 @@ export class State implements View {
   #countPast(key: ByteString, previous: Version | undefined, sign: number): void {
     this.historyBytes += sign * (changeBytes + key.length + (previous?.valueBytes ?? 0));
     if (previous !== undefined) this.#otherSum.count(previous, sign);
-  }
-
-  /** Does what `#countPast` would do for the deletes of `count` versions with these `totals`. */
-  #countBulk(count: number, totals: KeyTotals, sign: number): void {
-    this.historyBytes += sign * (changeBytes * count + totals.contentBytes);
-    this.#otherSum.count(totals.hashes, sign);
   }
 
   #countAdmin(sign: number): void {
