@@ -14,7 +14,6 @@ import { endedKeyCountMax } from "../src/model/limits.ts";
 import type { Operation, RangeRequest } from "../src/model/operations.ts";
 import type { RawWatch } from "../src/model/raw-store.ts";
 import { findRange } from "../src/state/range.ts";
-import { mayHaveStale } from "../src/state/stale-versions.ts";
 import type { View } from "../src/state/view.ts";
 import { atOnce, TimeSlicer } from "../src/tree/work.ts";
 import { entryOf, put, when } from "./driven-machine.ts";
@@ -70,6 +69,8 @@ class Twins {
 function viewOf({ view }: StoreMachine): View {
   return at(view === undefined ? [] : [view], 0);
 }
+
+const staleCountOf = (one: StoreMachine): number => viewOf(one).keys.weight - one.keyCount;
 
 function answerOf(view: View, request: RangeRequest, slicer = new TimeSlicer()): string {
   return JSON.stringify(atOnce(findRange(view, request, slicer)));
@@ -133,7 +134,7 @@ describe("deletes in bulk", () => {
     let staleCountMax = 0;
     for (let round = 0; round < 25; round++) {
       twins.expire(1 + below(seed % 2 === 0 ? 20 : 300), below(3) === 0);
-      staleCountMax = Math.max(staleCountMax, bulk.staleCount);
+      staleCountMax = Math.max(staleCountMax, staleCountOf(bulk));
       views.push([viewOf(bulk), viewOf(single)]);
       twins.write(...Array.from({ length: below(40) }, anyWrite));
       twins.step({ kind: "increment", key: anyKey(), by: 1 });
@@ -153,7 +154,7 @@ describe("deletes in bulk", () => {
       if (below(10) === 0) expect(snapshotOf(one)).toBe(snapshotOf(other));
     }
     while (single.implicit.count > 0) twins.expire(Math.min(500, single.implicit.count), true);
-    expect([bulk.prune(Infinity), bulk.staleCount, single.staleCount]).toEqual([false, 0, 0]);
+    expect([bulk.prune(Infinity), staleCountOf(bulk), staleCountOf(single)]).toEqual([false, 0, 0]);
     expect(staleCountMax).toBeGreaterThan(0);
     expect(treeOf(bulk)).toBe(treeOf(single));
   });
@@ -217,16 +218,16 @@ describe("deletes in bulk", () => {
     const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: endedKeyCountMax };
     machine.applyNow([entryOf(100, encodeStoreCommand([clock, expire]))]);
     expect(revisions).toHaveLength(16);
-    expect([machine.staleCount, revisions.at(-1)]).toEqual([4096, machine.revision]);
+    expect([staleCountOf(machine), revisions.at(-1)]).toEqual([4096, machine.revision]);
   });
 
   test("stay in the tree until the keys that were due at first are gone", () => {
     const twins = filled(0);
     twins.expire(100, false);
     twins.expire(199, false);
-    expect([twins.bulk.prune(Infinity), twins.bulk.staleCount]).toEqual([false, 299]);
+    expect([twins.bulk.prune(Infinity), staleCountOf(twins.bulk)]).toEqual([false, 299]);
     twins.expire(1, false);
-    expect([twins.bulk.prune(Infinity), twins.bulk.staleCount]).toEqual([false, 0]);
+    expect([twins.bulk.prune(Infinity), staleCountOf(twins.bulk)]).toEqual([false, 0]);
   });
 
   test("do not pile up while the leader never catches up", () => {
@@ -237,7 +238,7 @@ describe("deletes in bulk", () => {
       twins.expire(100, false);
       twins.bulk.prune(600);
     }
-    expect(twins.bulk.staleCount).toBeLessThan(1500);
+    expect(staleCountOf(twins.bulk)).toBeLessThan(1500);
   });
 
   test("are pruned at once by a machine that has no member", () => {
@@ -252,7 +253,7 @@ describe("deletes in bulk", () => {
     twins.expire(10, true);
     // This is the last of those keys, which pruning comes to first.
     twins.write(put(`k${(9 * 2377) % 4000}`));
-    expect([twins.bulk.prune(200), twins.bulk.staleCount]).toEqual([false, 0]);
+    expect([twins.bulk.prune(200), staleCountOf(twins.bulk)]).toEqual([false, 0]);
     expect(treeOf(twins.bulk)).toBe(treeOf(twins.single));
   });
 
@@ -264,9 +265,10 @@ describe("deletes in bulk", () => {
     const expire: Step = { kind: "expire-keys", untilMs: 5, countMax: 5 };
     await machine.apply([entryOf(100, encodeStoreCommand([clock, expire]))]);
     const applying = machine.apply([entryOf(101, encodeStoreCommand([clock]))]);
-    expect([machine.prune(Infinity), machine.staleCount]).toEqual([false, 5]);
+    expect(machine.prune(Infinity)).toBe(false);
     await applying;
-    expect([machine.prune(Infinity), machine.staleCount]).toEqual([false, 0]);
+    expect(staleCountOf(machine)).toBe(5);
+    expect([machine.prune(Infinity), staleCountOf(machine)]).toEqual([false, 0]);
   });
 
   test("are left out of a count, wherever its range begins or ends", () => {
@@ -277,7 +279,10 @@ describe("deletes in bulk", () => {
       const request = { key, end, count: "only" } as const;
       expect(answerOf(viewOf(twins.bulk), request)).toBe(answerOf(viewOf(twins.single), request));
     }
-    expect(mayHaveStale(viewOf(twins.bulk).stale, { key: "k2377" })).toBe(true);
+    const { versions, revision } = viewOf(twins.bulk);
+    expect(atOnce(versions.mayHaveChanged({ key: "k2377" }, revision - 1, new TimeSlicer()))).toBe(
+      true,
+    );
   });
 
   test("release the memory of their values when the history forgets them", () => {
@@ -299,7 +304,7 @@ describe("deletes in bulk", () => {
       expect(answerOf(viewOf(twins.bulk), request, slicer)).toBe(
         answerOf(viewOf(twins.single), request),
       );
-      expect([twins.bulk.staleCount, slicer.spend(0)]).toEqual([1, false]);
+      expect([staleCountOf(twins.bulk), slicer.spend(0)]).toEqual([1, false]);
     },
   );
 });
@@ -329,7 +334,7 @@ test.for([
     await apply([clock, ...writes, { kind: "expire-keys", untilMs: 1, countMax: 3000 }]);
     time.advance(24);
   }
-  expect(machine.staleCount).toBeLessThan(6000);
+  expect(staleCountOf(machine)).toBeLessThan(6000);
 });
 
 describe("a group with a backlog", () => {
@@ -363,7 +368,7 @@ describe("a group with a backlog", () => {
     expect(await deletedKeys(group, watch, watched.length)).toEqual(watched);
     await group.run(1000);
     expect(
-      group.all.map(({ store: { machine } }) => [machine.keyCount, machine.staleCount]),
+      group.all.map(({ store: { machine } }) => [machine.keyCount, staleCountOf(machine)]),
     ).toEqual(group.all.map(() => [1, 0]));
   });
 
@@ -384,13 +389,13 @@ describe("a group with a backlog", () => {
     const group = await withBacklog(Array.from({ length: 14_000 }, (_, number) => `k${number}`));
     const { store } = group.leader;
     const prunedIn20Ms = async (writeCount: number): Promise<number> => {
-      const before = store.machine.staleCount;
+      const before = staleCountOf(store.machine);
       const writes: Promise<unknown>[] = [];
       for (let pause = 0; pause < 5; pause++) {
         for (let count = 0; count < writeCount; count++) writes.push(store.write(put("a")));
         await group.run(4);
       }
-      const prunedCount = before - store.machine.staleCount;
+      const prunedCount = before - staleCountOf(store.machine);
       await group.done(Promise.all(writes));
       return prunedCount;
     };
@@ -404,10 +409,10 @@ describe("a group with a backlog", () => {
     const group = await withBacklog();
     const { store } = group.leader;
     const from = store.status().revision + 1;
-    await group.until(() => store.machine.staleCount > 0);
+    await group.until(() => store.machine.needsPruning);
     const watch = await group.done(store.watch({ key: at(keys, 3), from }));
     const batch = await group.done(watch.next());
-    expect(store.machine.staleCount).toBeGreaterThan(0);
+    expect(store.machine.needsPruning).toBe(true);
     expect(batch?.changes).toMatchObject([{ kind: "delete", entry: { modRevision: from + 3 } }]);
   });
 });

@@ -6,7 +6,7 @@ import { type AccessRules, blankAdmin } from "../model/admin.ts";
 import { endOfKeys, type KeyValue, type LeaseId, type Revision } from "../model/keys.ts";
 import { adminBytesMax, type HistoryLimits } from "../model/limits.ts";
 import { effortOf, type Version } from "../state/version.ts";
-import { versionAt, type View } from "../state/view.ts";
+import type { View } from "../state/view.ts";
 import { TimeSlicer, sorted, type Work } from "../tree/work.ts";
 import { tags } from "./snapshot.ts";
 import { Writer } from "./writer.ts";
@@ -75,7 +75,7 @@ export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promi
       yield some;
     },
     lasts: ({ key, modRevision }, until) =>
-      versionAt(view, view.keys.get(key), until, slicer)?.modRevision === modRevision,
+      view.versions.at(view.keys.get(key), until, slicer)?.modRevision === modRevision,
   };
 }
 
@@ -84,7 +84,7 @@ function* oldKeys(view: View, slicer: TimeSlicer): Work<Version[]> {
   const old: Version[] = [];
   for (const some of view.keys.walk(all)) {
     for (const newest of some) {
-      const version = versionAt(view, newest, compactedRevision, slicer);
+      const version = view.versions.at(newest, compactedRevision, slicer);
       if (version !== undefined && version.modRevision < compactedRevision) old.push(version);
     }
     if (slicer.spend(some.length / 4)) yield;

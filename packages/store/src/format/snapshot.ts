@@ -1,6 +1,6 @@
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
-import { keyCountOf, versionAt, type View } from "../state/view.ts";
+import type { View } from "../state/view.ts";
 import { writeImplicitHead, writeImplicitLease, writeLease } from "./lease.ts";
 import { Writer } from "./writer.ts";
 
@@ -67,7 +67,7 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   }
   for (const some of compactedRevision === 0 ? [] : view.keys.walk(all)) {
     for (const newest of some) {
-      const version = versionAt(view, newest, compactedRevision - 1);
+      const version = view.versions.at(newest, compactedRevision - 1);
       if (version !== undefined) writer.number(tags.key).entry(version, version.peek());
       // Also without a record: a long history may have all keys.
       yield;
@@ -77,5 +77,5 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
     const { after } = history.at(position);
     yield writer.number(tags.change).entry(after, after.peek());
   }
-  writer.number(tags.end).number(keyCountOf(view));
+  writer.number(tags.end).number(view.versions.keyCount);
 }

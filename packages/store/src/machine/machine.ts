@@ -11,7 +11,7 @@ import type { StoreStatus } from "../model/status.ts";
 import type { ImplicitLeases } from "../state/implicit-leases.ts";
 import { State } from "../state/state.ts";
 import type { Version } from "../state/version.ts";
-import { currentOf, keyCountOf, type View } from "../state/view.ts";
+import { currentOf, type View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
 import { fitsReserve, fitsWhenFull, type MemoryBudget, needsRoom, noBudget } from "./admission.ts";
 import { Applier } from "./applier.ts";
@@ -109,7 +109,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 
   get keyCount(): number {
-    return keyCountOf(this.#applier.state);
+    return this.#applier.state.versions.keyCount;
   }
 
   /** Whether an apply or a restore is in progress. @internal */
@@ -122,9 +122,9 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#applier.state.revision;
   }
 
-  /** How many keys have expired and are still in the tree. @internal */
-  get staleCount(): number {
-    return this.#applier.state.stale.count;
+  /** Whether `prune` has work to do, now or after a backlog. @internal */
+  get needsPruning(): boolean {
+    return this.#applier.state.versions.needsPruning;
   }
 
   /** The implicit leases as they are now, which may be in the middle of an entry. @internal */
@@ -198,9 +198,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
    */
   prune(effort: number): boolean {
     if (this.#isChanging) return false;
-    const { state } = this.#applier;
-    let spent = 0;
-    while (spent < effort && state.isPruningDue) spent += state.stale.prune();
+    const { versions, implicit } = this.#applier.state;
+    const spent = versions.prune(effort, implicit);
     if (spent > 0) this.#view = undefined;
     return spent >= effort;
   }

@@ -30,7 +30,7 @@ export class Pruner {
 
   /** Call this when entries were applied. */
   onApplied(): void {
-    if (this.#machine.staleCount === 0) this.#countedRevision = undefined;
+    if (!this.#machine.needsPruning) this.#countedRevision = undefined;
     else if (this.#timer === undefined) this.#plan();
   }
 

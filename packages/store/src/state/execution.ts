@@ -90,7 +90,7 @@ export class Execution {
   put(put: PutOperation, isWindow = false): OperationResult & { readonly kind: "put" } {
     const state = this.#state;
     const { keepValue = false, keepLease = false, lease: id = noLease, ttlMs } = put;
-    const before = state.prepareChange(put.key);
+    const before = state.versions.prepareChange(put.key);
     const old = live(before);
     if (old === undefined && (keepValue || keepLease)) throw new RaftError("key_not_found", "");
     let lease = id === noLease ? noLease : state.granted.get(id)?.key;

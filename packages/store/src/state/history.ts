@@ -62,7 +62,7 @@ export class History implements HistoryView {
   }
 
   /** Returns the changes as they are now. None of them may be taken back by `pop`. */
-  view(): HistoryView {
+  view(): History {
     const view = new History();
     view.#items = this.#items.view();
     return view;

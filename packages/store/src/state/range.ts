@@ -1,11 +1,10 @@
 import { compareBytes } from "../model/bytes.ts";
-import { endOf, type KeyRange, type KeyValue, type Revision } from "../model/keys.ts";
+import { endOf, type KeyValue, type Revision } from "../model/keys.ts";
 import type { RangeRequest, RangeResult } from "../model/operations.ts";
 import type { Summary } from "../tree/tree.ts";
 import { sorted, type TimeSlicer, type Work } from "../tree/work.ts";
-import { mayHaveStale } from "./stale-versions.ts";
-import { live, type Version } from "./version.ts";
-import { checkRevision, versionAt, type View } from "./view.ts";
+import type { Version } from "./version.ts";
+import { checkRevision, type View } from "./view.ts";
 
 /** Stands for the newest versions, including those of a transaction in progress. */
 const newest: Revision = Infinity;
@@ -18,7 +17,7 @@ export function* findRange(
 ): Work<RangeResult> {
   if (request.end === undefined) return findKey(view, request, slicer);
   const revision = revisionOf(view, request);
-  const count = request.count && (yield* countKeys(view, request, revision, slicer));
+  const count = request.count && (yield* view.versions.countKeys(request, revision, slicer));
   if (request.count === "only") return { entries: [], more: false, count };
 
   const { sortBy = "key", descending = false } = request;
@@ -47,7 +46,7 @@ export function* findRange(
 
 /** Answers a request for one key, which has no `end`, as `findRange` would. */
 export function findKey(view: View, request: RangeRequest, slicer?: TimeSlicer): RangeResult {
-  const found = versionAt(view, view.keys.get(request.key), revisionOf(view, request), slicer);
+  const found = view.versions.at(view.keys.get(request.key), revisionOf(view, request), slicer);
   const count = request.count && (found === undefined ? 0 : 1);
   const isShown = found !== undefined && request.count !== "only" && isInBounds(found, request);
   return { entries: isShown ? [shownOf(found, request)] : [], more: false, count };
@@ -70,42 +69,11 @@ export function* eachKey(
     (part.weight === 0 && part.stamp <= revision) || part.stamp < modRevisionMin;
   for (const some of view.keys.walk({ from: range.key, to: endOf(range), descending, skips })) {
     for (const one of some) {
-      const version = versionAt(view, one, revision, slicer);
+      const version = view.versions.at(one, revision, slicer);
       if (version !== undefined && !visit(version)) return;
       if (slicer.spend(0.5)) yield;
     }
   }
-}
-
-/**
- * Looks only into the parts of the tree that are at the edges, or have changed since `revision`. It has
- * to look at every key only if the range may have some stale versions, and it cannot tell how many.
- */
-function* countKeys(
-  view: View,
-  range: KeyRange,
-  revision: Revision,
-  slicer: TimeSlicer,
-): Work<number> {
-  const { stale } = view;
-  const [from, to] = [range.key, endOf(range)];
-  const hasAllStale = revision === newest && from <= stale.first && stale.last < to;
-  const maySkip = hasAllStale || !mayHaveStale(stale, range);
-  let count = hasAllStale ? 0 - stale.count : 0;
-  const skips = (part: Summary, isWithin: boolean): boolean => {
-    if (!maySkip || !isWithin || part.stamp > revision) return false;
-    count += part.weight;
-    return true;
-  };
-  for (const some of view.keys.walk({ from, to, skips })) {
-    for (const one of some) {
-      if ((hasAllStale ? live(one) : versionAt(view, one, revision, slicer)) !== undefined) {
-        count += 1;
-      }
-    }
-    if (slicer.spend(some.length / 4)) yield;
-  }
-  return count;
 }
 
 function revisionOf(view: View, { revision = 0 }: RangeRequest): Revision {

@@ -14,10 +14,10 @@ import { Hash, HashSum } from "./hash.ts";
 import { type BulkDelete, History } from "./history.ts";
 import { ImplicitLeases } from "./implicit-leases.ts";
 import { KeyTotals, overhead } from "./key-totals.ts";
-import { type KeyBounds, StaleVersions } from "./stale-versions.ts";
 import { heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
-import { type Checkpoint, keyCountOf, type Lease, pourCheckpoint, type View } from "./view.ts";
+import { type KeyBounds, Versions } from "./versions.ts";
+import { type Checkpoint, type Lease, pourCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -40,7 +40,7 @@ export class State implements View {
   limits: HistoryLimits = historyDefault;
   readonly keys: Tree<Version> = new Tree(measure);
   readonly history: History = new History();
-  readonly stale: StaleVersions = new StaleVersions(this.keys, this.history);
+  readonly versions: Versions = new Versions(this.keys, this.history);
   readonly granted: Tree<Lease> = new Tree();
   readonly implicit: ImplicitLeases<Version> = new ImplicitLeases();
   readonly leases: View["leases"] = new AllLeases(this.granted, this.implicit);
@@ -82,18 +82,14 @@ export class State implements View {
     return windowOverhead * this.implicit.windowCount + this.implicit.windowKeyBytes;
   }
 
-  /** Whether it is time to remove stale versions from the tree. They stay until their backlog is over. */
-  get isPruningDue(): boolean {
-    const { count, backlogUntilMs } = this.stale;
-    return count > 0 && (backlogUntilMs === undefined || !this.implicit.hasEnding(backlogUntilMs));
-  }
-
   get admin(): Admin {
     return this.#admin;
   }
 
   /** The state as it is now, for good. Not within a transaction. */
   view(): View {
+    const keys = this.keys.copy();
+    const history = this.history.view();
     const granted = this.granted.copy();
     const implicit = this.implicit.copy();
     return {
@@ -102,9 +98,9 @@ export class State implements View {
       compactedRevision: this.compactedRevision,
       grantCount: this.grantCount,
       limits: this.limits,
-      keys: this.keys.copy(),
-      stale: this.stale.outline(),
-      history: this.history.view(),
+      keys,
+      history,
+      versions: this.versions.copy(keys, history),
       admin: this.#admin,
       leases: new AllLeases(granted, implicit),
       granted,
@@ -113,15 +109,6 @@ export class State implements View {
       droppedCount: this.droppedCount,
       attachments: this.attachments.copy(),
     };
-  }
-
-  /**
-   * Returns the version or tombstone that a change of `key` will replace. A stale version is first removed
-   * from the tree, so this must not be called during a walk.
-   */
-  prepareChange(key: ByteString): Version | undefined {
-    const version = this.keys.get(key);
-    return version !== undefined && version.endPosition >= 0 ? this.stale.settle(version) : version;
   }
 
   /** Sets or removes `key` without a trace in the history. Returns what it was. */
@@ -156,17 +143,15 @@ export class State implements View {
   }
 
   /**
-   * Does what `expire` would do for each of `versions`, at the revisions from the next on, but leaves
-   * them in the tree as stale versions. They stay there while leases remain that end by `untilMs`.
+   * Does what `expire` would do for each of `versions`, at the revisions from the next on, without looking them
+   * up. They are pruned once no lease remains that ends by `untilMs`.
    */
   expireInBulk(versions: readonly Version[], index: LogIndex, untilMs: number): KeyBounds {
     for (const version of versions) {
       this.#keyTotals.count(version, -1);
       this.#countPast(version.key, version, 1);
     }
-    const bounds = this.stale.add(versions, untilMs);
-    this.history.pushBulk(versions, this.revision + 1, index);
-    return bounds;
+    return this.versions.deleteInBulk(versions, this.revision + 1, index, untilMs);
   }
 
   /** Takes back the newest change. */
@@ -258,7 +243,7 @@ export class State implements View {
   /** The number of keys and their hash; from format 2 on, also a hash of everything else. */
   digest(): Uint8Array {
     const bytes = new DataView(new ArrayBuffer(this.format === 1 ? 16 : 24));
-    bytes.setBigUint64(0, BigInt(keyCountOf(this)));
+    bytes.setBigUint64(0, BigInt(this.versions.keyCount));
     bytes.setInt32(8, this.#keyTotals.hashes.firstHash);
     bytes.setInt32(12, this.#keyTotals.hashes.secondHash);
     if (this.format > 1) {

@@ -23,7 +23,7 @@ export class Version implements KeyValue, Holder, Hashed, Change {
   readonly position: number;
   /**
    * The position of the key's delete in this node's history if a bulk delete has ended this version,
-   * and otherwise -1. Views from before that delete can tell, since their history ends earlier.
+   * and otherwise -1. Only `Versions` uses it.
    *
    * @internal
    */

@@ -10,8 +10,8 @@ import type { Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { HistoryView } from "./history.ts";
 import type { ImplicitLeaseView } from "./implicit-leases.ts";
-import type { StaleOutline } from "./stale-versions.ts";
-import { live, type Version } from "./version.ts";
+import type { Version } from "./version.ts";
+import type { VersionsView } from "./versions.ts";
 
 /** What the log says about a lease. */
 export interface Lease {
@@ -95,8 +95,8 @@ export interface View extends StateHead {
    * once, the tree may still have their last versions, which reads of the store skip.
    */
   readonly keys: Readable<Version>;
-  /** The versions in `keys` that have expired. @internal */
-  readonly stale: StaleOutline;
+  /** Says what the items of `keys` mean at a revision. @internal */
+  readonly versions: VersionsView;
   /** All changes from `compactedRevision` on. */
   readonly history: HistoryView;
   readonly admin: Admin;
@@ -119,36 +119,9 @@ export interface View extends StateHead {
 /** What says which revisions a state still has. */
 type Kept = Pick<View, "admin" | "compactedRevision">;
 
-/** What the key of `newest` was at `revision`, which is at most 1 before the compacted one. */
-export function versionAt(
-  view: View,
-  newest: Version | undefined,
-  revision: Revision,
-  slicer?: TimeSlicer,
-): Version | undefined {
-  if (newest !== undefined && hasEnded(view, newest, revision)) return undefined;
-  let version = newest;
-  while (version !== undefined && version.modRevision > revision) {
-    version = view.history.at(version.position).before;
-    slicer?.add(0.05);
-  }
-  return live(version);
-}
-
 /** What `key` is now, if it exists. */
 export function currentOf(view: View, key: ByteString): Version | undefined {
-  return versionAt(view, view.keys.get(key), Infinity);
-}
-
-/** The number of keys that exist. */
-export function keyCountOf({ keys, stale }: View): number {
-  return keys.weight - stale.count;
-}
-
-/** Whether a bulk delete has ended `version` by `revision`. */
-function hasEnded(view: View, { endPosition }: Version, revision: Revision): boolean {
-  if (endPosition < 0 || endPosition >= view.history.end) return false;
-  return endPosition < view.history.start || view.history.revisionAt(endPosition) <= revision;
+  return view.versions.at(view.keys.get(key), Infinity);
 }
 
 /** Throws unless `revision` can be read. */

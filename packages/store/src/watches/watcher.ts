@@ -1,9 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
-import { mayHaveStale } from "../state/stale-versions.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
-import type { Summary } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { Backlog, type BacklogBudget } from "./backlog.ts";
 import { Queue } from "./queue.ts";
@@ -232,7 +230,9 @@ export class Watcher implements RawWatch, Ranged {
     const { pace: slicer, queueCountMax } = this.#deps;
     const found = new Queue();
     const { changes } = found;
-    const start = (yield* this.#hasMissed(view)) ? positionOf(view, this.#told + 1) : history.end;
+    // After a snapshot, all watches search at once, and most have missed nothing.
+    const hasMissed = yield* view.versions.mayHaveChanged(this.#request, this.#told, slicer);
+    const start = hasMissed ? positionOf(view, this.#told + 1) : history.end;
     for (let position = start; position < history.end; position++) {
       const change = new SharedChange(history.at(position));
       const { key, modRevision } = change.after;
@@ -243,18 +243,6 @@ export class Watcher implements RawWatch, Ranged {
       if (slicer.spend(isWanted ? 2 : 0.25)) yield;
     }
     return { changes, revision: view.revision, isCurrent: view.revision >= this.#deps.revision };
-  }
-
-  /** Whether any of its keys may have changed meanwhile. After a snapshot, all watches ask at once. */
-  *#hasMissed({ keys, stale }: View): Work<boolean> {
-    if (mayHaveStale(stale, this.#request)) return true;
-    const told = this.#told;
-    const skips = ({ stamp }: Summary): boolean => stamp <= told;
-    for (const some of keys.walk({ from: this.from, to: this.to, skips })) {
-      if (some.some(({ modRevision }) => modRevision > told)) return true;
-      if (this.#deps.pace.spend(2)) yield;
-    }
-    return false;
   }
 
   #wants(change: SharedChange): boolean {
