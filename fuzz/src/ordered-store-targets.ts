@@ -142,6 +142,7 @@ async function applyAndRestore(command: Uint8Array): Promise<void> {
   const machine = new StoreMachine();
   if (machine.commandFlaw(command) !== undefined) return;
   apply(machine, [start, command]);
+  machine.verify();
   const copy = await restoreStore(await saved(machine));
   assert(Buffer.compare(copy.digest(), machine.digest()) === 0, "a snapshot holds the whole state");
 }

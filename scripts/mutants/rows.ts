@@ -195,6 +195,7 @@ const store: readonly Row[] = [
   row("K48", "a key ends before its time to live has passed"),
   row("K49", "a key outlives its time to live"),
   row("K50", "the budget of windows drops what it must keep"),
+  row("K51", "a sum or an index of the state drifts, on all members alike"),
 ];
 
 /** Numbered like the scenarios of docs/internals/simulator.md. */

@@ -142,6 +142,7 @@ describe("deletes in bulk", () => {
         twins.step({ kind: "compact", revision: viewOf(bulk).revision - below(50) });
       }
       bulk.prune(below(3) * below(1000));
+      if (round % 4 === 0) bulk.verify();
       views.push([viewOf(bulk), viewOf(single)]);
       expect(summaryOf(bulk)).toEqual(summaryOf(single));
     }

@@ -149,6 +149,7 @@ async function textOf(chunks: Chunks): Promise<string> {
 }
 
 function summaryOf(machine: StoreMachine): unknown {
+  machine.verify();
   return [machine.digest(), machine.figures(), machine.memoryBytes(), machine.admin];
 }
 

@@ -52,6 +52,7 @@ export class DrivenMachine {
 
   step(step: Step): OperationResult | undefined {
     const results = this.machine.applyNow([entryOf(++this.#index, encodeStoreCommand([step]))]);
+    this.machine.verify();
     const outcome = at(decodeStoreResult(at(results, 0)), 0);
     if (outcome.kind === "failed") throw errorOf(outcome);
     return outcome.kind === "written" ? outcome.result : undefined;

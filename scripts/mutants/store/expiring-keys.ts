@@ -7,6 +7,7 @@ const clock = "packages/store/src/leases/group-clock.ts";
 const expiry = "packages/store/src/leases/key-expiry.ts";
 const implicit = "packages/store/src/state/implicit-leases.ts";
 const machine = "packages/store/src/machine/machine.ts";
+const state = "packages/store/src/state/state.ts";
 const writes = "packages/store/src/member/writes.ts";
 
 const tested = { level: "unit", tests: ["packages/store/test/implicit-leases.test.ts"] } as const;
@@ -133,6 +134,28 @@ export const expiringKeyMutants: readonly Mutant[] = [
     ...simulated,
     patches: [{ file: expiry, find: "bytesMax = windowBytesMax();", replace: "bytesMax = 0;" }],
     why: "Windows are dropped although there is room for them.",
+  },
+  {
+    id: "K51-expired-key-keeps-its-memory",
+    rows: ["K51"],
+    property: "CRASH",
+    ...simulated,
+    patches: [
+      {
+        file: state,
+        find: "#keyTotals.count(before, -1)",
+        replace: "#keyTotals.hashes.count(before, -1)",
+      },
+    ],
+    why: "The memory of a key still counts after it has expired, until the store seems full.",
+  },
+  {
+    id: "K51-window-keys-not-counted",
+    rows: ["K51"],
+    property: "CRASH",
+    ...simulated,
+    patches: [{ file: implicit, find: "+= item.key.length - key.length", replace: "+= 0" }],
+    why: "The keys of windows are subtracted from their memory but never added, so the budget fails.",
   },
   {
     id: "K26-time-to-live-before-the-switch",

@@ -251,6 +251,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return this.#applier.state.digest();
   }
 
+  /** Asserts the invariants of the state, unless an apply or a restore is in progress. @internal */
+  verify(): void {
+    if (!this.#isChanging) this.#applier.state.verify();
+  }
+
   *#apply(entries: readonly Entry[]): Work<Uint8Array[]> {
     this.#begin();
     const results: Uint8Array[] = [];

@@ -63,6 +63,10 @@ export class HashSum implements Hashed {
     this.firstHash = (this.firstHash + Math.imul(sign, element.firstHash)) | 0;
     this.secondHash = (this.secondHash + Math.imul(sign, element.secondHash)) | 0;
   }
+
+  equals(other: Hashed): boolean {
+    return this.firstHash === other.firstHash && this.secondHash === other.secondHash;
+  }
 }
 
 function nextFirst(hash: number, word: number): number {

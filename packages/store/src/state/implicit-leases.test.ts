@@ -74,6 +74,7 @@ test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i
       ending.map(({ key, number }) => itemOf(key, number)),
     );
     list = list.filter((one) => !ending.includes(one));
+    table.verify();
     const windows = list.filter(({ isWindow }) => isWindow);
     const ends = windows.map(({ endsAt }) => endsAt).filter(Number.isFinite);
     expect(allOf(table, first)).toEqual(list.filter(({ number }) => number >= first));

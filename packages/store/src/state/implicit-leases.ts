@@ -39,6 +39,7 @@ const usedShareMin = 2 / 3;
  * of its key, its *item*, so that the key can expire without being looked up.
  */
 export class ImplicitLeases<Item extends Keyed> {
+  // Invariant: these four are what `#count` makes of all leases.
   count = 0;
   windowCount = 0;
   /** The total length of the keys of all windows. */
@@ -46,9 +47,10 @@ export class ImplicitLeases<Item extends Keyed> {
   readonly hashes: HashSum = new HashSum();
   /** The greatest number that a lease has ever had. */
   lastNumber = 0;
-  /** No lease ends before this time. `hasEnding` can make the bound exact. */
+  /** Invariant: no lease ends before this time. `hasEnding` can make the bound exact. */
   endsAtBound: number = Infinity;
   #owner: object = {};
+  /** Invariant: no chunk is empty, and the numbers of their slots ascend to at most `lastNumber`. */
   #chunks: Chunk<Item>[] = [];
   #ownsChunks = true;
   /** The lease that was found last, and where it is. A lease is often used right after it was found. */
@@ -213,6 +215,35 @@ export class ImplicitLeases<Item extends Keyed> {
       boundMs = at(ends, count - 1);
     }
     return keepEarliest().at(-1);
+  }
+
+  /** Asserts the invariants of the table, and returns the item of each lease by its id. */
+  verify(): Map<LeaseId, Keyed> {
+    const items = new Map<LeaseId, Keyed>();
+    const recount = new ImplicitLeases();
+    let number = 0;
+    for (const chunk of this.#chunks) {
+      const countBefore = recount.count;
+      let endsAt = Infinity;
+      for (const [slot, item] of chunk.items.entries()) {
+        assert(numberAt(chunk, slot) > number, "the numbers of implicit leases ascend");
+        number = numberAt(chunk, slot);
+        if (item === undefined) continue;
+        items.set(numberedLeaseId(number), item);
+        recount.#count(chunk, slot, 1);
+        endsAt = Math.min(endsAt, endAt(chunk, slot));
+      }
+      assert(chunk.count > 0, "no chunk is empty");
+      assert(chunk.count === recount.count - countBefore, "a chunk counts its leases");
+      assert(earliestEndOf(chunk) === endsAt, "a chunk knows its earliest end");
+      assert(this.endsAtBound <= endsAt, "no implicit lease ends before the bound");
+    }
+    assert(number <= this.lastNumber, "no implicit lease is beyond the last number");
+    assert(this.hashes.equals(recount.hashes), "the hashes of the implicit leases add up");
+    for (const sum of ["count", "windowCount", "windowKeyBytes"] as const) {
+      assert(this[sum] === recount[sum], `the ${sum} of the implicit leases adds up`);
+    }
+    return items;
   }
 
   #noteFound(id: LeaseId, place: number, slot: number): void {

@@ -1,4 +1,4 @@
-import { at, type LogIndex } from "@quorate/core";
+import { assert, at, type LogIndex } from "@quorate/core";
 import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
@@ -7,7 +7,7 @@ import { numberedLeaseId } from "../model/lease-id.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
 import { isReservedLease } from "../model/reserve.ts";
 import type { Keyed } from "../tree/leaf.ts";
-import { type Measure, Tree } from "../tree/tree.ts";
+import { itemsOf, type Measure, Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { AllLeases } from "./all-leases.ts";
 import { Hash, HashSum } from "./hash.ts";
@@ -31,19 +31,27 @@ const windowOverhead = overhead.key + overhead.implicitLease + heapBytesOf(8);
 /** With what a member keeps to date it. */
 const checkpointBytes = 304;
 
-/** Everything that the log has made of a store. It keeps indexes, sizes and hashes in step with the keys. */
+/**
+ * Everything that the log has made of a store. The invariants hold between entries. Besides those at the
+ * fields, each size and each sum of hashes is what counting the whole state again would give.
+ */
 export class State implements View {
   format = 1;
   revision: Revision = 0;
   compactedRevision: Revision = 0;
   grantCount = 0;
   limits: HistoryLimits = historyDefault;
+  /** Invariant: has a tombstone only while the history has its change. */
   readonly keys: Tree<Version> = new Tree(measure);
+  /** Invariant: its revisions never descend, and lie from `compactedRevision` to `revision`. */
   readonly history: History = new History();
   readonly versions: Versions = new Versions(this.keys, this.history);
+  /** Invariant: no serial exceeds `grantCount`, and no id is also that of an implicit lease. */
   readonly granted: Tree<Lease> = new Tree();
+  /** Invariant: each belongs to exactly one key that exists, and refers to its newest version. */
   readonly implicit: ImplicitLeases<Version> = new ImplicitLeases();
   readonly leases: View["leases"] = new AllLeases(this.granted, this.implicit);
+  /** Invariant: has exactly the keys whose lease is not implicit. Each such lease is in `granted`. */
   readonly attachments: Tree<Keyed> = new Tree();
   clock: Checkpoint | undefined;
   droppedCount = 0;
@@ -121,6 +129,7 @@ export class State implements View {
 
   /** Changes a key whose newest version is `before`. Returns the next. */
   change(before: Version | undefined, fields: KeyValue): Version {
+    assert(this.versions.at(before, Infinity) === live(before), "an expired key is not changed");
     const after = this.#newVersion(fields, this.history.end);
     const change = before === undefined ? after : this.#changeOf(before, after);
     this.#replace(fields.key, before, after);
@@ -134,6 +143,7 @@ export class State implements View {
    * be undone.
    */
   expire(before: Version, index: LogIndex): void {
+    assert(before.version > 0, "a key that expires exists");
     const after = new Version(tombstone(before.key, this.revision + 1, index), this.history.end);
     const change = { before, after };
     this.keys.set(after);
@@ -157,6 +167,7 @@ export class State implements View {
   /** Takes back the newest change. */
   undo(): void {
     const change = this.history.pop();
+    assert(change.after.modRevision === this.revision + 1, "no committed change is undone");
     this.#replace(change.after.key, change.after, change.before);
     this.#countChange(change, -1);
     this.#values.release(change.after);
@@ -231,6 +242,7 @@ export class State implements View {
 
   /** Replaces `lease` with `by`, which must have the same id. */
   replaceLease(lease: Lease, by: Lease): void {
+    assert(by.key === lease.key, "a lease keeps its id");
     this.#countLease(lease, -1);
     this.addLease(by);
   }
@@ -258,6 +270,49 @@ export class State implements View {
       bytes.setInt32(20, hash.secondHash);
     }
     return new Uint8Array(bytes.buffer);
+  }
+
+  /** Asserts all invariants. This reads the whole state, so it is for tests and the simulator. */
+  verify(): void {
+    const recount = new State();
+    recount.setAdmin(this.#admin);
+    this.#verifyKeysAndLeases(recount);
+    let revision = this.compactedRevision;
+    for (let position = this.history.start; position < this.history.end; position++) {
+      const change = this.history.at(position);
+      assert(change.after.modRevision >= revision, "the history is in order");
+      revision = change.after.modRevision;
+      recount.#countChange(change, 1);
+    }
+    assert(revision <= this.revision, "every change is committed");
+    assert(this.#keyTotals.hashes.equals(recount.#keyTotals.hashes), "the hashes of keys add up");
+    assert(this.#otherSum.equals(recount.#otherSum), "the other hashes add up");
+    assert(this.format > 3 || this.#tombstoneSum.equals(recount.#tombstoneSum), "deletes add up");
+    for (const size of ["heapBytes", "arrayBytes", "reservedBytes", "historyBytes"] as const) {
+      assert(this[size] === recount[size], `the ${size} add up`);
+    }
+  }
+
+  /** Asserts the links between keys and leases, and counts both in `recount`. */
+  #verifyKeysAndLeases(recount: State): void {
+    const implicit = this.implicit.verify();
+    for (const version of this.versions.verify()) {
+      const { key, lease } = version;
+      recount.#keyTotals.count(version, 1);
+      if (implicit.get(lease) === version) recount.implicit.count += 1;
+      else if (lease !== noLease) {
+        assert(this.granted.get(lease) !== undefined, "a key has its own lease or a granted one");
+        assert(this.attachments.get(lease + key) !== undefined, "a key is attached to its lease");
+        recount.#attach(lease, key);
+      }
+    }
+    assert(this.implicit.count === recount.implicit.count, "every implicit lease has a key");
+    assert(this.attachments.weight === recount.attachments.weight, "every attachment has a key");
+    for (const lease of itemsOf(this.granted)) {
+      assert(lease.serial <= this.grantCount, "every grant is counted");
+      assert(!implicit.has(lease.key), "no lease is both granted and implicit");
+      recount.#countLease(lease, 1);
+    }
   }
 
   #pourImplicit(hash: Hash): void {

@@ -1,7 +1,7 @@
 import { assert, type LogIndex } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import { endOf, endOfKeys, type KeyRange, type Revision } from "../model/keys.ts";
-import type { Summary, Tree } from "../tree/tree.ts";
+import { itemsOf, type Summary, type Tree } from "../tree/tree.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { History } from "./history.ts";
 import { live, type Version } from "./version.ts";
@@ -129,6 +129,7 @@ export class Versions {
     let position = this.#history.end;
     let [first, last] = [endOfKeys, ""];
     for (const version of versions) {
+      assert(version.endPosition < 0, "a version ends once");
       version.endPosition = position++;
       if (version.key < first) first = version.key;
       if (version.key > last) last = version.key;
@@ -153,6 +154,25 @@ export class Versions {
     let spent = 0;
     while (spent < effort && this.needsPruning) spent += this.#pruneSome();
     return spent;
+  }
+
+  /** Asserts the invariants of the tree, and returns the versions of the keys that exist. */
+  verify(): Version[] {
+    const current: Version[] = [];
+    const listed = this.#few && new Set(this.#few);
+    let staleCount = 0;
+    for (const version of itemsOf(this.#keys)) {
+      if (version.endPosition >= 0) {
+        staleCount += 1;
+        const isAhead = version.key >= (this.#passFrom ?? endOfKeys);
+        assert(this.#mayHaveStale(version), "a stale version is within the bounds");
+        assert(isAhead || listed?.has(version) !== false, "pruning will find a stale version");
+      } else if (version.version > 0) current.push(version);
+      else assert(version.position >= this.#history.start, "a tombstone goes with its change");
+    }
+    assert(staleCount === this.#staleCount, "the stale versions are counted");
+    assert(current.length === this.keyCount, "the keys are counted");
+    return current;
   }
 
   #mayHaveStale(range: KeyRange): boolean {

@@ -1,4 +1,5 @@
 import { assert, at } from "@quorate/core";
+import { endOfKeys } from "../model/keys.ts";
 import { insertItem, type Keyed, type Leaf, placeFor, removeItems, setItems } from "./leaf.ts";
 
 /** What a tree knows about each subtree, so that a walk can skip the subtree. */
@@ -245,6 +246,11 @@ export class Tree<Item extends Keyed> {
     setItems(node, items);
     return node;
   }
+}
+
+/** Yields all items of `tree` in order, one by one. */
+export function* itemsOf<Item extends Keyed>(tree: Tree<Item>): Generator<Item, undefined> {
+  for (const some of tree.walk({ from: "", to: endOfKeys })) yield* some;
 }
 
 /** `hasFrom` and `hasTo` say whether these ends of the range may be within `top`. */

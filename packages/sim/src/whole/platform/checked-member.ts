@@ -7,7 +7,7 @@ import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Life } from "../ports/timeline.ts";
 import { checkRules } from "../store/checkers/access.ts";
 import { textOf } from "../store/checkers/call.ts";
-import { checkStatus } from "../store/checkers/status.ts";
+import { checkStatus, verifyInTurn } from "../store/checkers/status.ts";
 import { CheckedStore } from "../store/clients/checked-store.ts";
 import { type Call, type CallPath, storeRefusalDefect } from "../store/clients/connection.ts";
 import { observedMachine } from "../store/observed-machine.ts";
@@ -151,6 +151,7 @@ export class CheckedMember implements Server {
     // The member's own status stands still while an instance joins anew, so the machine is asked.
     checkStatus(this.life.node, { format: { used: machine.format }, ...machine.figures() }, state);
     checkRules(this.life.node, machine.admin.access, state.rules);
+    verifyInTurn(this.life.node, machine, index);
   }
 }
 

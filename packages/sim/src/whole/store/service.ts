@@ -19,7 +19,7 @@ import { FastestClock } from "./checkers/fastest-clock.ts";
 import { FormatChecker } from "./checkers/format.ts";
 import { LeaseChecker } from "./checkers/leases.ts";
 import { checkPlainCall } from "./checkers/plain.ts";
-import { checkStatus } from "./checkers/status.ts";
+import { checkStatus, verifyInTurn } from "./checkers/status.ts";
 import { WallSpread } from "./checkers/wall-spread.ts";
 import { WriteChecker } from "./checkers/writes.ts";
 import { CheckedStore } from "./clients/checked-store.ts";
@@ -143,6 +143,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
         const state = this.reference.stateAt(index);
         checkRules(node, member.admin.access, state.rules);
         checkStatus(node, member.status(), state);
+        verifyInTurn(node, member.machine, index);
       };
     });
   }

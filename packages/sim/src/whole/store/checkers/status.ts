@@ -1,5 +1,5 @@
-import type { NodeId } from "@quorate/core";
-import type { StoreStatus } from "@quorate/store";
+import type { LogIndex, NodeId } from "@quorate/core";
+import type { StoreMachine, StoreStatus } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import { historyOf } from "../model/command.ts";
 import type { State } from "../model/state.ts";
@@ -27,4 +27,12 @@ export function checkStatus(node: NodeId, status: Figures, state: State): void {
   if (told !== expected) {
     throw new Violation("I18", `node ${node} has ${told}, and not ${expected}`);
   }
+}
+
+/** Verifying reads the whole state, so members take turns: each does it at one in so many indexes. */
+const indexesPerTurn = 16;
+
+/** Lets the machine of `node`, which has applied the entries up to `index`, assert its own invariants. */
+export function verifyInTurn(node: NodeId, machine: StoreMachine, index: LogIndex): void {
+  if (index % indexesPerTurn === node % indexesPerTurn) machine.verify();
 }
