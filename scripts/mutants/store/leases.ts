@@ -5,6 +5,7 @@ const applier = "packages/store/src/machine/applier.ts";
 const execution = "packages/store/src/state/execution.ts";
 const expiry = "packages/store/src/leases/expiry.ts";
 const group = "packages/store/src/group/group.ts";
+const leadership = "packages/store/src/leases/leadership.ts";
 const machine = "packages/store/src/machine/machine.ts";
 const calls = "packages/store/src/member/calls.ts";
 const home = "packages/store/src/member/context.ts";
@@ -186,7 +187,7 @@ export const expiryMutants: readonly Mutant[] = [
     rows: ["K21"],
     property: "LIN",
     ...guarded,
-    patches: [{ file: expiry, find: "await group.catchUp();", replace: "" }],
+    patches: [{ file: leadership, find: "await this.#group.catchUp();", replace: "" }],
     why: "A new leader asks before it has applied the newest configuration.",
   },
   {

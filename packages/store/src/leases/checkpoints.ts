@@ -1,11 +1,13 @@
 import { expected, isTransient, none, type Term } from "@quorate/core";
-import { routinely, type Scope, type Timer } from "@quorate/runtime";
+import type { Scope } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
+import { ChoreRunner } from "../group/chore.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { LeaseId } from "../model/keys.ts";
 import { TimeSlicer } from "../tree/work.ts";
 import type { Clocks } from "./clocks.ts";
+import { Leadership } from "./leadership.ts";
 import { type LeaseTimes, provenAt, type Timing } from "./times.ts";
 
 /**
@@ -56,17 +58,12 @@ export interface CheckpointParts {
  * at least so old. It also *dates* the checkpoints that are in the log, which means that it finds
  * out how long ago they were made.
  *
- * The class is in one of three states:
- *
- * - Idle: this member does not lead, there are no leases, or the format has no checkpoints.
- *   `observe` and `onLease` leave this state.
- * - Waiting: `#timer` is set for the next sweep over all leases. The timer, or a new lease that
- *   needs its first checkpoint, starts the work.
- * - Working: `#isWorking` is true. The leader catches up once in each term, records checkpoints for
- *   new leases, and sweeps if a sweep is due. Afterwards `#plan` chooses the next state.
+ * A round is due when a new lease needs its first checkpoint, or it is time for a sweep over all leases.
  */
 export class Checkpoints {
   readonly #parts: CheckpointParts;
+  readonly #leadership: Leadership;
+  readonly #runner: ChoreRunner;
   readonly #slicer: TimeSlicer;
   readonly #new = new Set<Timing>();
   readonly #unheld: LeaseId[] = [];
@@ -77,17 +74,6 @@ export class Checkpoints {
   readonly #markedSerials = new Map<LeaseId, number | undefined>();
   /** The proposals of this class that have not settled yet. */
   readonly #proposals = new Set<Promise<void>>();
-  /**
-   * The term in which this member leads, or `none`. It has led since `#ledSince`, so no earlier
-   * leader renewed a lease after that time.
-   */
-  #term: Term = none;
-  #ledSince = 0;
-  /**
-   * The last term in which this member, as the leader, has applied everything that earlier leaders
-   * had committed.
-   */
-  #caughtUpIn: Term = none;
   /**
    * The last term in which this leader met a checkpoint of a held lease that no machine's uptime
    * could date. A later leader may be unable to date this leader's checkpoints too, so they are
@@ -103,27 +89,28 @@ export class Checkpoints {
    */
   #newsCount = 1;
   #readAtCount = 0;
-  #timer: Timer | undefined;
-  #isWorking = false;
   #marking: Promise<void> | undefined;
 
   constructor(parts: CheckpointParts) {
     this.#parts = parts;
     this.#slicer = new TimeSlicer(2000, parts.group.clock);
+    this.#leadership = new Leadership(parts.group, parts.untilBumped);
+    this.#runner = new ChoreRunner(parts.group, {
+      dueAt: () => this.#roundAt,
+      round: () => this.#round(),
+      retryMs: 100,
+    });
   }
 
   /** Call this when the role, the members or the connections may have changed. */
   observe(): void {
-    const { ledTerm, clock } = this.#parts.group;
-    if (ledTerm !== this.#term) {
-      this.#ledSince = this.#sweepAt = clock.now();
-      // The same term number may occur again after this member has joined a group of another
-      // origin.
-      this.#caughtUpIn = this.#undatedIn = none;
+    if (this.#leadership.observe()) {
+      this.#sweepAt = this.#leadership.since;
+      this.#undatedIn = none;
     }
-    this.#term = ledTerm;
+    if (!this.#isNeeded) this.#new.clear();
     this.#newsCount += 1;
-    this.#plan();
+    this.#runner.plan();
   }
 
   /** Call this when a lease was granted or amended. */
@@ -132,10 +119,10 @@ export class Checkpoints {
     if (this.#markedSerials.has(id)) {
       this.#markedSerials.set(id, this.#markedSerials.get(id) ?? times.get(id)?.serial);
     }
-    const timing = this.#term === none ? undefined : times.get(id);
+    const timing = this.#isNeeded ? times.get(id) : undefined;
     if (timing === undefined) return;
     if (awaitsFirst(timing) && this.#new.size < newCountMax) this.#new.add(timing);
-    if (this.#timer === undefined || this.#new.size > 0) this.#plan();
+    this.#runner.plan();
   }
 
   /**
@@ -168,7 +155,7 @@ export class Checkpoints {
    * because the process may exit right after the call.
    */
   async untilFirst(id: LeaseId, scope: Scope): Promise<void> {
-    if (this.#term === none || !this.#parts.group.isSoleVoter) return;
+    if (this.#leadership.term === none || !this.#parts.group.isSoleVoter) return;
     const recorded = this.markUnheld(id).then(() => Promise.allSettled(this.#proposals));
     await scope.wait("a checkpoint", recorded).catch(expected);
   }
@@ -201,7 +188,7 @@ export class Checkpoints {
    * began. The keys of such leases may still exist.
    */
   get mayBeOverdue(): boolean {
-    return !this.#hasWaited && this.#term !== none;
+    return !this.#hasWaited && this.#leadership.term !== none;
   }
 
   /**
@@ -212,7 +199,7 @@ export class Checkpoints {
     const { group, times, hasOverdueKeys } = this.#parts;
     const startAt = group.clock.now();
     const endAt = startAt + Math.min(overdueMs, scope.leftMs / 2);
-    while (this.#term !== none && group.clock.now() < endAt) {
+    while (this.#leadership.term !== none && group.clock.now() < endAt) {
       const isCurrent = !this.#isNeeded || (this.#hasSwept && !times.hasOverdue(startAt));
       if (isCurrent && !hasOverdueKeys(startAt)) break;
       await group.sleep(2);
@@ -221,49 +208,24 @@ export class Checkpoints {
   }
 
   get #isNeeded(): boolean {
-    return this.#parts.machine.format > 2 && this.#parts.times.count > 0;
+    const { machine, times } = this.#parts;
+    return this.#leadership.term !== none && machine.format > 2 && times.count > 0;
   }
 
-  #plan(): void {
-    const { clock } = this.#parts.group;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    if (this.#isWorking) return;
-    if (this.#term === none || !this.#isNeeded) this.#new.clear();
-    else if (this.#new.size > 0 || this.#sweepAt <= clock.now()) void this.#work();
-    else this.#timer = routinely(clock.setTimer(this.#sweepAt - clock.now(), () => this.#plan()));
-    this.#timer?.keepAlive?.(false);
+  get #roundAt(): number {
+    if (!this.#isNeeded) return Infinity;
+    return this.#new.size > 0 ? -Infinity : this.#sweepAt;
   }
 
-  async #work(): Promise<void> {
+  async #round(): Promise<void> {
     const { group, clocks } = this.#parts;
-    this.#isWorking = true;
-    // Yield first, so that the work does not run inside the state machine or an event of the
-    // replica.
-    await Promise.resolve();
-    const term = this.#term;
-    try {
-      if (this.#caughtUpIn !== term) await this.#catchUp(term);
-      if (this.#new.size > 0 && !clocks.isFresh) await clocks.read();
-      const timings = [...this.#new].filter(awaitsFirst);
-      this.#new.clear();
-      await this.#record(timings, term);
-      if (this.#sweepAt <= group.clock.now()) await this.#sweep(term);
-    } catch (error) {
-      expected(error);
-      await group.sleep(100);
-    }
-    this.#isWorking = false;
-    this.#plan();
-  }
-
-  /**
-   * Waits until this member's checkpoints match the log, and no snapshot is about to replace them.
-   */
-  async #catchUp(term: Term): Promise<void> {
-    await this.#parts.untilBumped();
-    await this.#parts.group.catchUp();
-    this.#caughtUpIn = term;
+    const { term, caughtUpIn } = this.#leadership;
+    if (caughtUpIn !== term) await this.#leadership.catchUp(term);
+    if (this.#new.size > 0 && !clocks.isFresh) await clocks.read();
+    const timings = [...this.#new].filter(awaitsFirst);
+    this.#new.clear();
+    await this.#record(timings, term);
+    if (this.#sweepAt <= group.clock.now()) await this.#sweep(term);
   }
 
   async #sweep(term: Term): Promise<void> {
@@ -282,7 +244,7 @@ export class Checkpoints {
     }
     onDated();
     this.#hasSwept = true;
-    if (term !== this.#term) return;
+    if (term !== this.#leadership.term) return;
     this.#sweepAt = group.clock.now() + Math.max(sweepMs, times.count / 20);
     await this.#record(due, term);
   }
@@ -296,7 +258,7 @@ export class Checkpoints {
     const { proof, isUnheld } = timing;
     if (proof === undefined) return;
     const madeAt = clocks.byUptime(proof.checkpoint);
-    if (madeAt === Infinity && !isUnheld) this.#undatedIn = this.#term;
+    if (madeAt === Infinity && !isUnheld) this.#undatedIn = this.#leadership.term;
     times.date(timing, isUnheld ? clocks.latestFor(proof) : madeAt);
   }
 
@@ -311,16 +273,16 @@ export class Checkpoints {
       if (proof === undefined) return now;
       if (clocks.byWall(proof.checkpoint) < now + 2 * sweepMs) return Infinity;
     }
-    const lastAt = Math.max(this.#ledSince, notedAt, proof?.appliedAt ?? timing.heardAt);
+    const lastAt = Math.max(this.#leadership.since, notedAt, proof?.appliedAt ?? timing.heardAt);
     // A short lease that is renewed in time never reaches this age, so its renewals need no log
     // entries.
     if (notedAt >= lastAt) return lastAt + Math.min(ttlMs / 2, unrenewedMs);
     const gapMsMax = Math.min(ttlMs / 2, Math.max(unrenewedMs, ttlMs / 20));
     const isDated = proof !== undefined && clocks.byUptime(proof.checkpoint) < Infinity;
-    if (isDated && this.#undatedIn !== this.#term) return lastAt + gapMsMax;
+    if (isDated && this.#undatedIn !== this.#leadership.term) return lastAt + gapMsMax;
     // The gap doubles from the start of the term. So a leader that does not last long, as in a
     // crash loop, still records half of the time for which it led.
-    return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#ledSince));
+    return lastAt + Math.min(gapMsMax, Math.max(sweepMs, lastAt - this.#leadership.since));
   }
 
   async #record(timings: readonly Timing[], term: Term): Promise<void> {
@@ -340,16 +302,17 @@ export class Checkpoints {
    */
   async #mark(): Promise<void> {
     const { group, clocks, times } = this.#parts;
-    const term = this.#term;
+    const leadership = this.#leadership;
+    const { term } = leadership;
     // Yield first, so that marks which are made together share entries.
     await Promise.resolve();
     if (term !== none && group.isSoleVoter) {
-      if (this.#caughtUpIn !== term) await this.#catchUp(term).catch(expected);
+      if (leadership.caughtUpIn !== term) await leadership.catchUp(term).catch(expected);
       if (!clocks.isFresh) await clocks.read().catch(expected);
     }
     this.#marking = undefined;
     const mayRecord =
-      term !== none && term === group.ledTerm && term === this.#caughtUpIn && clocks.isFresh;
+      term !== none && term === group.ledTerm && term === leadership.caughtUpIn && clocks.isFresh;
     const all = this.#unheld.splice(0);
     for (let from = 0; from < all.length; from += batchCount) {
       const ids = all.slice(from, from + batchCount);
@@ -406,7 +369,7 @@ export class Checkpoints {
     return timings.flatMap((timing): Step[] => {
       const { key: id, serial, heardAt } = timing;
       if (times.get(id) !== timing) return [];
-      const renewedAt = Math.min(provenAt(timing), Math.max(heardAt, this.#ledSince));
+      const renewedAt = Math.min(provenAt(timing), Math.max(heardAt, this.#leadership.since));
       const checkpoint = { ageMs: Math.max(0, Math.floor(now - renewedAt)), ...stamp };
       timing.proposedCount += 1;
       return [{ kind: "checkpoint", id, serial, term, checkpoint }];

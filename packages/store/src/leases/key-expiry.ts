@@ -1,6 +1,7 @@
 import { expected, none, RaftError } from "@quorate/core";
-import { Alerts, routinely, type Scope, type Timer, WaitQueue } from "@quorate/runtime";
+import { Alerts, type Scope, WaitQueue } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
+import { ChoreRunner } from "../group/chore.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { singleKeyCountMax } from "../model/limits.ts";
@@ -14,8 +15,6 @@ const datingMs = 250;
 const gapMs = 20;
 /** The same while more keys are due than one entry ends. */
 const backlogGapMs = 2.5;
-/** How long to wait after a failure, in milliseconds. */
-const retryMs = 50;
 /** How often the leader looks whether its time of day has jumped, in milliseconds. */
 const lookMs = 10_000;
 /** How long windows must stay within their budget before another warning is given, in milliseconds. */
@@ -39,16 +38,16 @@ export interface KeyExpiryParts {
  *
  * It works in rounds, each of which proposes at most one command. That command has a reading of the
  * group's clock, dates the leases that have no end yet, ends the keys that are due, and drops
- * windows if they take too much memory. Between rounds, a timer is set for `dueAt`.
+ * windows if they take too much memory.
  */
 export class KeyExpiry {
   readonly #parts: KeyExpiryParts;
   readonly #alerts: Alerts<"budget">;
   /** Those who wait until leases are dated. Nothing is put off while there are any. */
   readonly #waiters = new WaitQueue();
-  #timer: Timer | undefined;
-  #timerAt = Infinity;
-  #isWorking = false;
+  readonly #runner: ChoreRunner;
+  /** When to look at the time of day again, if no round comes first. */
+  #lookAt = 0;
   /** No round begins before this time, unless somebody waits for it. */
   #restsUntil = 0;
   /** Whether the voters, or their clocks, may have changed since they were last read. */
@@ -59,9 +58,14 @@ export class KeyExpiry {
   constructor(parts: KeyExpiryParts) {
     this.#parts = parts;
     this.#alerts = new Alerts({ clearsAfterMs: calmMs }, parts.group.clock);
+    this.#runner = new ChoreRunner(parts.group, {
+      dueAt: () => Math.min(this.dueAt, this.#isNeeded ? this.#lookAt : Infinity),
+      round: () => this.#round(),
+      retryMs: 50,
+    });
   }
 
-  /** When the next round is due, on this member's clock. */
+  /** When there may be something to propose, on this member's clock. */
   get dueAt(): number {
     const { group, machine, times, groupClock, windowBytesMax } = this.#parts;
     if (group.ledTerm === none || machine.format < 4) return Infinity;
@@ -85,20 +89,19 @@ export class KeyExpiry {
   /** Call this when entries were applied. */
   onApplied(): void {
     this.#waiters.notify();
-    this.#plan();
+    this.#runner.plan();
   }
 
   /** Whether this member leads, and a key whose time was over at `time` may still exist. */
   hasOverdue(time: number): boolean {
-    const { group, machine, groupClock } = this.#parts;
-    if (group.ledTerm === none || machine.implicit.count === 0) return false;
+    const { machine, groupClock } = this.#parts;
+    if (!this.#isNeeded) return false;
     return !groupClock.isSet || groupClock.momentOf(machine.implicit.endsAtBound) <= time;
   }
 
   /** Whether this member leads, and has applied leases whose beginning the log does not have yet. */
   get hasUndated(): boolean {
-    const { group, machine, times } = this.#parts;
-    return group.ledTerm !== none && machine.implicit.count > 0 && times.undated.length > 0;
+    return this.#isNeeded && this.#parts.times.undated.length > 0;
   }
 
   /**
@@ -111,66 +114,47 @@ export class KeyExpiry {
     const isDone = (): true | undefined =>
       !this.hasUndated || (times.undated[0]?.first ?? Infinity) > lastNumber || undefined;
     const waiting = scope.until("the leases to be dated", this.#waiters, isDone);
-    this.#plan();
+    this.#runner.plan();
     await waiting.catch(expected);
   }
 
-  #plan(): void {
-    if (this.#isWorking) return;
-    const { group, machine } = this.#parts;
-    const { dueAt } = this;
-    const isIdle = dueAt === Infinity && (group.ledTerm === none || machine.implicit.count === 0);
-    // A timer that is too early does no harm, so most entries need no new one.
-    if (!isIdle && this.#timer !== undefined && this.#timerAt <= dueAt) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    if (isIdle) return;
-    const now = group.clock.now();
-    if (dueAt <= now) return void this.#work();
-    this.#timerAt = Math.min(dueAt, now + lookMs);
-    // A test clock may skip this timer, because it stops by itself at `dueAt`. See `SkippedRenewals`.
-    this.#timer = routinely(group.clock.setTimer(this.#timerAt - now, () => this.#onTimer()));
-    this.#timer.keepAlive?.(false);
+  get #isNeeded(): boolean {
+    return this.#parts.group.ledTerm !== none && this.#parts.machine.implicit.count > 0;
   }
 
-  #onTimer(): void {
-    this.#timer = undefined;
+  #lookForJump(): void {
     const { hasJumped, jumpCount } = this.#parts.clocks;
     this.#isInDoubt ||= hasJumped || jumpCount !== this.#jumpCount;
     this.#jumpCount = jumpCount;
-    this.#plan();
+    this.#lookAt = this.#parts.group.clock.now() + lookMs;
   }
 
-  async #work(): Promise<void> {
+  async #round(): Promise<boolean> {
     const { group, groupClock, untilBumped } = this.#parts;
-    this.#isWorking = true;
-    // Yield first, so that the work does not run inside the state machine or an event of the replica.
-    await Promise.resolve();
-    try {
-      await untilBumped();
-      await (groupClock.isSet ? this.#round() : groupClock.set());
-    } catch (error) {
-      expected(error);
-      await group.sleep(retryMs);
-    }
-    this.#isWorking = false;
-    this.#plan();
+    this.#lookForJump();
+    if (this.dueAt > group.clock.now()) return true;
+    await untilBumped();
+    if (groupClock.isSet) return this.#propose();
+    await groupClock.set();
+    return true;
   }
 
-  async #round(): Promise<void> {
+  /** Returns false if the group's clock cannot be read now. */
+  async #propose(): Promise<boolean> {
     const { group, machine, clocks, groupClock } = this.#parts;
     const isInDoubt = this.#isInDoubt;
     this.#isInDoubt = false;
     if (isInDoubt || !clocks.isAtHand()) await clocks.read();
     const reading = groupClock.reading();
     const now = group.clock.now();
-    if (reading === undefined) return group.sleep(retryMs);
+    if (reading === undefined) return false;
     const ending = this.#ending(now);
     const steps = [...this.#datings(now), ...ending, ...this.#drops()];
-    if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return;
+    if (steps.length === 0 && !(isInDoubt && groupClock.isMisdated)) return true;
     await group.propose([reading, ...steps]);
     const isBehind = machine.implicit.hasEnding(groupClock.timeAt(now));
     this.#restsUntil = ending.length === 0 ? 0 : now + (isBehind ? backlogGapMs : gapMs);
+    return true;
   }
 
   /** Leases are dated in every command that is proposed anyway, and otherwise when that is due. */

@@ -1,6 +1,7 @@
 import { expected, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { type CallOptions, Scope } from "@quorate/runtime";
 import { restoreOf, settledIndexOf, skipOf } from "../admin/restore.ts";
+import { ChoreRunner } from "../group/chore.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
@@ -23,18 +24,14 @@ const awaited = "the group to begin: is a majority of it running?";
  * Every member that knows of the restore proposes a bump, and only the first entry counts. A member
  * that comes from another group does the same for the revisions that it has seen there.
  *
- * The class is in one of three states:
- *
- * - Settled: no bump is needed, or the log has one. A restore or `onOtherOrigin` makes a bump due.
- * - Due: calls to the store wait. `observe` starts the work once there is a leader, the member is
- *   not rejoining, and the format has revisions.
- * - Working: `#isWorking` is true. The member proposes a bump, or a note that the bump is skipped,
- *   until the bump is settled or one of those conditions no longer holds.
+ * While a bump is due, calls to the store wait. Once there is a leader and the format has revisions, each
+ * round proposes a bump, or a note that the bump is skipped.
  */
 export class Bumper {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #formats: FormatUpgrader;
+  readonly #runner: ChoreRunner;
   readonly #onDone: () => void;
   /** The log index of the last restore that is known to need no further bump. */
   #settledIndex: LogIndex = none;
@@ -48,7 +45,6 @@ export class Bumper {
    * few members answer.
    */
   #answerMs = 500;
-  #isWorking = false;
   /** The `restoredIndex` of a group that has all writes of this member's former one, and so needs no bump. */
   #losslessIndex: LogIndex | undefined;
   /**
@@ -57,10 +53,7 @@ export class Bumper {
    */
   #warn: CompleteMemberOptions["warn"];
 
-  /**
-   * `onDone` is called whenever the bumper stops working, which may happen without an entry being
-   * applied.
-   */
+  /** `onDone` is called after a round that leaves nothing to do, even if no entry was applied. */
   constructor(
     group: Group,
     machine: StoreMachine,
@@ -73,6 +66,11 @@ export class Bumper {
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;
+    this.#runner = new ChoreRunner(group, {
+      dueAt: () => (this.#canWork ? -Infinity : Infinity),
+      round: () => this.#round(),
+      retryMs,
+    });
   }
 
   /**
@@ -114,7 +112,7 @@ export class Bumper {
 
   /** Call this when the state, the leader, the members or the connections have changed. */
   observe(): void {
-    if (!this.#isWorking && this.#canWork) void this.#work();
+    this.#runner.plan();
   }
 
   get #isSettled(): boolean {
@@ -132,17 +130,11 @@ export class Bumper {
     return this.isDue && node.leader !== none && this.#machine.format > 1;
   }
 
-  async #work(): Promise<void> {
-    this.#isWorking = true;
-    // Yield first, so that the work does not run inside the state machine or an event of the
-    // replica.
-    await Promise.resolve();
-    while (this.#canWork) {
-      await this.#settle().catch(expected);
-      if (this.#canWork) await this.#group.sleep(retryMs);
-    }
-    this.#isWorking = false;
+  async #round(): Promise<boolean> {
+    await this.#settle().catch(expected);
+    if (this.#canWork) return false;
     this.#onDone();
+    return true;
   }
 
   async #settle(): Promise<void> {

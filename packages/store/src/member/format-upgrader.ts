@@ -1,5 +1,6 @@
 import { expected, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import { Alerts, type FormatStatus, type MemberView } from "@quorate/runtime";
+import { ChoreRunner } from "../group/chore.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
@@ -19,14 +20,14 @@ const surveyMs = 500;
  * Every member asks, so that each can report whom the group waits for, but only the leader
  * proposes.
  *
- * The class is either idle or working. `observe` starts the work, which lasts while the group's
- * format is older than `formatMax`, or while this member leads and has not yet checked the limits
- * in its term.
+ * A round is due while the group's format is older than `formatMax`, or while this member leads and has
+ * not yet checked the limits in its term.
  */
 export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
+  readonly #runner: ChoreRunner;
   readonly #alerts = new Alerts<"refusal">();
   #waitsFor: FormatStatus["waitsFor"] = [];
   /**
@@ -34,7 +35,6 @@ export class FormatUpgrader {
    * them if necessary.
    */
   #limitedIn: Term = none;
-  #isWorking = false;
   /**
    * Counts the calls of `observe`, so that an attempt can tell whether the group changed while it
    * ran.
@@ -50,6 +50,11 @@ export class FormatUpgrader {
     this.#group = group;
     this.#machine = machine;
     this.#options = options;
+    this.#runner = new ChoreRunner(group, {
+      dueAt: () => (this.#isBehind || this.#owesLimits ? -Infinity : Infinity),
+      round: () => this.#round(),
+      retryMs: surveyMs,
+    });
   }
 
   get waitsFor(): FormatStatus["waitsFor"] {
@@ -94,7 +99,7 @@ export class FormatUpgrader {
   observe(): void {
     this.#eventCount += 1;
     if (this.#group.ledTerm === none) this.#limitedIn = none;
-    if (!this.#isWorking) void this.#work();
+    this.#runner.plan();
   }
 
   get #isBehind(): boolean {
@@ -109,16 +114,10 @@ export class FormatUpgrader {
     return hasTarget && ledTerm !== none && ledTerm !== this.#limitedIn;
   }
 
-  async #work(): Promise<void> {
-    this.#isWorking = true;
-    // Yield first, so that the work does not run inside an event of the replica.
-    await Promise.resolve();
-    while (this.#group.end === undefined && (this.#isBehind || this.#owesLimits)) {
-      const eventCount = this.#eventCount;
-      const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
-      if (isDone !== true && eventCount === this.#eventCount) await this.#group.sleep(surveyMs);
-    }
-    this.#isWorking = false;
+  async #round(): Promise<boolean> {
+    const eventCount = this.#eventCount;
+    const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
+    return isDone === true || eventCount !== this.#eventCount;
   }
 
   /** Makes one attempt to upgrade, and returns whether the group now uses a newer format. */
