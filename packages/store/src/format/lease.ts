@@ -1,5 +1,5 @@
 import { ttlMsMax } from "../model/limits.ts";
-import type { ImplicitLease } from "../state/lease-chunk.ts";
+import type { ImplicitLease } from "../state/implicit-leases.ts";
 import { type Checkpoint, type Lease, newLease, pourCheckpoint, type View } from "../state/view.ts";
 import { leaseIdFrom, type Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";

@@ -1,8 +1,7 @@
 import { endOfKeys, type LeaseId } from "../model/keys.ts";
 import { firstNumberFrom, numberedLeaseId } from "../model/lease-id.ts";
 import type { Walk } from "../tree/tree.ts";
-import type { ImplicitLeaseView } from "./implicit-leases.ts";
-import type { ImplicitLease } from "./lease-chunk.ts";
+import type { ImplicitLease, ImplicitLeaseView } from "./implicit-leases.ts";
 import { type Lease, newLease, type View } from "./view.ts";
 
 /** The granted and the implicit leases of a state, as one collection. Callers cannot tell them apart. */

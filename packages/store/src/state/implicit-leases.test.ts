@@ -5,8 +5,7 @@ import { firstNumberFrom, numberedLeaseId, numberOfLease } from "../model/lease-
 import type { Keyed } from "../tree/leaf.ts";
 import { Tree } from "../tree/tree.ts";
 import { AllLeases } from "./all-leases.ts";
-import { ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
-import type { ImplicitLease } from "./lease-chunk.ts";
+import { type ImplicitLease, ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
 import { type Lease, newLease } from "./view.ts";
 
 const allOf = (view: ImplicitLeaseView, first = 0): ImplicitLease[] => [...view.from(first)].flat();
