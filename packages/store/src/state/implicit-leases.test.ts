@@ -121,8 +121,9 @@ test("granted and implicit leases are walked in one order", () => {
 
 test("leases that end together leave no chunk behind, and the one found last is gone too", () => {
   const table = new ImplicitLeases<Keyed>();
-  for (let number = 1; number <= 1000; number++)
+  for (let number = 1; number <= 1000; number++) {
     table.attach(table.add(number, 5, false, 5), itemOf("k"));
+  }
   expect(table.has(numberedLeaseId(7))).toBe(true);
   expect(table.removeEnding(5, 1000, false)).toHaveLength(1000);
   expect(table.has(numberedLeaseId(7))).toBe(false);

@@ -153,8 +153,8 @@ export class State implements View {
   }
 
   /**
-   * Does what `expire` would do for each of `versions`, at the revisions from the next on, without looking them
-   * up. They are pruned once no lease remains that ends by `untilMs`.
+   * Does what `expire` would do for each of `versions`, at the revisions from the next on, without
+   * looking them up. They are pruned once no lease remains that ends by `untilMs`.
    */
   expireInBulk(versions: readonly Version[], index: LogIndex, untilMs: number): KeyBounds {
     for (const version of versions) {
