@@ -23,7 +23,7 @@ import {
 } from "../replica/validate.ts";
 import { GuestClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
-import { openFileCountMax } from "../system/open-files.ts";
+import { openFileCountMax } from "../system/machine.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { sectionOfWarning } from "../system/sections.ts";

@@ -7,7 +7,7 @@
 // - Yarn 1 passes it on, and exits at once. Yarn 4 and pnpm 12 pass it on, and wait.
 // - tini and dumb-init end with their own child.
 import { inSection, RaftError, shown } from "@quorate/core";
-import { contentOf } from "./system-file.ts";
+import { contentOf } from "./machine.ts";
 import { environmentVariable } from "./variables.ts";
 
 /** A process that has started this one, itself or through others. */

@@ -1,5 +1,6 @@
 // What the operating system tells about this machine. A sandbox may refuse any of these questions: a filter
-// of system calls, Android, or the permissions of Deno. So each answer may be undefined.
+// of system calls, Android, or the permissions of Deno. So each answer may be missing.
+import { readFileSync } from "node:fs";
 import os from "node:os";
 import { unlessRefused } from "./unless-refused.ts";
 
@@ -39,4 +40,20 @@ export function userId(): number | undefined {
 /** The directory for temporary files, which the environment names. */
 export function temporaryDirectory(): string | undefined {
   return unlessRefused(() => os.tmpdir());
+}
+
+/** The text of a file of the system; empty if there is none, or it may not be read. */
+export function contentOf(path: string): string {
+  return unlessRefused(() => readFileSync(path, "latin1")) ?? "";
+}
+
+/** How many files the system lets this process have open; infinite where it does not say. */
+export function openFileCountMax(): number {
+  // The report of Deno has no limits.
+  const [, count] = /^Max open files\s+(\d+)/m.exec(contentOf("/proc/self/limits")) ?? [];
+  if (count !== undefined) return Number(count);
+  const report: { readonly userLimits?: { readonly open_files?: { readonly soft?: unknown } } } =
+    unlessRefused(() => process.report.getReport()) ?? {};
+  const soft = report.userLimits?.open_files?.soft;
+  return typeof soft === "number" ? soft : Number.POSITIVE_INFINITY;
 }

@@ -1,6 +1,6 @@
 import { type ResourceLimits, resourceLimits } from "node:worker_threads";
 import { isDeno } from "./host.ts";
-import { contentOf } from "./system-file.ts";
+import { contentOf } from "./machine.ts";
 import { environmentVariable } from "./variables.ts";
 
 const mebi = 1024 * 1024;

@@ -3,9 +3,8 @@ import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { entryMemoryBytes, RaftError, shortened } from "@quorate/core";
 import type { CompleteMemoryOptions } from "@quorate/runtime";
 import { isBun } from "./host.ts";
-import { containerMemoryBytes, machineMemoryBytes } from "./machine.ts";
+import { containerMemoryBytes, contentOf, machineMemoryBytes } from "./machine.ts";
 import { heapSettings, oldGenerationBytes } from "./old-generation.ts";
-import { contentOf } from "./system-file.ts";
 import { environmentVariable } from "./variables.ts";
 
 const mebi = 1024 * 1024;

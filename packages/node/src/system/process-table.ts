@@ -1,8 +1,7 @@
 import { readlinkSync } from "node:fs";
-import { hostName, secondsSinceBoot, temporaryDirectory } from "./machine.ts";
+import { contentOf, hostName, secondsSinceBoot, temporaryDirectory } from "./machine.ts";
 import { unlessRefused } from "./unless-refused.ts";
 import { systemCode } from "./system-code.ts";
-import { contentOf } from "./system-file.ts";
 
 /** The processes that this one can see. */
 export interface ProcessTable {

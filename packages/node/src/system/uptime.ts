@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Uptime } from "@quorate/store";
 import { isBun, isDeno } from "./host.ts";
-import { contentOf } from "./system-file.ts";
+import { contentOf } from "./machine.ts";
 
 /** Taken early, since a test runner may replace it with a clock of its own. */
 const nanoseconds = process.hrtime.bigint.bind(process.hrtime);

@@ -3,7 +3,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { resourceLimits } from "../system/process-memory.ts";
-import { contentOf } from "../system/system-file.ts";
+import { contentOf } from "../system/machine.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 
 /** A thread reserves up to a gibibyte of addresses, and at least as much must remain for the application. */
