@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import fs from "node:fs/promises";
 import type net from "node:net";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { temporaryDirectory } from "../system/machine.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 
@@ -35,7 +35,7 @@ export async function openShortPath(directory: string, nameBytesMax: number): Pr
   const base = fits(join(usual, "q-123456", "d")) ? usual : "/tmp";
   const temporary = await fs.mkdtemp(join(base, "q-")).catch(() => fs.mkdtemp("/tmp/q-"));
   const path = join(temporary, "d");
-  await fs.symlink(directory, path);
+  await fs.symlink(resolve(directory), path);
   return { path, close: () => fs.rm(temporary, { recursive: true, force: true }) };
 }
 
