@@ -26,6 +26,8 @@ export interface Leaver {
 const signals = ["SIGTERM", "SIGINT"] as const;
 /** How long a signalled process waits for an instance to join, or after a second signal, to leave. */
 const graceMs = 1000;
+/** The exit status of a process on Windows that has no handler for Ctrl-C. */
+const statusControlCExit = 0xc000013a;
 
 /**
  * All copies of the library share one set of listeners. Otherwise each would mistake the listeners of the
@@ -135,10 +137,19 @@ function raise(signal: NodeJS.Signals): void {
   process.off("SIGHUP", hangup.listener);
   const isFatal = process.pid !== 1 && process.listenerCount(signal) === 0;
   if (isFatal) for (const leaver of shared.leavers) leaver.giveUp?.();
+  if (process.platform === "win32") interruptOnWindows(signal);
   process.kill(process.pid, signal);
   if (isFatal && isDeno()) awaitDeath();
   // The first process of a container survives a signal for which it has no handler.
   if (process.pid === 1) setTimeout(() => process.exit(128 + constants.signals[signal]), 100);
+}
+
+/** Does what Ctrl-C does on Windows, where `process.kill` calls no listener, and gives the exit status 1. */
+function interruptOnWindows(signal: NodeJS.Signals): void {
+  process.emit(signal, signal);
+  // A signal runs none of these, and they could rely on a lock that is gone.
+  process.removeAllListeners("exit");
+  process.exit(statusControlCExit);
 }
 
 /** In Deno, another thread carries out a signal. This one must run nothing meanwhile: its locks are gone. */
