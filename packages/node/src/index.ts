@@ -98,6 +98,7 @@ export { systemCode } from "./system/system-code.ts";
 export { unlessRefused } from "./system/unless-refused.ts";
 export { machineUptime } from "./system/uptime.ts";
 export { localProcesses } from "./system/local-processes.ts";
+export { isUnused } from "./system/process-table.ts";
 export { heapBytesMax, storeObjectBytesMax } from "./system/process-memory.ts";
 export { NodeRandom } from "./system/random.ts";
 export {

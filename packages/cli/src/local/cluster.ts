@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Client, type NodeStatus } from "@quorate/client";
 import type { NodeId, Term } from "@quorate/core";
-import { formatAddress, NodeClock } from "@quorate/node";
+import { formatAddress, isUnused, NodeClock, shellWord } from "@quorate/node";
 import colors from "picocolors";
 import { Scope } from "@quorate/runtime";
 import { fetchReports } from "../group/status-command.ts";
@@ -102,7 +102,7 @@ export class LocalCluster {
   }
 
   #stopMessage(): string {
-    const running = [...this.#foreign].filter(([, pid]) => isAlive(pid));
+    const running = [...this.#foreign].filter(([, pid]) => !isUnused(pid));
     const names = running.map(([id, pid]) => `node ${id} (pid ${pid})`);
     const except = names.length === 0 ? "" : `, except what you started: ${names.join(", ")}`;
     return `All nodes have stopped${except}. The data stays.`;
@@ -143,7 +143,7 @@ export class LocalCluster {
 
   #suggestions(leader: NodeId, pid: number): string {
     const isDefault = this.#options.httpPort === defaultHttpPort;
-    const endpoints = isDefault ? "" : ` --endpoints ${this.#endpoints.join(",")}`;
+    const endpoints = isDefault ? "" : ` --endpoints ${shellWord(this.#endpoints.join(","))}`;
     const etcd = this.#nodes.flatMap(({ options }) => options.etcd ?? []).map(formatAddress);
     return [
       "",
@@ -156,7 +156,7 @@ export class LocalCluster {
       `  npx quorate get greeting${endpoints}`,
       `  npx quorate status${endpoints}`,
       ...(etcd.length === 0 ? [] : [`  etcdctl --endpoints=${etcd.join(",")} get greeting`]),
-      `  kill -9 ${pid}`,
+      process.platform === "win32" ? `  taskkill /F /PID ${pid}` : `  kill -9 ${pid}`,
       "",
       `The last one kills node ${leader}, the leader. ` +
         (this.#nodes.length > 2
@@ -199,12 +199,4 @@ export class LocalCluster {
 /** Whether the leader has committed an entry in its term, so that it can answer. */
 function isServing(status: NodeStatus): boolean {
   return status.state === "running" && status.appliedIndex > 0;
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
 }

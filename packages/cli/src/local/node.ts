@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { NodeId } from "@quorate/core";
-import { type Address, formatAddress } from "@quorate/node";
+import { type Address, formatAddress, shellWord } from "@quorate/node";
 import type { LogFormat, LogLevel } from "../logging/log.ts";
 import { formatCluster } from "../shell/addresses.ts";
 
@@ -80,7 +80,7 @@ export class LocalNode {
 
 /** The command line that restarts this node. */
 export function restartCommand(options: LocalNodeOptions): string {
-  return ["npx quorate", ...serveArguments(options).map(quoted)].join(" ");
+  return ["npx quorate", ...serveArguments(options).map(shellWord)].join(" ");
 }
 
 /** The file of the command. The package finds itself by its name, wherever this module is in it. */
@@ -98,9 +98,4 @@ function serveArguments(options: LocalNodeOptions): string[] {
     ...["--data-dir", options.dataDir],
     ...["--cluster-id", "local"],
   ];
-}
-
-/** `text`, quoted for a POSIX shell. */
-function quoted(text: string): string {
-  return /^[\w.,:=@%+/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

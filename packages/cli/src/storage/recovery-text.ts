@@ -1,4 +1,4 @@
-import type { InspectedDataDir, RecoveryPlan } from "@quorate/node";
+import { type InspectedDataDir, type RecoveryPlan, shellWord } from "@quorate/node";
 import { describeConfState, describeOrigin } from "../group/member-command.ts";
 
 /** The texts of a recovery. */
@@ -101,11 +101,15 @@ export function renderNextSteps({ clusterId, id, address }: RecoveryPlan, into: 
   return [
     "Start it, then let other nodes join it, each with an empty directory:",
     "",
-    `  quorate serve --id ${id} --cluster ${id}=${own} --cluster-id ${clusterId} \\`,
-    `    --data-dir ${into} --http HOST:PORT`,
-    `  quorate serve --id ID --cluster ID=HOST:PORT --cluster-id ${clusterId} \\`,
-    "    --data-dir EMPTY --http HOST:PORT --join URL-OF-THE-FIRST",
+    serveLine(id, `${id}=${own}`, clusterId, into),
+    `${serveLine("ID", "ID=HOST:PORT", clusterId, "EMPTY")} --join URL-OF-THE-FIRST`,
   ].join("\n");
+}
+
+/** The command that starts a fixed member. It is one line, since shells differ in how they continue one. */
+export function serveLine(id: number | "ID", cluster: string, name: string, path: string): string {
+  const group = `--cluster ${shellWord(cluster)} --cluster-id ${name}`;
+  return `  quorate serve --id ${id} ${group} --data-dir ${shellWord(path)} --http HOST:PORT`;
 }
 
 /**
@@ -116,7 +120,7 @@ export function instanceSteps(clusterId: string, dataDir: string): string {
   return [
     "Stop all instances of the old group. Start this one, and then the others with empty directories:",
     "",
-    `  quorate serve --discover NAME:PORT --cluster-id ${clusterId} --data-dir ${dataDir}`,
+    `  quorate serve --discover NAME:PORT --cluster-id ${clusterId} --data-dir ${shellWord(dataDir)}`,
     `  quorate serve --discover NAME:PORT --cluster-id ${clusterId} --data-dir EMPTY`,
     "",
     `From now on, every instance needs that name: in an application, QUORATE_CLUSTER_ID=${clusterId}.`,

@@ -18,7 +18,7 @@ import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { print } from "../shell/output.ts";
-import { instanceSteps } from "./recovery-text.ts";
+import { instanceSteps, serveLine } from "./recovery-text.ts";
 
 /** The settings of `snapshot restore`. */
 export interface RestoreSettings {
@@ -127,8 +127,7 @@ function fixedSteps(
       ? "Start it, then let other nodes join it, each with an empty directory and the same --cluster-id:"
       : "Do the same, from the same snapshot, for every node of the cluster. Then start each:",
     "",
-    `  quorate serve --id ${id} --cluster ${formatCluster(cluster)} \\`,
-    `    --cluster-id ${clusterId} --data-dir ${dataDir} --http HOST:PORT`,
+    serveLine(id, formatCluster(cluster), clusterId, dataDir),
   ].join("\n");
 }
 
