@@ -7,11 +7,23 @@ import {
 } from "../../runtime/test/memory-group.ts";
 import { replicatedOn } from "../src/machine/replicated.ts";
 
-function groupWith(changes: object) {
+interface Program {
+  readonly isDevelopment?: boolean;
+  readonly rehearse?: boolean;
+  /** By how much the command counts. */
+  readonly step?: () => number;
+}
+
+function groupWith(changes: object, program: Program = {}) {
+  const { isDevelopment = false, rehearse, step = () => 1 } = program;
   const open = async (process: MemoryProcess) => {
     const counter = replicatedOn(
-      { clock: process.clock, isDevelopment: false, findImpurity: () => undefined, warn() {} },
-      { initial: () => ({ count: 0 }), commands: { add: (state) => ++state.count } },
+      { clock: process.clock, isDevelopment, findImpurity: (run) => void run(), warn() {} },
+      {
+        initial: () => ({ count: 0 }),
+        commands: { add: (state) => (state.count += step()) },
+        rehearse,
+      },
     );
     const options = { ...replicaOptionsOf(process), voters: [1], stateMachine: counter };
     const replica = await openReplica({ ...options, ...changes });
@@ -29,6 +41,18 @@ test("openReplica runs a definition of typed state", async () => {
     const { calls } = await group.start(1);
     expect(await group.done(calls.add())).toBe(count);
   }
+});
+
+test.for([
+  [{ isDevelopment: true }, /did not do the same twice/],
+  [{ isDevelopment: true, rehearse: false }, /^1$/],
+  [{ isDevelopment: false }, /^1$/],
+  [{ isDevelopment: false, rehearse: true }, /did not do the same twice/],
+] as const)("with %j, a command that counts its own runs gives %s", async ([settings, outcome]) => {
+  let runCount = 0;
+  const group = groupWith({}, { ...settings, step: () => ++runCount });
+  const { calls } = await group.start(1);
+  expect(await group.done(calls.add().then(String, String))).toMatch(outcome);
 });
 
 test.for([
