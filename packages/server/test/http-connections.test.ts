@@ -29,6 +29,20 @@ test.each([
   expect(refused).toEqual([{ client: "127.0.0.1", limit }]);
 });
 
+test.for([
+  [{}, 16 * 1024],
+  [{ headBytesMax: 1024 }, 1024],
+  [{ headBytesMax: 32 * 1024 }, 32 * 1024],
+] as const)("with %j, the head of a request may have %i bytes", async ([options, bytesMax]) => {
+  const http = await start(options);
+  const padded = (bytes: number): string => ask.replace("\r\n", `\r\nx: ${"x".repeat(bytes)}\r\n`);
+  const connection = http.connect();
+  connection.write(padded(bytesMax - 100));
+  await connection.expect("200 OK");
+  connection.write(padded(bytesMax));
+  await connection.expect("HTTP/1.1 431");
+});
+
 test("an idle connection outlives those of a load balancer, and the time that was announced", async () => {
   const usual = await start({});
   expect((await usual.send("GET", "/healthz")).headers.get("keep-alive")).toBe("timeout=75");
