@@ -18,6 +18,7 @@ import {
 } from "../stage.ts";
 import { root } from "../tree.ts";
 import { linesInBrowser } from "./browser.ts";
+import { tryMacosBranches, tryWindows } from "./other-systems.ts";
 import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
 import { tryBundledThreads, tryBundlers } from "./tools/bundlers.ts";
 import { tryNest } from "./tools/nest.ts";
@@ -68,6 +69,8 @@ export const morePlatforms: readonly Stage[] = [
   tool("bundled-threads", tryBundledThreads),
   tool("vitest-and-tsx", tryVitestAndTsx),
   tool("pm2", tryPm2),
+  tool("windows", tryWindows),
+  tool("macos-branches", tryMacosBranches),
   ...runtimes.map((runtime) =>
     stage(`thread-in-${runtime.name}`, packed, (folder) =>
       tryRuntime(runtime, folder, threadTrials),

@@ -11,6 +11,8 @@ const cache = join(root, "node_modules/.cache/installed");
 export interface CondaPackage {
   readonly name: string;
   readonly version: string;
+  /** By default, the build is that for this machine. */
+  readonly platform?: "win-64";
   readonly program: string;
   /** The environment variable that may name a copy of the program, so that nothing is installed. */
   readonly variable: string;
@@ -20,6 +22,7 @@ export interface CondaPackage {
 export async function condaProgram({
   name,
   version,
+  platform,
   program,
   variable,
 }: CondaPackage): Promise<string> {
@@ -30,6 +33,7 @@ export async function condaProgram({
     const prefix = join(folder, "environment");
     const channel = ["--override-channels", "--channel", "conda-forge"];
     const wanted = ["--yes", "--prefix", prefix, ...channel, `${name}=${version}`];
+    if (platform !== undefined) wanted.push("--platform", platform);
     for (const tool of ["micromamba", "mamba", "conda"]) {
       if (!(await run(tool, ["--version"])).ok) continue;
       await outputOf(tool, ["create", ...wanted]);
@@ -39,7 +43,7 @@ export async function condaProgram({
       `${program} comes from conda-forge: install micromamba, or give its path in ${variable}`,
     );
   });
-  return join(environment, "bin", program);
+  return join(environment, platform === "win-64" ? "" : "bin", program);
 }
 
 const installations = new Map<string, Promise<string>>();
