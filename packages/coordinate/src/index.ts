@@ -85,6 +85,5 @@ export { holdersText } from "./locks/places.ts";
 export type { Mirror } from "./mirror/mirror.ts";
 export { type Channel, Link, type Remote, replyMsMax } from "./link/link.ts";
 export type { Batch } from "./link/packing.ts";
-export { MemberConnection } from "./remote/connection.ts";
-export { exitPollMs, stageMsMax } from "./remote/exit-times.ts";
+export { exitPollMs, MemberConnection, stageMsMax } from "./remote/connection.ts";
 export { type Departing, MemberServer, type MemberStart } from "./remote/server.ts";

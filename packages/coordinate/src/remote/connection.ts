@@ -19,6 +19,17 @@ import { RemoteReplica } from "./replica.ts";
 import type { RemoteStoreDeps } from "./store.ts";
 import { SharedReads } from "./shared-reads.ts";
 
+/** How often an exiting process asks how far its member is, in milliseconds. */
+export const exitPollMs = 2;
+
+/**
+ * Returns how long a stage of an exit takes at most, in milliseconds, if an instance may take `leaveMs` to
+ * leave its group. That is a little longer than the member's own limits.
+ */
+export function stageMsMax(stage: ExitStage, leaveMs: number): number {
+  return stage === "work" ? leaveMs + 2000 : 4000;
+}
+
 /** What the application's side of a link needs from its process. */
 export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbortController"> {
   readonly warn: (warning: Error) => void;

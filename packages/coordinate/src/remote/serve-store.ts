@@ -10,10 +10,10 @@ import {
   type StoreReadOptions,
 } from "@quorate/store";
 import type { Link, ServedCall } from "../link/link.ts";
-import { handingOver } from "./pages.ts";
 import {
   type Facts,
   type Handle,
+  handingOver,
   type SentOptions,
   servedOptions,
   type StoreProtocol,

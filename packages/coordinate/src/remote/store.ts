@@ -12,11 +12,11 @@ import type {
   WatchRequest,
 } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
-import { handingOver } from "./pages.ts";
 import {
   type AnyOptions,
   type Facts,
   type Handle,
+  handingOver,
   sentOptions,
   type StoreProtocol,
 } from "./protocol.ts";
