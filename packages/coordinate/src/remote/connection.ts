@@ -1,4 +1,4 @@
-import { expected, hasCode, none, RaftError } from "@quorate/core";
+import { assert, expected, hasCode, none, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   Alerts,
@@ -6,7 +6,7 @@ import {
   Events,
   InstanceLife,
 } from "@quorate/runtime";
-import { Activities, type Activity, blankAdmin } from "@quorate/store";
+import { Activities, type Activity, blankAdmin, StoreMember } from "@quorate/store";
 import type { RunningMember } from "../assembly/store.ts";
 import type { Aborter, ExitStage, StorePlatform } from "../front/platform.ts";
 import type { Link, Remote } from "../link/link.ts";
@@ -214,6 +214,7 @@ export class MemberConnection<Request> {
       id: () => this.#outline.id,
       close: () => this.#close("replica"),
     });
+    assert(member instanceof StoreMember, "a remote member passes for a member");
     this.#open = { facts, member };
     const onExit: RunningMember["onExit"] = (stage, call) => {
       this.#exitCalls[stage].add(call);

@@ -93,6 +93,7 @@ export class RemoteMachine extends StoreMachine {
   }
 }
 
-function refuse(): never {
+/** Throws for a use that only the member's own replica may make. */
+export function refuse(): never {
   throw new RaftError("busy", "the replica of the store is using this state machine");
 }

@@ -1,34 +1,29 @@
 // What an application and its member of the store say to each other over a `Link`. Each method stands for
 // the call of the same name in `GuardedStore`, `StoreMember` or `Replica`, unless its comment says otherwise.
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
-import type {
-  Answered,
-  Applied,
-  CallOptions,
-  ChangeOptions,
-  MemberPlan,
-  MembersView,
-  MemberWish,
-  ReplicaEvent,
-  ReplicaStatus,
-  SnapshotTaken,
+import {
+  type Answered,
+  type Applied,
+  type CallOptions,
+  type ChangeOptions,
+  checkCallOptions,
+  type MemberPlan,
+  type MembersView,
+  type MemberWish,
+  type ReplicaEvent,
+  type ReplicaStatus,
+  type SnapshotTaken,
 } from "@quorate/runtime";
 import type {
   Activity,
   Admin,
-  AdminChange,
   Caller,
   Glance,
   GrantOptions,
-  GuardedStore,
-  HistoryLimits,
-  Increment,
   KeyValue,
   KvAnswer,
   KvQuery,
   LeaseId,
-  Operation,
-  RangeRequest,
   RawPage,
   Revision,
   ScanRequest,
@@ -41,6 +36,7 @@ import type {
 import type { ExitStage } from "../front/platform.ts";
 import type { ServedCall } from "../link/link.ts";
 import { keysOf } from "../link/packing.ts";
+import type { Operands, PlainCalls } from "./calls.ts";
 
 /** The options of any call. */
 export type AnyOptions = CallOptions &
@@ -65,8 +61,13 @@ const isSent: Readonly<Record<string, boolean>> = {
   ifIndex: true,
 } satisfies Record<keyof AnyOptions, boolean>;
 
-/** Returns the options to send. The object of a `Store` may have others, such as a lease. */
+/**
+ * Returns the options to send. The object of a `Store` may have others, such as a lease. Throws
+ * `invalid_argument` or `aborted`.
+ */
 export function sentOptions(options: AnyOptions): SentOptions {
+  const refusal = checkCallOptions(options);
+  if (refusal !== undefined) throw refusal;
   let sent: Record<string, unknown> | undefined;
   for (const name of keysOf(options)) {
     const value: unknown = isSent[name] === true ? Reflect.get(options, name) : undefined;
@@ -102,33 +103,22 @@ export type Handle = number;
 /** The caller whose permissions apply. Undefined for the application itself, which may do anything. */
 type Who = Caller | undefined;
 
-type Result<Name extends Exclude<keyof GuardedStore, "scan" | "takesTtl">> = Awaited<
-  ReturnType<GuardedStore[Name]>
->;
+/** The calls of the table in calls.ts. */
+export type PlainProtocol = {
+  [Name in keyof PlainCalls]: (
+    who: Who,
+    options: SentOptions,
+    ...operands: Operands<Name>
+  ) => Awaited<ReturnType<PlainCalls[Name]>>;
+};
 
 /** The calls of a store. None of them is a question, so any channel can carry them. */
-export interface StoreProtocol {
-  range(who: Who, request: RangeRequest, options: SentOptions): Result<"range">;
-  read(who: Who, operation: Operation, options: SentOptions): Result<"read">;
-  write(who: Who, operation: Operation, options: SentOptions): Result<"write">;
-  increment(who: Who, increment: Increment, options: SentOptions): Result<"increment">;
-  compact(who: Who, revision: Revision, options: SentOptions): Result<"compact">;
-  limitHistory(who: Who, limits: HistoryLimits, options: SentOptions): Result<"limitHistory">;
-  administer(who: Who, change: AdminChange, options: SentOptions): Result<"administer">;
-  grant(who: Who, lease: { id: LeaseId; ttlMs: number }, options: SentOptions): Result<"grant">;
-  renew(who: Who, id: LeaseId, options: SentOptions): Result<"renew">;
-  revoke(who: Who, id: LeaseId, options: SentOptions): Result<"revoke">;
-  lease(who: Who, id: LeaseId, options: SentOptions): Result<"lease">;
-  leases(who: Who, page: { after: LeaseId; limit: number }, options: SentOptions): Result<"leases">;
+export interface StoreProtocol extends PlainProtocol {
   /** Begins a watch, and answers with its revision. */
-  watch(who: Who, watch: { handle: Handle; request: WatchRequest }, options: SentOptions): Revision;
+  watch(who: Who, options: SentOptions, request: WatchRequest, handle: Handle): Revision;
   nextChanges(handle: Handle): WatchBatch | undefined;
   /** Begins a scan, and answers with its first page. */
-  scan(
-    who: Who,
-    scan: { handle: Handle; request: ScanRequest },
-    options: SentOptions,
-  ): RawPage | undefined;
+  scan(who: Who, options: SentOptions, request: ScanRequest, handle: Handle): RawPage | undefined;
   nextPage(handle: Handle): RawPage | undefined;
   /** Ends a watch or a scan, even one that is still beginning. */
   drop(handle: Handle): void;

@@ -16,10 +16,9 @@ import {
 } from "@quorate/runtime";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
+import { checkCommandBytes } from "./calls.ts";
 import type { RemoteFacts } from "./facts.ts";
-import { checked } from "./member.ts";
-import type { ReplicaProtocol } from "./protocol.ts";
-import { checkCommandBytes } from "./sizes.ts";
+import { type ReplicaProtocol, sentOptions } from "./protocol.ts";
 
 /** What a replica on another thread is reached through. */
 export interface RemoteReplicaDeps {
@@ -45,7 +44,11 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
       list: () => facts.current("members"),
       plan: (wish, ifIndex) => remote.ask("planMembers", [wish, ifIndex]),
       change: async (wish, options) =>
-        remote.call("changeMembers", [this.#originCount, wish, checked(options)], options.signal),
+        remote.call(
+          "changeMembers",
+          [this.#originCount, wish, sentOptions(options)],
+          options.signal,
+        ),
     });
     if (life !== undefined) setLife(this, life);
   }
@@ -58,7 +61,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
     checkCommandBytes(command?.length, this.#deps.commandBytesMax);
     return this.#deps.remote.call(
       "propose",
-      [this.#originCount, command, checked(options)],
+      [this.#originCount, command, sentOptions(options)],
       options.signal,
     );
   }
@@ -66,7 +69,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   async read(query: KvQuery, options: ReadOptions = {}): Promise<Answered<KvAnswer>> {
     return this.#deps.remote.call(
       "readKey",
-      [this.#originCount, query, checked(options)],
+      [this.#originCount, query, sentOptions(options)],
       options.signal,
     );
   }
@@ -74,7 +77,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     return this.#deps.remote.call(
       "snapshot",
-      [this.#originCount, checked(options)],
+      [this.#originCount, sentOptions(options)],
       options.signal,
     );
   }
@@ -82,7 +85,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   async transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
     return this.#deps.remote.call(
       "transferLeadership",
-      [this.#originCount, to, checked(options)],
+      [this.#originCount, to, sentOptions(options)],
       options.signal,
     );
   }

@@ -36,20 +36,16 @@ export function serveCalls(link: Link, running: RunningMember): () => Facts {
       revision: member.revision,
       sizeBytes: member.sizeBytes,
     }),
-    machineFacts: () => {
-      const { format, appliedIndex, isBlank, keyCount, objectBytes, sizeBytes } = machine;
-      const [memoryBytes, figures] = [machine.memoryBytes(), machine.figures()];
-      return {
-        format,
-        appliedIndex,
-        isBlank,
-        keyCount,
-        objectBytes,
-        sizeBytes,
-        memoryBytes,
-        figures,
-      };
-    },
+    machineFacts: () => ({
+      format: machine.format,
+      appliedIndex: machine.appliedIndex,
+      isBlank: machine.isBlank,
+      keyCount: machine.keyCount,
+      objectBytes: machine.objectBytes,
+      sizeBytes: machine.sizeBytes,
+      memoryBytes: machine.memoryBytes(),
+      figures: machine.figures(),
+    }),
     replicaStatus: () => replica.status(),
     members: () => replica.members.list(),
     flightRecord: () => replica.flightRecord(),

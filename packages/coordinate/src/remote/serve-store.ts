@@ -9,11 +9,13 @@ import {
   SimultaneousReads,
   type StoreReadOptions,
 } from "@quorate/store";
-import type { Link, ServedCall } from "../link/link.ts";
+import type { Handlers, Link, ServedCall } from "../link/link.ts";
+import { type CallRule, mapCalls } from "./calls.ts";
 import {
   type Facts,
   type Handle,
   handingOver,
+  type PlainProtocol,
   type SentOptions,
   servedOptions,
   type StoreProtocol,
@@ -49,30 +51,23 @@ export class StoreServer {
     callTimeoutMs?: number,
   ) {
     this.#link = link;
+    const optionsFor: Record<CallRule["timing"], typeof servedOptions> = {
+      read: servedOptions,
+      shared: (sent, call) => this.#readOptions(sent, call),
+      write: (sent, call) => writeOptions(sent, call, callTimeoutMs),
+    };
+    const plain = mapCalls<Handlers<PlainProtocol>>((name, { operandCount, timing }) => {
+      const optionsOf = optionsFor[timing];
+      return (args: Parameters<PlainProtocol[typeof name]>, call: ServedCall): unknown => {
+        const store = storeOf(args[0]);
+        const given: unknown[] = args.slice(2);
+        given[operandCount] = optionsOf(args[1], call);
+        return Reflect.apply(store[name], store, given);
+      };
+    });
     link.serve<StoreProtocol>({
-      range: ([who, request, sent], call) =>
-        storeOf(who).range(request, this.#readOptions(sent, call)),
-      read: ([who, operation, sent], call) =>
-        storeOf(who).read(operation, servedOptions(sent, call)),
-      write: ([who, operation, sent], call) =>
-        storeOf(who).write(operation, writeOptions(sent, call, callTimeoutMs)),
-      increment: ([who, increment, sent], call) =>
-        storeOf(who).increment(increment, writeOptions(sent, call, callTimeoutMs)),
-      compact: ([who, revision, sent], call) =>
-        storeOf(who).compact(revision, writeOptions(sent, call, callTimeoutMs)),
-      limitHistory: ([who, limits, sent], call) =>
-        storeOf(who).limitHistory(limits, writeOptions(sent, call, callTimeoutMs)),
-      administer: ([who, change, sent], call) =>
-        storeOf(who).administer(change, writeOptions(sent, call, callTimeoutMs)),
-      grant: ([who, { id, ttlMs }, sent], call) =>
-        storeOf(who).grant(id, ttlMs, writeOptions(sent, call, callTimeoutMs)),
-      renew: ([who, id, sent], call) => storeOf(who).renew(id, servedOptions(sent, call)),
-      revoke: ([who, id, sent], call) =>
-        storeOf(who).revoke(id, writeOptions(sent, call, callTimeoutMs)),
-      lease: ([who, id, sent], call) => storeOf(who).lease(id, servedOptions(sent, call)),
-      leases: ([who, { after, limit }, sent], call) =>
-        storeOf(who).leases(after, limit, servedOptions(sent, call)),
-      watch: ([who, { handle, request }, sent], call) =>
+      ...plain,
+      watch: ([who, sent, request, handle], call) =>
         this.#keep(handle, storeOf(who).watch(request, servedOptions(sent, call))),
       nextChanges: async ([handle]) => {
         const open = this.#watches.get(handle);
@@ -81,7 +76,7 @@ export class StoreServer {
         if (open !== undefined) open.batchCount += 1;
         return batch;
       },
-      scan: ([who, { handle, request }, sent], call) => {
+      scan: ([who, sent, request, handle], call) => {
         const stopping = new StopSignal();
         const pages = storeOf(who).scan(request, { ...sent, signal: stopping });
         this.#scans.set(handle, { pages: handingOver(pages[Symbol.asyncIterator]()), stopping });

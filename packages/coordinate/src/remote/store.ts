@@ -1,17 +1,21 @@
 import { asError, RaftError } from "@quorate/core";
 import { checkCallOptions } from "@quorate/runtime";
-import type {
-  Caller,
-  GuardedStore,
-  RawPage,
-  RawWatch,
-  Revision,
-  ScanRequest,
-  StoreReadOptions,
-  WatchBatch,
-  WatchRequest,
+import {
+  type Caller,
+  checkRange,
+  type GuardedStore,
+  type RawPage,
+  type RawWatch,
+  type Revision,
+  type ScanRequest,
+  storedValueBytesMax,
+  type StoreReadOptions,
+  type WatchBatch,
+  type WatchRequest,
 } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
+import { isLargerThan } from "../link/packing.ts";
+import { type CallRule, mapCalls, type PlainCalls } from "./calls.ts";
 import {
   type AnyOptions,
   type Facts,
@@ -21,7 +25,6 @@ import {
   type StoreProtocol,
 } from "./protocol.ts";
 import type { SharedReads } from "./shared-reads.ts";
-import { checkIfLarge } from "./sizes.ts";
 
 /** What the calls to a store on the other side of a link need. */
 export interface RemoteStoreDeps {
@@ -37,26 +40,34 @@ export interface RemoteStoreDeps {
   readonly onCollected: ((owner: object, drop: () => void) => void) | undefined;
 }
 
-type Methods = Exclude<keyof StoreProtocol, "nextChanges" | "nextPage" | "drop">;
-
 const noOptions = {};
+const ofRange = { checkLarge: checkRange };
 
 /** Returns the calls of a store on the other side of a link, with the permissions of `who`. */
 export function remoteCalls(
   deps: RemoteStoreDeps,
   who: Caller | undefined,
-): Omit<GuardedStore, "close"> {
-  const call = <Name extends Methods>(
+): Required<Omit<GuardedStore, "close">> {
+  const call = <Name extends keyof StoreProtocol>(
     name: Name,
-    subject: Parameters<StoreProtocol[Name]>[1],
+    rule: Pick<CallRule, "checkLarge">,
+    operands: readonly unknown[],
     options: AnyOptions = noOptions,
   ): Promise<ReturnType<StoreProtocol[Name]>> => {
-    const refusal = checkCallOptions(options) ?? checkIfLarge(name, subject, deps.commandBytesMax);
-    if (refusal !== undefined) return Promise.reject(refusal);
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all these methods have this form
-    const args = [who, subject, sentOptions(options)] as Parameters<StoreProtocol[Name]>;
-    return deps.remote.call(name, args, options.signal);
+    try {
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all calls with options have this form
+      const args = [who, sentOptions(options), ...operands] as Parameters<StoreProtocol[Name]>;
+      const first = operands[0];
+      if (isLargerThan(storedValueBytesMax, first)) rule.checkLarge?.(first, deps.commandBytesMax);
+      return deps.remote.call(name, args, options.signal);
+    } catch (error) {
+      return Promise.reject(asError(error));
+    }
   };
+  const plain = mapCalls<PlainCalls>((name, rule) => (...args) => {
+    const options = args[rule.operandCount];
+    return call(name, rule, args.slice(0, rule.operandCount), options);
+  });
 
   async function* pages(
     handle: Handle,
@@ -64,7 +75,7 @@ export function remoteCalls(
     options: StoreReadOptions = noOptions,
   ): AsyncGenerator<RawPage, undefined> {
     try {
-      let page = await call("scan", { handle, request }, options);
+      let page = await call("scan", ofRange, [request, handle], options);
       while (page !== undefined) {
         const { more } = page;
         yield page;
@@ -80,22 +91,12 @@ export function remoteCalls(
 
   return {
     takesTtl() {},
+    ...plain,
     range(request, options = noOptions) {
-      const read = (): Promise<RawPage> => call("range", request, options);
+      const read = (): Promise<RawPage> => plain.range(request, options);
       // Callers with other rights may get other answers.
       return who === undefined ? deps.reads.range(request, options, read) : read();
     },
-    read: (operation, options) => call("read", operation, options),
-    write: (operation, options) => call("write", operation, options),
-    increment: (increment, options) => call("increment", increment, options),
-    compact: (revision, options) => call("compact", revision, options),
-    limitHistory: (limits, options) => call("limitHistory", limits, options),
-    administer: (change, options) => call("administer", change, options),
-    grant: (id, ttlMs, options) => call("grant", { id, ttlMs }, options),
-    renew: (id, options) => call("renew", id, options),
-    revoke: (id, options) => call("revoke", id, options),
-    lease: (id, options) => call("lease", id, options),
-    leases: (after, limit, options) => call("leases", { after, limit }, options),
     scan(request, options) {
       const handle = deps.newHandle();
       const scan = handingOver(pages(handle, request, options));
@@ -106,7 +107,7 @@ export function remoteCalls(
     async watch(request, options) {
       const handle = deps.newHandle();
       try {
-        const revision = await call("watch", { handle, request }, options);
+        const revision = await call("watch", ofRange, [request, handle], options);
         return new RemoteWatch(deps, handle, request, revision);
       } catch (error) {
         deps.remote.tell("drop", [handle]);
