@@ -109,59 +109,40 @@ export function releasedResourceOf(path: string): ReleasedResource | undefined {
   return resource !== undefined && isReleased(resource) ? resource : undefined;
 }
 
-type ReleasedResource = Exclude<Resource, { kind: "increment" | "list" | "job-action" }>;
+const laterKinds = ["increment", "list", "job-action"] as const;
+
+type ReleasedResource = Exclude<Resource, { kind: (typeof laterKinds)[number] }>;
 
 function isReleased(resource: Resource): resource is ReleasedResource {
-  return (
-    resource.kind !== "increment" && resource.kind !== "list" && resource.kind !== "job-action"
-  );
+  return laterKinds.every((kind) => kind !== resource.kind);
 }
+
+const fixedPaths = new Map<string, Resource>([
+  ["/v1/kv", { kind: "keys" }],
+  ["/v1/transaction", { kind: "transaction" }],
+  ["/v1/increment", { kind: "increment" }],
+  ["/v1/watch", { kind: "watch" }],
+  ["/v1/leases", { kind: "leases" }],
+  ["/v1/history", { kind: "history" }],
+  ["/v1/status", { kind: "status" }],
+  ["/v1/group", { kind: "group" }],
+  ["/v1/members", { kind: "members" }],
+  ["/v1/leader", { kind: "leader" }],
+  ["/v1/snapshot", { kind: "snapshot" }],
+  ["/v1/flight-record", { kind: "flight-record" }],
+  ["/v1/login", { kind: "login" }],
+  ["/v1/sessions", { kind: "sessions" }],
+  ["/healthz", { kind: "health" }],
+  ["/metrics", { kind: "metrics" }],
+  ["/readyz", { kind: "readiness" }],
+  ["/", { kind: "page", file: "index.html" }],
+]);
 
 /** The resource that `path` names; undefined if there is none. */
 export function resourceOf(path: string): Resource | undefined {
-  switch (path) {
-    case "/v1/kv":
-      return { kind: "keys" };
-    case "/v1/transaction":
-      return { kind: "transaction" };
-    case "/v1/increment":
-      return { kind: "increment" };
-    case "/v1/watch":
-      return { kind: "watch" };
-    case "/v1/leases":
-      return { kind: "leases" };
-    case "/v1/history":
-      return { kind: "history" };
-    case "/v1/status":
-      return { kind: "status" };
-    case "/v1/group":
-      return { kind: "group" };
-    case "/v1/members":
-      return { kind: "members" };
-    case "/v1/leader":
-      return { kind: "leader" };
-    case "/v1/snapshot":
-      return { kind: "snapshot" };
-    case "/v1/flight-record":
-      return { kind: "flight-record" };
-    case "/v1/login":
-      return { kind: "login" };
-    case "/v1/sessions":
-      return { kind: "sessions" };
-    case "/healthz":
-      return { kind: "health" };
-    case "/metrics":
-      return { kind: "metrics" };
-    case "/readyz":
-      return { kind: "readiness" };
-    case "/":
-      return { kind: "page", file: "index.html" };
-    default:
-      if (path.startsWith("/assets/")) return { kind: "page", file: path.slice(1) };
-      return path.startsWith(keyPrefix)
-        ? { kind: "key", key: path.slice(keyPrefix.length) }
-        : (sessionIn(path) ?? leaseIn(path) ?? coordinationIn(path));
-  }
+  if (path.startsWith(keyPrefix)) return { kind: "key", key: path.slice(keyPrefix.length) };
+  if (path.startsWith("/assets/")) return { kind: "page", file: path.slice(1) };
+  return fixedPaths.get(path) ?? sessionIn(path) ?? leaseIn(path) ?? coordinationIn(path);
 }
 
 const keyPrefix = "/v1/kv/";

@@ -131,19 +131,6 @@ export class Answers {
       case "flight-record":
         refuseQuery(query);
         return this.#answerFlight(request, response, signal);
-      case "batch":
-      case "key":
-      case "keys":
-      case "transaction":
-      case "increment":
-      case "watch":
-      case "leases":
-      case "lease":
-      case "renewal":
-      case "list":
-      case "job-action":
-      case "history":
-        return this.#answerAboutStore(resource, exchange);
       case "session": {
         refuseQuery(query);
         if (this.#options.isDraining()) throw stopping();
@@ -156,6 +143,8 @@ export class Answers {
       case "sessions":
         refuseQuery(query);
         return this.#answerAboutGroup(resource.kind, response, signal);
+      default:
+        return this.#answerAboutStore(resource, exchange);
     }
   }
 

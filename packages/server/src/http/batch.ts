@@ -18,10 +18,18 @@ import { eventsHead, isOpen, sendEvents } from "./event-stream.ts";
 /** How many requests of a batch whose answers may be large are in progress, or wait to be read. */
 const largeCountMax = 64;
 
+const kinds = [
+  "keys",
+  "transaction",
+  "increment",
+  "leases",
+  "lease",
+  "renewal",
+  "history",
+] as const;
+
 /** A resource whose answers are whole, and JSON. */
-export type BatchedResource = Exclude<StoreResource, { kind: "key" }> & {
-  readonly kind: "keys" | "transaction" | "increment" | "leases" | "lease" | "renewal" | "history";
-};
+export type BatchedResource = StoreResource & { readonly kind: (typeof kinds)[number] };
 
 /** What a batch needs of its server. */
 export interface BatchDeps {
@@ -101,8 +109,7 @@ function answerOne(
 
 /** Whether a batch may have requests for `resource`. */
 export function isBatched(resource: ReturnType<typeof resourceOf>): resource is BatchedResource {
-  const kinds = ["keys", "transaction", "increment", "leases", "lease", "renewal", "history"];
-  return resource !== undefined && kinds.includes(resource.kind);
+  return kinds.some((kind) => kind === resource?.kind);
 }
 
 /** Renewals must not wait behind others, and their answers are small. */
