@@ -1,5 +1,5 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import { beforeClose, type Store } from "@quorate/coordinate";
+import { beforeClose, type QuorateStore } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   type DiscoverOptions,
@@ -23,7 +23,7 @@ import {
 } from "./environment.ts";
 import { openMember } from "./member.ts";
 import { absentStore, isBuilding } from "./next.ts";
-import { type MemberStore, openMemberStore, type OpenStoreOptions } from "./open-store.ts";
+import { type OpenedStore, openMemberStore, type OpenStoreOptions } from "./open-store.ts";
 import { visit, type Visitor } from "./scripts/visitor.ts";
 import { openServed } from "./served-member.ts";
 import { onError, shared } from "./shared.ts";
@@ -60,7 +60,7 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
  * variables is set, and with `locked` if other processes still use the data directory after 30
  * seconds.
  */
-export function defaultStore(): Promise<Store>;
+export function defaultStore(): Promise<QuorateStore>;
 /**
  * Opens the store that the environment variables describe, as `defaultStore()` does, with options
  * that variables cannot express.
@@ -69,8 +69,8 @@ export function defaultStore(): Promise<Store>;
  * events of a group that forms itself. These two take effect in whichever call they are given, even
  * if the store is already open.
  */
-export function defaultStore(options: DefaultStoreOptions): Promise<Store>;
-export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {
+export function defaultStore(options: DefaultStoreOptions): Promise<QuorateStore>;
+export async function defaultStore(options?: DefaultStoreOptions): Promise<QuorateStore> {
   adopt(options ?? {});
   const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
   for (; ; await scope.sleep(250)) {
@@ -119,7 +119,7 @@ function adopt(options: DefaultStoreOptions): void {
  * Opens the default store as `defaultStore` does, but without waiting for a locked directory. If
  * the environment variables are wrong, it throws instead of rejecting.
  */
-export function tryDefaultStore(): Promise<Store> {
+export function tryDefaultStore(): Promise<QuorateStore> {
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
   warnOfUnknownVariables();
@@ -152,7 +152,7 @@ function forget(): void {
   for (const job of shared.jobs.values()) void job.stop();
 }
 
-async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
+async function open(here: ProcessEnvironment, plan: StorePlan): Promise<QuorateStore> {
   const { tokenFile } = plan;
   warnOfUnplanned(plan, shared.hooks);
   if ("client" in plan) {
@@ -192,7 +192,7 @@ async function openFirstFree(
   configs: readonly (InstanceConfig | MemberConfig)[],
   tokenFile: string | undefined,
   added: Pick<OpenStoreOptions, "signal" | "isStandIn">,
-): Promise<MemberStore> {
+): Promise<OpenedStore> {
   const onForming: DiscoverOptions["onForming"] = (event) => shared.onForming?.(event);
   for (const config of configs) {
     if ("isAnyDirectoryRight" in config) {

@@ -1,4 +1,10 @@
-import { disposable, invalid, type Store, type Untyped } from "@quorate/coordinate";
+import {
+  disposable,
+  invalid,
+  type QuorateStore,
+  type Store,
+  type Untyped,
+} from "@quorate/coordinate";
 import { shown } from "@quorate/core";
 
 /**
@@ -9,11 +15,16 @@ type Plain<Member> = Member extends (...args: infer Args) => infer Result
   ? (...args: Args) => Result
   : Member;
 
-/** The methods and properties of a `Store` that a test wants to replace. */
-type FakeMethods<Value> = { readonly [Name in keyof Store<Value>]?: Plain<Store<Value>[Name]> };
+/** A fake of `as` may return any `Store`. */
+type Fakeable<Value> = Store<Value> & Omit<QuorateStore<Value>, keyof Store>;
+
+/** The methods and properties of a store that a test wants to replace. */
+type FakeMethods<Value> = {
+  readonly [Name in keyof Fakeable<Value>]?: Plain<Fakeable<Value>[Name]>;
+};
 
 /** The compiler demands that this names every method of a store. */
-const everyMethod: Record<Exclude<keyof Store, "raw" | symbol>, true> = {
+const everyMethod: Record<Exclude<keyof QuorateStore, "raw" | symbol>, true> = {
   ...{ get: true, put: true, delete: true, update: true, increment: true, rateLimit: true },
   ...{ list: true, count: true, transaction: true, watch: true, mirror: true, lease: true },
   ...{ compact: true, limitHistory: true, as: true, close: true },
@@ -47,7 +58,7 @@ const everyMethod: Record<Exclude<keyof Store, "raw" | symbol>, true> = {
 export function fakeStore<Value = Untyped>(
   methods: FakeMethods<Value> = {},
   rest?: Store<Value>,
-): Store<Value> {
+): QuorateStore<Value> {
   checkArguments(methods, rest);
   const fake = {
     get raw() {
@@ -96,7 +107,7 @@ function missing(name: string): never {
   );
 }
 
-function asStore<Value>(store: unknown): Store<Value> {
+function asStore<Value>(store: unknown): QuorateStore<Value> {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it has all methods of a store
-  return store as Store<Value>;
+  return store as QuorateStore<Value>;
 }

@@ -89,7 +89,7 @@ export type {
 } from "@quorate/coordinate";
 
 // The store, and how to open it.
-export type { Store, ValueCodec } from "@quorate/coordinate";
+export type { QuorateStore, Store, ValueCodec } from "@quorate/coordinate";
 export type { InstanceStoreOptions, MemberStore, OpenStoreOptions } from "./open-store.ts";
 export type { ConnectStoreOptions } from "@quorate/client";
 export type { HistoryLimits, RawStore, StoreStatus } from "@quorate/store";

@@ -1,4 +1,4 @@
-import { beforeClose, type Store, storeOverMember } from "@quorate/coordinate";
+import { beforeClose, type QuorateStore, type Store, storeOverMember } from "@quorate/coordinate";
 import {
   discovers,
   GuestClock,
@@ -24,7 +24,7 @@ import { runOnThread, wantsThread } from "./thread/open.ts";
 
 export type { InstanceStoreOptions, OpenStoreOptions };
 
-/** A `Store` in a process that is a member of the group, as `openStore` returns it. */
+/** A `Store` in a process that is a member of the group. */
 export interface MemberStore extends Store {
   /** The interface of this store that works with bytes. `createHttpServer` can serve it. */
   readonly raw: StoreMember;
@@ -36,6 +36,9 @@ export interface MemberStore extends Store {
    */
   status(): StoreStatus;
 }
+
+/** What `openStore` returns. */
+export type OpenedStore = QuorateStore & MemberStore;
 
 /**
  * Identifies this process by the microsecond at which it began. The `pid` alone is not enough, since
@@ -63,13 +66,15 @@ const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
  * await store.close();
  * ```
  */
-export function openStore(options: OpenStoreOptions | InstanceStoreOptions): Promise<MemberStore>;
+export function openStore(
+  options: OpenStoreOptions | InstanceStoreOptions,
+): Promise<QuorateStore & MemberStore>;
 /**
  * Opens a store in this process, as a member of a group with fixed members. Types that are derived
  * from `openStore`, such as `Parameters<typeof openStore>`, refer to this overload.
  */
-export function openStore(options: OpenStoreOptions): Promise<MemberStore>;
-export async function openStore(options: AnyStoreOptions): Promise<MemberStore> {
+export function openStore(options: OpenStoreOptions): Promise<QuorateStore & MemberStore>;
+export async function openStore(options: AnyStoreOptions): Promise<OpenedStore> {
   checkStoreOptions(options);
   warnOfUnusedSettings(options);
   if (!discovers(options)) return openMemberStore(options, false);
@@ -83,7 +88,7 @@ export async function openStore(options: AnyStoreOptions): Promise<MemberStore> 
 export async function openMemberStore(
   options: AnyStoreOptions,
   isOfService: boolean,
-): Promise<MemberStore> {
+): Promise<OpenedStore> {
   if (!isOfService) return (await openOver(options, false)).store;
   const listener = new MemberListener(options);
   try {
@@ -100,7 +105,7 @@ export async function openMemberStore(
 async function openOver(
   options: AnyStoreOptions,
   prefersThread: boolean,
-): Promise<{ store: MemberStore; running: ApplicationMember }> {
+): Promise<{ store: OpenedStore; running: ApplicationMember }> {
   const warn = warnThrough(options.onError);
   const clock =
     "inMemory" in options && options.inMemory === true ? new UnfakedClock() : new GuestClock();

@@ -1,4 +1,4 @@
-import type { JobTrouble, Store } from "@quorate/coordinate";
+import type { JobTrouble, QuorateStore } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { printWarning, type Warn } from "@quorate/node";
 import type { FormingEvent } from "@quorate/runtime";
@@ -19,9 +19,9 @@ export interface ScheduledJob {
 /** What all copies of the library in this process have in common. */
 export const shared: {
   /** The default store, from when it begins to open until it closes. */
-  opening?: Promise<Store> | undefined;
+  opening?: Promise<QuorateStore> | undefined;
   /** The store of a test group that takes its place. */
-  standIn?: Store | undefined;
+  standIn?: QuorateStore | undefined;
   /** What `defaultStore` was last given as `onError`. */
   warn?: Warn | undefined;
   /** What it was last given for an instance. */

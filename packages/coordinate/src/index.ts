@@ -9,7 +9,7 @@ export {
   type StoreAssembly,
   type StoreProgram,
 } from "./assembly/store.ts";
-export type { Store } from "./facade/store.ts";
+export type { QuorateStore, Store } from "./facade/store.ts";
 export { type Oversight, oversightOn } from "./facade/oversight.ts";
 export { storeOn } from "./facade/view.ts";
 export { checkFields, invalid } from "./front/checks.ts";

@@ -1,10 +1,10 @@
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { Members, Running } from "../../store/test/members.ts";
-import type { Store } from "../src/facade/store.ts";
+import type { QuorateStore } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
 
 /** The store of an application in the process of one of `members`. */
-export function storeOfMember({ clock }: Members, { id, store }: Running): Store {
+export function storeOfMember({ clock }: Members, { id, store }: Running): QuorateStore {
   const random = new SeededRandom(id + clock.now());
   const newAbortController = (): AbortController => new AbortController();
   return storeOn(

@@ -1,9 +1,9 @@
-import type { Store } from "@quorate/coordinate";
+import type { QuorateStore } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { shared } from "../shared.ts";
 
 /** Makes `store` the default store, until the returned function is called. Throws `invalid_options`. */
-export function standIn(store: Store): () => void {
+export function standIn(store: QuorateStore): () => void {
   if (shared.standIn !== undefined || shared.opening !== undefined) {
     const remedy =
       shared.standIn === undefined

@@ -1,4 +1,10 @@
-import { disposable, type Disposes, invalid, type Store } from "@quorate/coordinate";
+import {
+  disposable,
+  type Disposes,
+  invalid,
+  type QuorateStore,
+  type Store,
+} from "@quorate/coordinate";
 import { RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
@@ -17,13 +23,13 @@ import { durationOf, type GroupSettings, settingsOf, type TestGroupOptions } fro
  * text such as `"500ms"`, `"10s"`, `"1h30m"` or `"7d"`. Methods reject with `invalid_argument` for
  * a wrong argument, and with `closed` after `close`.
  */
-export interface TestGroup extends Disposes {
+export interface TestGroup<Each = Store> extends Disposes {
   /**
    * The store of each instance, which stays valid across restarts. If a call cannot finish unless
    * time passes, as during an election or without a majority, the call moves the clock as far as it
    * needs.
    */
-  readonly stores: readonly [Store, Store, Store, ...Store[]];
+  readonly stores: readonly [Each, Each, Each, ...Each[]];
   /** The time on the group's clock, in milliseconds since 1970. */
   readonly now: number;
 
@@ -90,7 +96,7 @@ const formingMs = 60_000;
  * await group.close();
  * ```
  */
-export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup> {
+export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup<QuorateStore>> {
   const group = new Group(settingsOf(options));
   await group.open();
   return group.facade();
@@ -102,7 +108,7 @@ class Group {
   readonly #instances: Instances;
   readonly #driver: Driver;
   readonly #callers: Callers;
-  readonly #stores: Store[] = [];
+  readonly #stores: QuorateStore[] = [];
   #default: { readonly instance: number; readonly undo: () => void } | undefined;
   /** Changes of instances happen one after the other. */
   #changed: Promise<unknown> = Promise.resolve();
@@ -134,14 +140,14 @@ class Group {
    * Returns the `TestGroup` that a test is given. Its methods work without `this`, so they can be
    * destructured.
    */
-  facade(): TestGroup {
+  facade(): TestGroup<QuorateStore> {
     const [instances, timeline] = [this.#instances, this.#timeline];
     const change = (act: (instance: number) => unknown) => (instance: number) =>
       this.#change(instance, act);
     const close = (): Promise<void> => (this.#closing ??= this.#close());
     const group = {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- so that stores[0] needs no check
-      stores: Object.freeze([...this.#stores]) as TestGroup["stores"],
+      stores: Object.freeze([...this.#stores]) as TestGroup<QuorateStore>["stores"],
       get now() {
         return timeline.wall;
       },
@@ -207,7 +213,7 @@ class Group {
   }
 
   /** Throws `invalid_argument` or `closed`. */
-  #storeOf(instance: number): Store {
+  #storeOf(instance: number): QuorateStore {
     const store = typeof instance === "number" ? this.#stores[instance] : undefined;
     if (store === undefined) {
       const last = this.#stores.length - 1;

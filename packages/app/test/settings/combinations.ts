@@ -1,9 +1,9 @@
 import { buffer } from "node:stream/consumers";
 import { connectStore } from "@quorate/client";
-import type { Store } from "@quorate/coordinate";
+import type { QuorateStore } from "@quorate/coordinate";
 import { type BackupTarget, freePorts, newSecret } from "@quorate/node";
 import { ProcessGroup } from "../../../../scripts/processes/group.ts";
-import { type InstanceStoreOptions, type MemberStore, openStore } from "../../src/open-store.ts";
+import { type InstanceStoreOptions, type OpenedStore, openStore } from "../../src/open-store.ts";
 
 /** Any two values of different columns are together in some row. */
 export const combinations = [
@@ -47,7 +47,7 @@ function newTarget(): BackupTarget {
 /** Opens an instance in an empty directory, and the store through which it is to be called. */
 type Opener = (
   more?: Partial<InstanceStoreOptions>,
-) => Promise<{ member: MemberStore; store: Store }>;
+) => Promise<{ member: OpenedStore; store: QuorateStore }>;
 
 /** Returns an opener whose instances share their backup target, and are closed through `atEnd`. */
 export function openerOf(

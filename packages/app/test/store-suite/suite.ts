@@ -1,4 +1,4 @@
-import type { Store } from "@quorate/coordinate";
+import type { QuorateStore } from "@quorate/coordinate";
 import type { RawStore } from "@quorate/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Check } from "./check.ts";
@@ -53,8 +53,11 @@ const rawCalls: Record<Exclude<keyof RawStore, "takesTtl">, true> = {
 };
 
 /** Registers what every `Store` must do, whether it is a member or a client. */
-export function storeSuite(name: string, openEmpty: (caseNumber: number) => Promise<Store>): void {
-  const open = async (caseNumber: number): Promise<Store> => {
+export function storeSuite(
+  name: string,
+  openEmpty: (caseNumber: number) => Promise<QuorateStore>,
+): void {
+  const open = async (caseNumber: number): Promise<QuorateStore> => {
     const store = await openEmpty(caseNumber);
     onTestFinished(() => store.close());
     return store;

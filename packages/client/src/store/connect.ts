@@ -1,4 +1,4 @@
-import type { Store } from "@quorate/coordinate";
+import type { QuorateStore } from "@quorate/coordinate";
 import type { ConnectStoreOptions } from "./options.ts";
 
 /**
@@ -7,7 +7,7 @@ import type { ConnectStoreOptions } from "./options.ts";
  * they are needed, so the group may start later. Rejects with `invalid_options` if an option is
  * wrong.
  */
-export async function connectStore(options: ConnectStoreOptions): Promise<Store> {
+export async function connectStore(options: ConnectStoreOptions): Promise<QuorateStore> {
   // Members need not load HTTP, nor users of `Client` the store.
   const { httpStore } = await import("./raw.ts");
   return httpStore(options);

@@ -1,4 +1,4 @@
-import { CloseHooks, type HookedRawStore, type Store } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, type QuorateStore } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { guestStore, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
@@ -58,7 +58,7 @@ import { ClientWatches } from "./watches.ts";
 const usual = { replyBytesMax: resultBytesMax, isBatchable: true };
 
 /** The store of the group at some endpoints. Throws `invalid_options`. Makes no connection yet. */
-export function httpStore(options: ConnectStoreOptions): Store {
+export function httpStore(options: ConnectStoreOptions): QuorateStore {
   checkConnectOptions(options);
   try {
     const warn = warnThrough(options.onError);

@@ -1,6 +1,6 @@
 import { type AbortSignalLike, checkWanted, lifeOf, type Replica } from "@quorate/runtime";
 import type { Activities, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
-import type { Store } from "../facade/store.ts";
+import type { QuorateStore } from "../facade/store.ts";
 import { storeOn } from "../facade/view.ts";
 import type { PlatformSignal, Processes, StorePlatform } from "../front/platform.ts";
 import {
@@ -21,7 +21,7 @@ export interface StorePorts extends MemberPorts {
    *
    * @default storeOn
    */
-  readonly front?: ((platform: StorePlatform, member: StoreMember) => Store) | undefined;
+  readonly front?: ((platform: StorePlatform, member: StoreMember) => QuorateStore) | undefined;
 }
 
 /** The options that make a replica, or an instance, run the store of an application. */
@@ -64,7 +64,7 @@ interface FrontPorts extends Pick<StorePorts, "platform" | "front"> {
 /** An open store with all its parts. */
 export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"> {
   readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly store: Store;
+  readonly store: QuorateStore;
 }
 
 /**
@@ -132,7 +132,7 @@ export async function runMember(
 export async function storeOverMember(
   ports: FrontPorts,
   { member, replica, hold, stopped, onExit }: RunningMember,
-): Promise<Store> {
+): Promise<QuorateStore> {
   const { front = storeOn, processes } = ports;
   try {
     const platform = {

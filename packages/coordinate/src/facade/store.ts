@@ -194,3 +194,18 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    */
   close(): Promise<void>;
 }
+
+/**
+ * A store as Quorate creates it. Programs implement `Store` in their tests, so that type stays as it is,
+ * and this one gains the new methods. To fake it, use `fakeStore`.
+ */
+export interface QuorateStore<Value = Untyped> extends Store<Value> {
+  /** Returns a view of the same keys whose values are strings, stored as UTF-8. */
+  as(format: "text"): QuorateStore<string>;
+  /** Returns a view of the same keys whose values are bytes. */
+  as(format: "bytes"): QuorateStore<Uint8Array>;
+  /** Returns a view of the same keys whose JSON values a Standard Schema validates. */
+  as<T>(schema: ArgumentSchema<T>): QuorateStore<T>;
+  /** Returns a view of the same keys whose values are JSON, or are encoded by a codec of your own. */
+  as<T = Untyped>(format: "json" | ValueCodec<T>): QuorateStore<T>;
+}

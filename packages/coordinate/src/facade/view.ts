@@ -41,7 +41,7 @@ import type { Mirror } from "../mirror/mirror.ts";
 import { type MirrorOptions, openMirror } from "../mirror/open.ts";
 import { Rounds } from "../mirror/rounds.ts";
 import { oversightOn } from "./oversight.ts";
-import type { Store } from "./store.ts";
+import type { QuorateStore } from "./store.ts";
 
 /** What all views of one store share, whatever their format of values. */
 interface SharedParts {
@@ -54,7 +54,7 @@ interface SharedParts {
 }
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
-export function storeOn(platform: StorePlatform, raw: RawStore): Store {
+export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
   const connection = new Connection(raw, platform);
   const parts: SharedParts = {
     connection,
@@ -67,7 +67,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): Store {
   return viewOf(parts, "json");
 }
 
-function viewOf(parts: SharedParts, format: ValueFormat): Store {
+function viewOf(parts: SharedParts, format: ValueFormat): QuorateStore {
   const { connection, coordination } = parts;
   const view = Object.assign(new StoreView(parts, format), coordination, oversightOn(connection));
   return disposable(view, () => connection.close());
@@ -200,7 +200,7 @@ class StoreView {
     await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
   }
 
-  as(format: ValueFormat): Store {
+  as(format: ValueFormat): QuorateStore {
     return viewOf(this.#parts, format);
   }
 

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import {
   type Flow,
   type HookedRawStore,
-  type Store,
+  type QuorateStore,
   storeOn,
   type StorePlatform,
 } from "@quorate/coordinate";
@@ -15,7 +15,7 @@ import { jobPlatform } from "./jobs.ts";
 import { nodeProcesses } from "./processes.ts";
 
 /** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
-export function storeOver(raw: RawStore): Store {
+export function storeOver(raw: RawStore): QuorateStore {
   return storeOn(storePlatform(), raw);
 }
 
@@ -37,7 +37,7 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
 }
 
 /** Wraps the raw store of a client, which keeps the process alive only while work is in progress. */
-export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): Store {
+export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): QuorateStore {
   const clock = new GuestClock();
   const activities = new Activities(clock);
   raw.closeHooks.append(() => activities.end());

@@ -4,7 +4,7 @@ import {
   MemberServer,
   runMember,
   storeOverMember,
-  type Store,
+  type QuorateStore,
   storeOn,
   type StorePlatform,
   type StoreProgram,
@@ -47,7 +47,7 @@ interface StoreOwner extends Omit<Boot, "diskDeps">, MemberOwner {
 
 /** A store that is open. A client has no member, and only a member on the same thread has a `replica`. */
 export interface OpenStore {
-  readonly store: Store;
+  readonly store: QuorateStore;
   readonly member?: StoreMember;
   readonly replica?: Replica<KvQuery, KvAnswer>;
 }
@@ -116,7 +116,7 @@ export class ProcessStore {
     const running = await this.connection.open(undefined);
     const { member } = running;
     const own = this.checked?.over({ loop: loops.application, member });
-    const front = (assembled: StorePlatform): Store => this.#front(assembled, own);
+    const front = (assembled: StorePlatform): QuorateStore => this.#front(assembled, own);
     return { store: await storeOverMember({ platform, front }, running), member };
   }
 
@@ -193,7 +193,7 @@ export class ProcessStore {
   }
 
   /** Makes the `Store` of the application, whose calls may be slow and whose activities are counted. */
-  #front(platform: StorePlatform, own: Server | undefined): Store {
+  #front(platform: StorePlatform, own: Server | undefined): QuorateStore {
     const hold: StorePlatform["hold"] = (activity) => {
       const held = { end: platform.hold?.(activity) };
       this.activities.add(held);
