@@ -27,7 +27,7 @@ type FakeMethods<Value> = {
 const everyMethod: Record<Exclude<keyof QuorateStore, "raw" | symbol>, true> = {
   ...{ get: true, put: true, delete: true, update: true, increment: true, rateLimit: true },
   ...{ list: true, count: true, transaction: true, watch: true, mirror: true, lease: true },
-  ...{ compact: true, limitHistory: true, as: true, close: true },
+  ...{ expire: true, compact: true, limitHistory: true, as: true, close: true },
   ...{ lock: true, tryLock: true, withLock: true, lead: true, join: true, members: true },
   ...{ schedule: true, jobs: true, job: true, runJob: true, pauseJob: true, resumeJob: true },
   ...{ forgetJob: true, locks: true, leaders: true, presence: true, leases: true },

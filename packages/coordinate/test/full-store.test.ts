@@ -43,6 +43,7 @@ test("a full store takes the writes that add nothing, even among others that it 
   const refused = [
     () => store.put("10000/0", `${large}x`),
     () => store.put("10000/0", large, { ttlMs: 1000 }),
+    () => store.expire("10000/0", 1000),
     () => store.increment("new"),
     () => store.transaction(either(move("absent", "other"))),
     () => store.transaction(either(move("10000/0", "a"), [{ put: "b", value: 1 }])),
@@ -51,6 +52,8 @@ test("a full store takes the writes that add nothing, even among others that it 
   const accepted = [
     () => store.put("10000/0", large),
     () => store.put("session", 2, { ttlMs: 600_000 }),
+    () => store.expire("session", 600_000),
+    () => store.expire("absent", 600_000),
     () => store.increment("counter"),
     () => Promise.all(upTo(3).map(() => store.update("10000/0", () => large))),
     () => store.transaction(either(move("10000/1", "moved/1"))),

@@ -1,10 +1,14 @@
 import { SeededRandom } from "@quorate/runtime/testing";
-import type { Members, Running } from "../../store/test/members.ts";
+import type { RawStore } from "@quorate/store";
+import type { Members } from "../../store/test/members.ts";
 import type { QuorateStore } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
 
 /** The store of an application in the process of one of `members`. */
-export function storeOfMember({ clock }: Members, { id, store }: Running): QuorateStore {
+export function storeOfMember(
+  { clock }: Members,
+  { id, store }: { id: number; store: RawStore },
+): QuorateStore {
   const random = new SeededRandom(id + clock.now());
   const newAbortController = (): AbortController => new AbortController();
   return storeOn(

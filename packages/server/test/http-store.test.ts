@@ -169,6 +169,8 @@ test("a wrong request is refused with its reason, and changes nothing", async ()
     ["PUT /v1/kv/b?lease=", 400, "empty"],
     ["PUT /v1/kv/b?lease=7", 400, "hexadecimal"],
     ["PUT /v1/kv/b?ttlMs=9000000000000000", 400, "ttlMs"],
+    ["POST /v1/expire", 400, "ttlMs", '{"key":"a"}'],
+    ["POST /v1/expire", 400, "unknown field", '{"key":"a","ttlMs":1,"value":""}'],
     [post, 400, "empty"],
     [post, 400, "then[0].put.value must", '{"then":[{"put":{"key":"b","value":1}}]}'],
     [post, 400, "base64", '{"put":{"key":"b","value":{"base64":"?"}}}'],
@@ -184,6 +186,26 @@ test("a wrong request is refused with its reason, and changes nothing", async ()
     expect.soft(answer).toMatchObject({ status, json: { outcome: "not-applied" } });
   }
   expect(member.status()).toMatchObject({ keyCount: 1, leaseCount: 0 });
+});
+
+test.for([3, 4])("a key that exists is given a time to live in format %i", async (format) => {
+  const { ask, member } = await served({}, (await group([format]))[0]);
+  const body = '{"key":"a","ttlMs":600000}';
+  expect(await ask("POST /v1/expire", body)).toMatchObject({
+    status: 404,
+    json: { code: "key_not_found" },
+  });
+  await ask("PUT /v1/kv/a", "kept");
+  const { json } = await ask("POST /v1/expire", body, once);
+  expect(await ask("POST /v1/expire", body, once)).toMatchObject({
+    json,
+    headers: { "x-quorate-replayed": "true" },
+  });
+  expect(await member.lease(String(json["lease"]), { keys: true })).toMatchObject({
+    ttlMs: 600_000,
+    keys: ["a"],
+  });
+  expect([(await ask("GET /v1/kv/a")).text, member.status().leaseCount]).toEqual(["kept", 1]);
 });
 
 test("an increment is refused with a remedy unless both the key and `by` are integers", async () => {

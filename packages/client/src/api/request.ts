@@ -11,7 +11,7 @@ export type StoreResource =
   /** One key; `key` is still percent-encoded. */
   | { readonly kind: "key"; readonly key: string }
   | { readonly kind: "keys" | "transaction" | "watch" | "leases" | "history" }
-  | { readonly kind: "increment" }
+  | { readonly kind: "increment" | "expire" }
   /** One lease; `id` is not checked yet. */
   | { readonly kind: "lease" | "renewal"; readonly id: string };
 
@@ -54,6 +54,7 @@ export const methods: Record<Resource["kind"], readonly string[]> = {
   keys: ["GET", "HEAD", "DELETE"],
   transaction: ["POST"],
   increment: ["POST"],
+  expire: ["POST"],
   watch: ["GET", "HEAD", "POST"],
   leases: ["GET", "HEAD", "POST"],
   lease: ["GET", "HEAD", "DELETE"],
@@ -109,7 +110,7 @@ export function releasedResourceOf(path: string): ReleasedResource | undefined {
   return resource !== undefined && isReleased(resource) ? resource : undefined;
 }
 
-const laterKinds = ["increment", "list", "job-action"] as const;
+const laterKinds = ["increment", "expire", "list", "job-action"] as const;
 
 type ReleasedResource = Exclude<Resource, { kind: (typeof laterKinds)[number] }>;
 
@@ -121,6 +122,7 @@ const fixedPaths = new Map<string, Resource>([
   ["/v1/kv", { kind: "keys" }],
   ["/v1/transaction", { kind: "transaction" }],
   ["/v1/increment", { kind: "increment" }],
+  ["/v1/expire", { kind: "expire" }],
   ["/v1/watch", { kind: "watch" }],
   ["/v1/leases", { kind: "leases" }],
   ["/v1/history", { kind: "history" }],

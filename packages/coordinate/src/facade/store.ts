@@ -200,6 +200,12 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
  * and this one gains the new methods. To fake it, use `fakeStore`.
  */
 export interface QuorateStore<Value = Untyped> extends Store<Value> {
+  /**
+   * Lets a key expire `ttlMs` milliseconds from now, and resolves with whether the key existed. This
+   * counts as a put of the value that the key has: it gets a new revision, and leaves its former lease.
+   */
+  expire(key: StoreKey, ttlMs: number, options?: StoreWriteOptions): Promise<boolean>;
+
   /** Returns a view of the same keys whose values are strings, stored as UTF-8. */
   as(format: "text"): QuorateStore<string>;
   /** Returns a view of the same keys whose values are bytes. */

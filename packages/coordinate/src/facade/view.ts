@@ -117,6 +117,10 @@ class StoreView {
     return this.#writer.put(key, value, options);
   }
 
+  expire(key: StoreKey, ttlMs: number, options: StoreWriteOptions = noOptions): Promise<boolean> {
+    return this.#writer.expire(key, ttlMs, options);
+  }
+
   delete(
     keys: StoreKey | KeySelection,
     options: StoreDeleteOptions = noOptions,

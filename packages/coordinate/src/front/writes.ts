@@ -128,6 +128,19 @@ export class KeyWriter {
     return { revision, previous: this.#entries.entry(result.previous) };
   }
 
+  async expire(given: StoreKey, ttlMs: number, options: StoreWriteOptions): Promise<boolean> {
+    checkFields("the options of expire", options, writeFields);
+    const key = keyOf(this.#entries.platform, given);
+    const put: PutOperation = { kind: "put", key, value: "", keepValue: true, ttlMs };
+    try {
+      await this.#putFor(ttlMs, put, undefined, options);
+      return true;
+    } catch (error) {
+      if (hasCode(error, "key_not_found")) return false;
+      throw error;
+    }
+  }
+
   async delete(
     keys: StoreKey | KeySelection,
     options: StoreDeleteOptions,
@@ -225,8 +238,8 @@ export class KeyWriter {
         ...scope.nextWrite(),
       });
     } catch (error) {
-      // Somebody who polls with `ifAbsent` must not pile up leases.
-      if (!isNamed && hasCode(error, "precondition_failed")) {
+      // Somebody who polls with `ifAbsent` or `expire` must not pile up leases.
+      if (!isNamed && (hasCode(error, "precondition_failed") || hasCode(error, "key_not_found"))) {
         await raw.revoke(lease, scope.next).catch(() => {});
       }
       throw error;

@@ -22,6 +22,7 @@ const kinds = [
   "keys",
   "transaction",
   "increment",
+  "expire",
   "leases",
   "lease",
   "renewal",
@@ -96,7 +97,8 @@ function answerOne(
   const { path, query } = splitTarget(request.path);
   const resource = resourceOf(path);
   if (!isBatched(resource) || method === "HEAD" || !methods[resource.kind].includes(method)) {
-    const allowed = "/v1/kv, /v1/transaction, /v1/increment, /v1/leases and /v1/history";
+    const allowed =
+      "/v1/kv, /v1/transaction, /v1/increment, /v1/expire, /v1/leases and /v1/history";
     throw new ApiError(
       "invalid_argument",
       `a batch has no ${shortened(method)} ${shortened(path)}: it is for ${allowed}`,

@@ -1,4 +1,4 @@
-import { apiErrorOf } from "@quorate/client/internal";
+import { apiErrorOf, JsonFields } from "@quorate/client/internal";
 import { hasCode, none, RaftError } from "@quorate/core";
 import type {
   DeleteOperation,
@@ -8,9 +8,11 @@ import type {
   RawStore,
   RawWriteOptions,
 } from "@quorate/store";
+import { type HttpAnswer, jsonAnswer, marked } from "./answer.ts";
 import type { Condition } from "./conditions.ts";
 import type { KeyWritten } from "./kv-calls.ts";
 import { leaseIdFor } from "./lease-calls.ts";
+import type { StoreCall } from "./store-calls.ts";
 
 /** Options of a write to one key that takes a transaction. */
 export interface GuardedOptions extends RawWriteOptions {
@@ -93,10 +95,30 @@ export async function putWithTtl(
     }
     isGranted = false;
   }
-  const written = await writeIf(store, { ...put, lease }, { ...options, ...left() });
-  // If these fail, the lease still expires, and not before `ttlMs` after the first attempt.
-  if (written.unmetAt !== undefined) {
-    if (isGranted) await store.revoke(lease, left()).catch(() => {});
-  } else if (!isGranted && !written.isReplay) await store.renew(lease, left()).catch(() => {});
-  return written;
+  // If a revoke or a renewal fails, the lease still expires, and not before `ttlMs` after the first attempt.
+  const revoke = async (): Promise<unknown> =>
+    isGranted && store.revoke(lease, left()).catch(() => {});
+  try {
+    const written = await writeIf(store, { ...put, lease }, { ...options, ...left() });
+    if (written.unmetAt !== undefined) await revoke();
+    else if (!isGranted && !written.isReplay) await store.renew(lease, left()).catch(() => {});
+    return written;
+  } catch (error) {
+    if (hasCode(error, "key_not_found")) await revoke();
+    throw error;
+  }
+}
+
+/** Sets the time to live of the key that the body names. Rejects with `key_not_found` if there is none. */
+export async function expire({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+  query.finish();
+  const fields = JsonFields.parse(body);
+  const key = fields.require("key", fields.bytes("key"));
+  const ttlMs = fields.require("ttlMs", fields.integer("ttlMs", 1));
+  fields.finish();
+  const put = { kind: "put", key, value: "", keepValue: true } as const;
+  const blind = { condition: undefined, mayRead: false, ...options };
+  const written = await putWithTtl(store, put, ttlMs, blind);
+  const { revision, index, lease } = written;
+  return marked(written, jsonAnswer(200, { revision, index, lease }, index));
 }

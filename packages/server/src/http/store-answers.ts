@@ -27,7 +27,7 @@ import { actOnJob, listAnswerOf } from "../jobs/calls.ts";
 import { type Answering, type HttpAnswer, jsonAnswer, type WholeAnswer } from "./answer.ts";
 import { answerBatch, type BatchedResource, type BatchDeps, isBatched } from "./batch.ts";
 import { allOf, conditionsOf } from "./conditions.ts";
-import { putWithTtl, writeIf } from "./key-transactions.ts";
+import { expire, putWithTtl, writeIf } from "./key-transactions.ts";
 import {
   checkKept,
   deleteAnswer,
@@ -164,7 +164,7 @@ function callOf(
   { replica, store: served, users }: StoreParts,
   { caller, query }: Asked,
   body: Uint8Array,
-  options: RawWriteOptions,
+  options: StoreCall["options"],
 ): StoreCall {
   const fields = new QueryFields(query);
   const store = usableStore(replica, served);
@@ -218,6 +218,8 @@ function serve(resource: BatchedResource, call: StoreCall, request: Asked["reque
       return transact(call);
     case "increment":
       return increment(call);
+    case "expire":
+      return expire(call);
     case "leases":
       return method === "GET" ? listLeases(call) : grant(call, request.headers);
     case "lease":

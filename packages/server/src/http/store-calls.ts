@@ -40,7 +40,7 @@ export interface StoreCall {
   readonly checkRead: (range: KeyRange) => void;
   readonly query: QueryFields;
   readonly body: Uint8Array;
-  readonly options: RawWriteOptions;
+  readonly options: RawWriteOptions & { readonly timeoutMs: number };
 }
 
 /** The size of a page unless a request asks for another. */

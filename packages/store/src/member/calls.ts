@@ -162,7 +162,18 @@ export class StoreCalls implements GuardedStore {
 
   write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
     const step = { kind: "write", operation, caller: this.#caller } as const;
-    return this.#context.parts?.writes.submit(step, options) ?? Promise.reject(unstarted());
+    const { parts } = this.#context;
+    if (parts === undefined) return Promise.reject(unstarted());
+    if (!onlySetsTtl(operation) || !mayBeOverdue(parts)) return parts.writes.submit(step, options);
+    return this.#afterOverdue(options).then((left) => parts.writes.submit(step, left));
+  }
+
+  /** Waits until the keys that are overdue have been deleted, and returns what is left of `options`. */
+  async #afterOverdue(options: RawWriteOptions): Promise<RawWriteOptions> {
+    const { views } = this.#context.running;
+    const scope = views.deadlineOf(options);
+    await views.fresh(scope.left);
+    return { ...options, ...scope.leftToWrite() };
   }
 
   /** @internal */
@@ -185,12 +196,8 @@ export class StoreCalls implements GuardedStore {
     const { running, machine } = this.#context;
     const { writes, checkpoints, views } = running;
     const scope = views.deadlineOf(options);
-    const mustWait = mayBeOverdue(running);
-    if (mustWait) await views.fresh(scope.left);
-    const written = await writes.submit(
-      step,
-      mustWait ? { ...options, ...scope.leftToWrite() } : options,
-    );
+    const left = mayBeOverdue(running) ? await this.#afterOverdue(options) : options;
+    const written = await writes.submit(step, left);
     const { isNewLease, lease } = written.result;
     if (isNewLease && machine.hasGranted(lease)) await checkpoints.untilFirst(lease, scope);
     return written;
@@ -376,7 +383,11 @@ export class StoreCalls implements GuardedStore {
   }
 }
 
-/** A process that has just started must not increment a key whose lease ran out before the start. */
+function onlySetsTtl(operation: Operation): boolean {
+  return operation?.kind === "put" && operation.keepValue === true && operation.ttlMs !== undefined;
+}
+
+/** A process that has just started must not increment or prolong a key whose lease ran out before. */
 function mayBeOverdue({ checkpoints, group }: MemberParts): boolean {
   return checkpoints.mayBeOverdue || group.node.leader === none;
 }

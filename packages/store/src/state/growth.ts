@@ -59,6 +59,8 @@ export class Growth {
 
   #put({ key, value, lease = noLease, ttlMs, keepValue, keepLease }: PutOperation): number {
     const old = currentOf(this.#view, key);
+    // Such a put fails, and its caller is to learn that the key is missing.
+    if (keepValue === true && old === undefined) return 0;
     const valueBytes = keepValue === true ? (old?.valueBytes ?? 0) : value.length;
     const leaseBytes =
       ttlMs === undefined
