@@ -77,6 +77,10 @@ export function run(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
+  if (command === "npm" && process.platform === "win32") {
+    // There, npm is a batch file, which only a shell can start.
+    return runScript(join(process.execPath, "../node_modules/npm/bin/npm-cli.js"), args, options);
+  }
   const { folder = root, show = false, timeoutMs = 20 * 60_000 } = options;
   return new Promise((resolve) => {
     const chunks: string[] = [];
