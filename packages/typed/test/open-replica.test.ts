@@ -14,11 +14,16 @@ interface Program {
   readonly step?: () => number;
 }
 
+/** Finds none, so only a difference between two runs gives a command away. */
+function findImpurity(run: () => void): undefined {
+  run();
+}
+
 function groupWith(changes: object, program: Program = {}) {
   const { isDevelopment = false, rehearse, step = () => 1 } = program;
   const open = async (process: MemoryProcess) => {
     const counter = replicatedOn(
-      { clock: process.clock, isDevelopment, findImpurity: (run) => void run(), warn() {} },
+      { clock: process.clock, isDevelopment, findImpurity, warn() {} },
       {
         initial: () => ({ count: 0 }),
         commands: { add: (state) => (state.count += step()) },

@@ -1,8 +1,8 @@
 // Is preloaded into each process of other-systems.ts, and into each of their threads.
-const fs = require("node:fs");
-const { syncBuiltinESMExports } = require("node:module");
-const net = require("node:net");
-const threads = require("node:worker_threads");
+const fs = process.getBuiltinModule("node:fs");
+const { syncBuiltinESMExports } = process.getBuiltinModule("node:module");
+const net = process.getBuiltinModule("node:net");
+const threads = process.getBuiltinModule("node:worker_threads");
 
 if (process.platform === "win32") {
   // Wine fails a connection that was given keep-alive before it was made.
