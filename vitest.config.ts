@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
@@ -56,8 +57,15 @@ const withProcesses: Options = {
 
 /** They are few: each loads the packages anew, which takes longer than most files run. */
 const projects: readonly Options[] = [
-  // By itself Vitest would leave one of two processors idle.
-  { name: "pure", include: filesOf("pure"), pool: "threads", isolate: false, maxWorkers: 2 },
+  {
+    name: "pure",
+    include: filesOf("pure"),
+    pool: "forks",
+    execArgv: [...v8Flags],
+    isolate: false,
+    // Each worker compiles the same hot code, which is a large part of what the quick tests cost.
+    maxWorkers: Math.ceil(availableParallelism() / (isLong ? 1 : 2)),
+  },
   {
     ...withProcesses,
     name: "real",

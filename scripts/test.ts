@@ -2,19 +2,17 @@ import { Progress } from "./progress.ts";
 import { counted, runStages, type Stage, summary, type Tally, totalOf } from "./stage.ts";
 import { checks, longChecks } from "./stages.ts";
 import { type Choice, choiceOf } from "./suite/choice.ts";
-import { longTestFiles } from "./suite/long.ts";
-import { isWithin, partOf } from "./suite/projects.ts";
-import { partlyVariable } from "./suite/repeats.ts";
+import { isWithin, partOf, type Project } from "./suite/projects.ts";
 import { readTree } from "./tree.ts";
 import { runVitest } from "./vitest-run.ts";
 
-// `npm test` and `npm run test:all`: all checks and tests, or those of some packages.
+// `npm test` and `npm run test:all`: all tests, or those of some packages, and the checks beside them.
 process.exitCode = await main(process.argv.slice(2));
 
 async function main(args: readonly string[]): Promise<number> {
   let choice: Choice;
   try {
-    choice = choiceOf(checks, longChecks, args);
+    choice = choiceOf([...checks, ...longChecks], args);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     console.error(error.message);
@@ -26,62 +24,37 @@ async function main(args: readonly string[]): Promise<number> {
   return tally.failures.length === 0 ? 0 : 1;
 }
 
-async function run({ stages, quick, long }: Choice): Promise<Tally> {
+async function run(choice: Choice): Promise<Tally> {
   // Tests run what this stage makes.
-  const makers = stages.filter(({ name }) => name === "build");
+  const first = choice.stages.filter(({ name }) => name === "build");
   // The platforms fill all processors by themselves. Beside the tests with real processes, each of them took
   // up to twenty times as long, and so did those tests.
-  const last = stages.filter(({ name }) => name === "platforms");
-  const longs = stages.filter((stage) => longChecks.includes(stage) && !last.includes(stage));
-  const others = stages.filter((stage) => !makers.includes(stage) && !longChecks.includes(stage));
-  const tree = readTree();
-  const { whole, partly } = longTestFiles(long, () => tree);
-  const longFiles = [...whole, ...partly];
-  const quickFiles = tree.filter(
-    ({ path }) => /(?<!\.long)\.test\.ts$/.test(path) && quick.some((each) => isWithin(path, each)),
-  );
-  const env = { LONG: "1", [partlyVariable]: partly.join("\n") };
+  const last = choice.stages.filter(({ name }) => name === "platforms");
+  const stages = choice.stages.filter((stage) => !first.includes(stage) && !last.includes(stage));
   return totalOf([
-    await runStages(makers, console.log),
-    await runInTwoLanes(
-      { prefix: "", paths: quick, fileCount: quickFiles.length, env: {} },
-      others,
-    ),
-    await runInTwoLanes(
-      { prefix: "long ", paths: longFiles, fileCount: longFiles.length, env },
-      longs,
-    ),
+    await runStages(first, console.log),
+    await runInTwoLanes({ ...choice, stages }),
     await runStages(last, console.log),
   ]);
 }
 
-/** Tests that run at the same size. */
-interface Tests {
-  /** What the names of their stages begin with. */
-  readonly prefix: string;
-  readonly paths: readonly string[];
-  /** The number of test files in `paths`. */
-  readonly fileCount: number;
-  readonly env: Readonly<Record<string, string>>;
-}
-
 /**
- * Runs the tests and `others`. Whichever lane is free takes the next stage. The tests that often wait come
+ * Runs the tests and `stages`. Whichever lane is free takes the next stage. The tests that often wait come
  * first, so that the stages that only compute use the processors meanwhile.
  */
-async function runInTwoLanes(
-  { prefix, paths, fileCount, env }: Tests,
-  others: readonly Stage[],
-): Promise<Tally> {
-  if (paths.length + others.length === 0) return totalOf([]);
-  const progress = new Progress(`${prefix}test files and checks`, fileCount + others.length);
-  const stageOf = (name: string, part: readonly string[]): Stage[] =>
-    part.length === 0 ? [] : [{ name: prefix + name, run: () => runVitest(part, env, progress) }];
-  const left = [
-    ...stageOf("real", partOf(paths, ["real", "alone"])),
-    ...stageOf("pure", partOf(paths, ["pure"])),
-    ...counted(others, progress),
-  ].values();
+async function runInTwoLanes({ stages, paths, isLong }: Choice): Promise<Tally> {
+  if (paths.length + stages.length === 0) return totalOf([]);
+  const isTest = isLong ? /\.test\.ts$/ : /(?<!\.long)\.test\.ts$/;
+  const files = readTree().filter(
+    ({ path }) => isTest.test(path) && paths.some((each) => isWithin(path, each)),
+  );
+  const progress = new Progress("test files and checks", files.length + stages.length);
+  const env = isLong ? { LONG: "1" } : {};
+  const testsOf = (name: Project): Stage[] => {
+    const part = partOf(paths, name);
+    return part.length === 0 ? [] : [{ name, run: () => runVitest(part, env, progress) }];
+  };
+  const left = [...testsOf("real"), ...testsOf("pure"), ...counted(stages, progress)].values();
   const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line));
   const tallies = await Promise.all([lane(), lane()]);
   progress.end();

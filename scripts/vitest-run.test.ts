@@ -37,12 +37,6 @@ test.each(["skipped", "pending", "todo", "disabled"])(
   },
 );
 
-test("tallyOf does not count a test that was left to npm test", () => {
-  const assertionResults = [{ status: "passed" }, { status: "pending", meta: { isRepeat: true } }];
-  const text = JSON.stringify({ testResults: [{ status: "passed", assertionResults }] });
-  expect(tallyOf(text, fine)).toEqual({ passed: 1, failures: [] });
-});
-
 test("a test that needs what the system lacks is named, and not counted", () => {
   const lacking = { fullName: "it pauses", status: "skipped", meta: { lacks: "signals" } };
   const assertionResults = [{ status: "passed" }, lacking];

@@ -12,7 +12,7 @@ export const progressReporter: string = `--reporter=${join(root, "scripts/suite/
 
 /**
  * Returns a reader for the lines of Vitest's output. It advances `progress` by one step for each test file,
- * and passes the lines that are not about progress to `onOther`.
+ * shows each failure at once, and passes the other lines to `onOther`.
  */
 export function followProgress(
   progress: Progress,
@@ -20,8 +20,9 @@ export function followProgress(
 ): (line: string) => void {
   return (line) => {
     const [, share] = /^\[progress\] (\S+)$/.exec(line) ?? [];
-    if (share === undefined) onOther(line);
-    else progress.advance(Number(share));
+    if (share !== undefined) progress.advance(Number(share));
+    else if (line.startsWith("[failed] ")) progress.print(line);
+    else onOther(line);
   };
 }
 
@@ -67,16 +68,16 @@ function readReport(path: string): string | undefined {
 }
 
 /**
- * Counts the results in vitest's JSON report, without the tests that were left to `npm test`. These count as
- * failures: a test that did not run, a file that could not be loaded, a run without tests, and a run that
- * ended badly although no test failed, because of a crash or an error outside of any test.
+ * Counts the results in vitest's JSON report. These count as failures: a test that did not run, a file that
+ * could not be loaded, a run without tests, and a run that ended badly although no test failed, because of a
+ * crash or an error outside of any test.
  */
 export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "how">): Tally {
   const failures: string[] = [];
   let passed = 0;
   for (const file of filesIn(report)) {
     const path = relative(root, textAt(file, "name") ?? "a file without a name");
-    const tests = listOf(at(file, "assertionResults")).filter((test) => !isRepeat(test));
+    const tests = listOf(at(file, "assertionResults"));
     for (const test of tests) {
       const status = textAt(test, "status") ?? "unknown";
       if (status === "passed") passed += 1;
@@ -111,10 +112,6 @@ function filesIn(report: string | undefined): readonly unknown[] {
 
 function lackOf(test: unknown): string | undefined {
   return textAt(at(test, "meta"), "lacks");
-}
-
-function isRepeat(test: unknown): boolean {
-  return at(at(test, "meta"), "isRepeat") === true;
 }
 
 function hasFailed(test: unknown): boolean {

@@ -1,7 +1,7 @@
-import { test } from "vitest";
+import { test, type TestFunction } from "vitest";
 
-// How much a test does. `npm run test:all` runs every test file that imports this one, itself or through
-// its helpers, with `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of time.
+// How much a test does. `npm run test:all` sets `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of
+// time.
 const isThorough = process.env["THOROUGH"] === "1";
 const isLong = isThorough || process.env["LONG"] === "1";
 
@@ -24,11 +24,7 @@ export function sampled<Case>(
   return cases.filter((_, at) => (at * count) % cases.length < count);
 }
 
-/**
- * Defines a test that only `npm run test:all` has. Another test of its subject stays in `npm test`. Unless
- * their file also chooses sizes, `test:all` does not run the other tests again, so it cannot build on them.
- */
-export function longTest(name: string, run: () => void | Promise<void>): void {
-  const meta: object = { isLong: true };
-  if (isLong) test(name, { meta }, run);
+/** Defines a test that only `npm run test:all` has. Another test of its subject stays in `npm test`. */
+export function longTest(name: string, run: TestFunction): void {
+  if (isLong) test(name, run);
 }

@@ -29,15 +29,15 @@ test.each([
 
 test("partOf cuts a package that has tests of two kinds, and keeps smaller paths", () => {
   const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/noise.test.ts"];
-  expect(partOf(paths, ["pure"])).toEqual(["packages/dashboard/src", "packages/wal/src"]);
-  expect(partOf(paths, ["real", "alone"])).toEqual([
+  expect(partOf(paths, "pure")).toEqual(["packages/dashboard/src", "packages/wal/src"]);
+  expect(partOf(paths, "real")).toEqual([
     "packages/dashboard/test",
     "fuzz/test/noise.test.ts",
   ]);
 });
 
 test("every test file is in one folder of one project, and has a turn", () => {
-  const folders = partOf(testFolders, ["pure", "real", "alone"]);
+  const folders = [...partOf(testFolders, "pure"), ...partOf(testFolders, "real")];
   for (const { path } of readTree().filter((file) => file.path.endsWith(".test.ts"))) {
     expect(
       folders.filter((folder) => isWithin(path, folder)),

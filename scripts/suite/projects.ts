@@ -1,15 +1,13 @@
 import { basename } from "node:path";
 
 /**
- * How tests run. `pure` ones compute: they touch no sockets, no real clock decides about them, and they share
- * threads. `real` ones use real files, sockets and processes, often wait for them, and share processes.
- * Those that run `alone` have a process for each file, which they may measure or change.
+ * How tests run. `pure` ones compute: they touch no sockets, and no real clock decides about them. `real` ones
+ * use real files, sockets and processes, and often wait for them.
  */
-export type Project = "pure" | "real" | "alone";
+export type Project = "pure" | "real";
 
 /** In the order in which they run. Short tests come last, so that all workers end at about the same time. */
 const places: readonly (readonly [folder: string, project: Project])[] = [
-  ["scripts", "pure"],
   ["packages/sim", "pure"],
   ["packages/dashboard/src", "pure"],
   ["packages/runtime", "pure"],
@@ -21,6 +19,7 @@ const places: readonly (readonly [folder: string, project: Project])[] = [
   ["packages/store", "pure"],
   ["packages/coordinate", "pure"],
   ["packages/core", "pure"],
+  ["scripts", "real"],
   ["packages/node", "real"],
   ["packages/etcd", "real"],
   ["packages/cli", "real"],
@@ -38,7 +37,7 @@ export const testFolders: readonly string[] = [
   ...new Set(places.map(([folder]) => folder.replace(/\/(src|test)$/, ""))),
 ].toSorted();
 
-/** The folders whose tests belong to `project`, unless they need a process of their own. */
+/** The folders whose tests belong to `project`. */
 export function foldersOf(project: Project): readonly string[] {
   return places.flatMap(([folder, its]) => (its === project ? [folder] : []));
 }
@@ -55,9 +54,9 @@ export function turnOf(path: string): number {
   return places.findIndex(([folder]) => isWithin(path, folder));
 }
 
-/** What the tests in `paths` have in common with those of `projects`, as paths. */
-export function partOf(paths: readonly string[], projects: readonly Project[]): readonly string[] {
-  return projects.flatMap(foldersOf).flatMap((folder) => {
+/** What the tests in `paths` have in common with those of `project`, as paths. */
+export function partOf(paths: readonly string[], project: Project): readonly string[] {
+  return foldersOf(project).flatMap((folder) => {
     const isWhole = paths.some((path) => isWithin(folder, path));
     return isWhole ? [folder] : paths.filter((path) => isWithin(path, folder));
   });

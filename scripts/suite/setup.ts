@@ -1,7 +1,7 @@
-import { aroundEach, beforeAll, expect, TestRunner } from "vitest";
+import { aroundEach, expect } from "vitest";
 import { equalBytes } from "./equal-bytes.ts";
 import { runOn } from "./needs.ts";
-import { partlyVariable, skipRepeats } from "./repeats.ts";
+import { recordTimes } from "./times.ts";
 
 // This runs before each test file, but a worker keeps its testers from one file to the next.
 const isSetUp = Symbol.for("quorate.suite.isSetUp");
@@ -11,7 +11,5 @@ Reflect.set(globalThis, isSetUp, true);
 const { platform } = process;
 if (platform !== "linux") aroundEach((run, test) => runOn(platform, test, run));
 
-const { file } = TestRunner.getCurrentSuite();
-if (process.env[partlyVariable]?.split("\n").includes(file.name) === true) {
-  beforeAll(() => skipRepeats(file));
-}
+const timesPath = process.env["TIMES"];
+if (timesPath !== undefined) recordTimes(timesPath);
