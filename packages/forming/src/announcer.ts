@@ -49,7 +49,6 @@ export class Announcer<Query, Reply> {
     const { state } = this.#folder;
     const { member } = this.#replicas;
     return {
-      ...this.#prober().service,
       token: this.#token,
       address: endpoint.address,
       startedAt: this.#startedAt,
@@ -62,6 +61,7 @@ export class Announcer<Query, Reply> {
       known: member?.isInTouch === true ? member.network.addresses : this.#prober().known,
       accepted: state.kind === "accepted" ? state.founding.origin : undefined,
       member: member?.membership ?? this.#unopened(),
+      ...this.#prober().service,
     };
   }
 

@@ -124,7 +124,10 @@ export class Instance<Query, Answer> {
       ...{ random, gate, ...common },
       address: () => endpoint.address,
       about: () => ({
-        ...{ zone, host, lasts: policy.dataDirLasts, policy: policy.kind },
+        zone,
+        host,
+        lasts: policy.dataDirLasts,
+        policy: policy.kind,
         address: endpoint.address,
         isStarting: this.#state.kind !== "ready",
         isLeaving: this.#departure.isLeaving,
