@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "./suite/effort.ts";
 import { checkExamples, examplesIn } from "./examples.ts";
 
 const fence = "```";
@@ -29,13 +30,19 @@ test("examplesIn finds blocks of a doc comment, without its stars", () => {
   ]);
 });
 
-test("checkExamples compiles against the packages, and reports the line of the page", async () => {
-  const good = page("ts", 'import { quorum } from "@quorate/core";\nconst n: number = quorum(3);');
-  const bad = page("ts", 'import { quorum } from "@quorate/core";\nconst n: string = quorum(3);');
-  const found = await checkExamples([good, { ...bad, path: "README.md" }]);
-  expect(found).toHaveLength(1);
-  expect(found[0]).toMatch(/^README\.md:5: error TS2322/);
-});
+longTest(
+  "checkExamples compiles against the packages, and reports the line of the page",
+  async () => {
+    const good = page(
+      "ts",
+      'import { quorum } from "@quorate/core";\nconst n: number = quorum(3);',
+    );
+    const bad = page("ts", 'import { quorum } from "@quorate/core";\nconst n: string = quorum(3);');
+    const found = await checkExamples([good, { ...bad, path: "README.md" }]);
+    expect(found).toHaveLength(1);
+    expect(found[0]).toMatch(/^README\.md:5: error TS2322/);
+  },
+);
 
 test.each(["ts ignore", "typescript", "js", "ts no-check"])(
   "checkExamples refuses the label %j, which hides code from the compiler",
@@ -61,19 +68,22 @@ test("examplesIn gives a block the markers that stand right before it", () => {
   ]);
 });
 
-test("checkExamples lets a block import the files of its page, as they are at that place", async () => {
-  const text = [
-    `<!-- file: a.ts -->\n${fence}ts\nexport const a = 1;`,
-    `<!-- file: b.mjs -->\n${fence}js\nexport const b = (untyped) => "b";`,
-    `${fence}ts\nimport { a } from "./a.ts";\nimport { b } from "./b.mjs";\nb(a.toFixed()).trim();`,
-    `<!-- file: a.ts -->\n${fence}ts\nexport const a: string = 2;`,
-    `${fence}ts\nimport { a } from "./a.js";\na.trim();`,
-    `<!-- file: c.mjs -->\n${fence}js\nexport const c: number = 1;`,
-  ].map((block) => `${block}\n${fence}\n`);
-  const lines = async (blocks: readonly string[]) =>
-    (await checkExamples([{ path: "docs/x.md", text: blocks.join("") }])).map((found) =>
-      found.replace(/: error.*/, ""),
-    );
-  expect(await lines(text.slice(0, -1))).toEqual(["docs/x.md:16"]);
-  expect(await lines(text)).toContain("docs/x.md:24");
-});
+longTest(
+  "checkExamples lets a block import the files of its page, as they are at that place",
+  async () => {
+    const text = [
+      `<!-- file: a.ts -->\n${fence}ts\nexport const a = 1;`,
+      `<!-- file: b.mjs -->\n${fence}js\nexport const b = (untyped) => "b";`,
+      `${fence}ts\nimport { a } from "./a.ts";\nimport { b } from "./b.mjs";\nb(a.toFixed()).trim();`,
+      `<!-- file: a.ts -->\n${fence}ts\nexport const a: string = 2;`,
+      `${fence}ts\nimport { a } from "./a.js";\na.trim();`,
+      `<!-- file: c.mjs -->\n${fence}js\nexport const c: number = 1;`,
+    ].map((block) => `${block}\n${fence}\n`);
+    const lines = async (blocks: readonly string[]) =>
+      (await checkExamples([{ path: "docs/x.md", text: blocks.join("") }])).map((found) =>
+        found.replace(/: error.*/, ""),
+      );
+    expect(await lines(text.slice(0, -1))).toEqual(["docs/x.md:16"]);
+    expect(await lines(text)).toContain("docs/x.md:24");
+  },
+);

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { longTest } from "../../scripts/suite/effort.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { needs } from "../../scripts/suite/needs.ts";
 import { forgetPeak, parseStatus, peakBytesOf, residentBytesOf } from "./process-memory.ts";
@@ -23,7 +24,7 @@ const program = `
   process.stdin.resume();
 `;
 
-test("a peak is what was in use, until it is forgotten", async () => {
+longTest("a peak is what was in use, until it is forgotten", async () => {
   needs("Linux");
   const child = testProcesses().node(["--expose-gc", "--eval", program], { input: "open" });
   const { pid } = child;

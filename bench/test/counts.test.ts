@@ -23,7 +23,7 @@ describe("the core", () => {
     { perReady: 64, objectsMax: 4.2, bytesMax: 590 },
   ];
 
-  test.each(sampled(bounds, 1))(
+  longTest.each(sampled(bounds, 1))(
     "allocates little for an entry, $perReady per Ready",
     ({ perReady, objectsMax, bytesMax }) => {
       const { objects, bytes } = coreAllocations({ voters: 3, perReady });
@@ -57,13 +57,16 @@ describe("a group of replicas", () => {
   });
   afterAll(() => group.close());
 
-  test("syncs once in each replica for a lone write, and sends it once to each follower", async () => {
-    const counts = await group.count({ clients: 1, bytes: 16, writes: 100 });
-    expect(counts.leaderSyncs).toBe(1);
-    expect(counts.followerSyncs).toBeLessThanOrEqual(1);
-    // 2(n−1), and heartbeats.
-    expect(counts.frames).toBeLessThan(5);
-  });
+  longTest(
+    "syncs once in each replica for a lone write, and sends it once to each follower",
+    async () => {
+      const counts = await group.count({ clients: 1, bytes: 16, writes: 100 });
+      expect(counts.leaderSyncs).toBe(1);
+      expect(counts.followerSyncs).toBeLessThanOrEqual(1);
+      // 2(n−1), and heartbeats.
+      expect(counts.frames).toBeLessThan(5);
+    },
+  );
 
   test("shares syncs and frames among many clients", async () => {
     const clients = 64;
@@ -74,10 +77,13 @@ describe("a group of replicas", () => {
     expect(counts.frames).toBeLessThan(6 / clients);
   });
 
-  test("copies a command when it is proposed, and for each connection and each log", async () => {
-    const bytes = 4096;
-    const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
-    // A short frame is copied for each follower, and each log moves its copy apart for the stamps of sectors.
-    expect(copiedBytes / bytes).toBeLessThan(9.6);
-  });
+  longTest(
+    "copies a command when it is proposed, and for each connection and each log",
+    async () => {
+      const bytes = 4096;
+      const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
+      // A short frame is copied for each follower, and each log moves its copy apart for the stamps of sectors.
+      expect(copiedBytes / bytes).toBeLessThan(9.6);
+    },
+  );
 });

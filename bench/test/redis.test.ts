@@ -37,7 +37,7 @@ test("says how to install Redis if there is none, and ends well", async () => {
   expect(report().figures).toEqual([]);
 });
 
-test.each([
+longTest.each([
   [["--only", "limit"], /^--only takes some of limits,visitors,.*,expiry, not "limit"/],
   [["--seconds", "0"], /^--seconds takes a number above 0, not 0/],
   [["--keys", "1.5"], /^--keys takes a whole number, not 1.5/],

@@ -1,6 +1,6 @@
 import { quorateProgram } from "@quorate/bench/etcd-group";
 import { expect, test } from "vitest";
-import { sampled, sized } from "../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../scripts/suite/effort.ts";
 import { loadRecording, recordedSeeds, replay } from "../src/etcd-compare/recording.ts";
 
 const transcripts = await loadRecording();
@@ -13,7 +13,7 @@ test("the recording has the episodes that would be recorded today, and groups of
 // The quick size is the beginning of an episode of the smallest group.
 const bySize = transcripts.toSorted((a, b) => a.setting.size - b.setting.size);
 
-test.for(sampled(bySize, 1))(
+longTest.for(sampled(bySize, 1))(
   "`quorate etcd` answers as etcd 3.6 did in the episode of seed $seed",
   { timeout: 300_000 },
   async (transcript) => {

@@ -5,7 +5,6 @@ import { tryDecoders } from "../src/decoders.ts";
 import { newDraw } from "../src/mutation.ts";
 import { Broken, target, tryTarget } from "../src/target.ts";
 
-// In `npm test`, `completeness.test.ts` tries every target, with fewer inputs.
 longTest(
   "everything that reads bytes stands hostile ones: it reads them, or says what is wrong",
   async () => {

@@ -2,12 +2,16 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join } from "node:path";
 import { transformSync } from "rolldown/utils";
 import { test } from "vitest";
+import { sampled } from "../suite/effort.ts";
 import { runScript } from "../child.ts";
 import { root } from "../tree.ts";
 
 const programs = join(root, "scripts/api/programs");
 const files = readdirSync(programs, { recursive: true, encoding: "utf8" });
-const names = files.filter((name) => name.endsWith(".mts"));
+const names = sampled(
+  files.filter((name) => name.endsWith(".mts")),
+  3,
+);
 
 // The stage `api` checks their types. They check their own results.
 test.concurrent.for(names)("the program %s runs", async (name, { expect, onTestFinished }) => {

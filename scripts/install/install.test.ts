@@ -10,6 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { longTest } from "../suite/effort.ts";
 import { bundle } from "../bundle/bundler.ts";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
@@ -82,8 +83,10 @@ describe("a project that installs the tarball of quorate", () => {
     expect(notices).toContain("Buf Technologies");
   });
 
-  test("gets the very same values by import and by require, which needs no ES module", async () => {
-    const program = `
+  longTest(
+    "gets the very same values by import and by require, which needs no ES module",
+    async () => {
+      const program = `
       const assert = require("node:assert/strict");
       const { exports } = require("quorate/package.json");
       const names = Object.keys(exports).slice(0, -1).map((path) => path.replace(".", "quorate"));
@@ -92,13 +95,16 @@ describe("a project that installs the tarball of quorate", () => {
         assert.deepEqual(all.map((each) => ({ ...each })), required);
         console.log(all.length);
       });`;
-    const flag = "--no-experimental-require-module";
-    expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
-  });
+      const flag = "--no-experimental-require-module";
+      expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
+    },
+  );
 
-  test("has each entry also as ES modules, whose errors are those of the other form", async () => {
-    const stems = subpaths.map((each) => [specifierOf(each), stemOf(each)]);
-    const program = `
+  longTest(
+    "has each entry also as ES modules, whose errors are those of the other form",
+    async () => {
+      const stems = subpaths.map((each) => [specifierOf(each), stemOf(each)]);
+      const program = `
       import assert from "node:assert/strict";
       import { createRequire } from "node:module";
       const require = createRequire(process.cwd() + "/");
@@ -117,8 +123,9 @@ describe("a project that installs the tarball of quorate", () => {
         }
       }
       console.log(errors.has("RaftError"), errors.has("SimFailure"));`;
-    expect(await node(folder, "--input-type=module", "--eval", program)).toBe("true true\n");
-  });
+      expect(await node(folder, "--input-type=module", "--eval", program)).toBe("true true\n");
+    },
+  );
 
   test("can replace a function of what it has required, as mocks do", async () => {
     const program = 'const all = require("quorate"); all.schedule = () => 1; all.schedule()';

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { sampled } from "../suite/effort.ts";
+import { longTest, sampled } from "../suite/effort.ts";
 import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import type { Patch } from "./mutant.ts";
@@ -70,7 +70,7 @@ function patchesOf(defect: string | Patch): readonly Patch[] {
 
 const simulator = new Simulator();
 
-test.each(sampled(defects, 1))(
+longTest.each(sampled(defects, 1))(
   "%s ends in %s with its defect put back",
   { timeout: 120_000 },
   async (path, failure, defect) => {

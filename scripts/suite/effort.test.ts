@@ -39,12 +39,17 @@ test("sampled gives all cases only at the thorough size, if it has a count for t
 describe("longTest", () => {
   for (const [name, { longTest }] of Object.entries({ quick, long, thorough })) {
     longTest(`defines a test at the ${name} size`, () => expect(name).not.toBe("quick"));
+    longTest.each([name])("defines a table at the %s size", (size) =>
+      expect(size).not.toBe("quick"),
+    );
   }
 
   test("defines none at the quick size, not even a skipped one", ({ task }) => {
     expect(task.suite?.tasks.map(({ name }) => name)).toEqual([
       "defines a test at the long size",
+      "defines a table at the long size",
       "defines a test at the thorough size",
+      "defines a table at the thorough size",
       task.name,
     ]);
   });

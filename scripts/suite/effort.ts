@@ -1,4 +1,4 @@
-import { test, type TestFunction } from "vitest";
+import { test, type TestAPI, type TestFunction } from "vitest";
 
 // How much a test does. `npm run test:all` sets `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of
 // time.
@@ -24,7 +24,14 @@ export function sampled<Case>(
   return cases.filter((_, at) => (at * count) % cases.length < count);
 }
 
-/** Defines a test that only `npm run test:all` has. Another test of its subject stays in `npm test`. */
-export function longTest(name: string, run: TestFunction): void {
-  if (isLong) test(name, run);
-}
+type Definer = ((name: string, run: TestFunction) => void) & Pick<TestAPI, "each" | "for">;
+
+const leaveOut = (): void => {};
+
+/**
+ * Defines a test that only `npm run test:all` has, because it costs half a second of processor time or more.
+ * Another test of its subject stays in `npm test`.
+ */
+export const longTest: Definer = isLong
+  ? test
+  : Object.assign(() => {}, { each: () => leaveOut, for: () => leaveOut });

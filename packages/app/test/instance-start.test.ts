@@ -1,5 +1,6 @@
 // What keeps an instance from starting, and that it then leaves nothing behind.
 import { describe, expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { type InstanceStoreOptions, openStore } from "../src/open-store.ts";
@@ -29,7 +30,7 @@ async function seek(
 }
 
 describe("an instance", () => {
-  test("has its directory and the signals only until it is aborted", async () => {
+  longTest("has its directory and the signals only until it is aborted", async () => {
     const dataDir = (await SecretFiles.create()).path("data");
     const count = process.listenerCount("SIGTERM");
     const aborts = [await seek({ dataDir }), await seek({ dataDir: `${dataDir}-2` })];
@@ -58,7 +59,7 @@ describe("an instance", () => {
     await expect(openStore({ ...seeker, dataDir })).rejects.toThrow(/QUORATE_DATA_DIR must be/);
   });
 
-  test("that is local begins no group beside a log that it would not find", async () => {
+  longTest("that is local begins no group beside a log that it would not find", async () => {
     const root = (await SecretFiles.create()).path("data");
     const local = { discover: "local", dataDir: root };
     const fixed = await openStore({ dataDir: `${root}/1`, segmentBytes: 65_536 });

@@ -64,22 +64,27 @@ longTest(
   },
 );
 
-test("a client runs jobs too, and the data of a group of one is refused to a larger one", async () => {
-  const { port, url, addresses, start, numbers } = await machine(1);
-  vi.stubEnv("QUORATE_HTTP", `127.0.0.1:${port}`);
-  const store = await defaultStore();
-  onTestFinished(() => store.close());
-  expect(await defaultStore()).toBe(store);
-  start("scheduler.mjs", { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: url }, "0");
-  await until("the client runs a slot", () => numbers().length > 0);
-  const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
-  expect(await metrics()).toMatch(/^quorate_jobs 1\n[^]*^quorate_job_findings\{code="job_failing/m);
-  await store.put("counted", 1);
-  expect(await metrics()).toMatch(/^quorate_applied_commands_total [1-9]/m);
-  await store.close();
-  vi.stubEnv("QUORATE_CLUSTER", addresses.join());
-  await expect(defaultStore()).rejects.toThrow(/belongs to a group of one/);
-});
+longTest(
+  "a client runs jobs too, and the data of a group of one is refused to a larger one",
+  async () => {
+    const { port, url, addresses, start, numbers } = await machine(1);
+    vi.stubEnv("QUORATE_HTTP", `127.0.0.1:${port}`);
+    const store = await defaultStore();
+    onTestFinished(() => store.close());
+    expect(await defaultStore()).toBe(store);
+    start("scheduler.mjs", { QUORATE_CLUSTER: "", QUORATE_ENDPOINTS: url }, "0");
+    await until("the client runs a slot", () => numbers().length > 0);
+    const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
+    expect(await metrics()).toMatch(
+      /^quorate_jobs 1\n[^]*^quorate_job_findings\{code="job_failing/m,
+    );
+    await store.put("counted", 1);
+    expect(await metrics()).toMatch(/^quorate_applied_commands_total [1-9]/m);
+    await store.close();
+    vi.stubEnv("QUORATE_CLUSTER", addresses.join());
+    await expect(defaultStore()).rejects.toThrow(/belongs to a group of one/);
+  },
+);
 
 test("schedule throws at once if it is called wrongly, or no group is named", async () => {
   await machine(0);
@@ -165,25 +170,28 @@ longTest("the API example's workers share a limit, also with a replacement", asy
   expect([await ask(), await ask(), await ask()]).toEqual([200, 429, 429]);
 });
 
-test("a job that is loaded again replaces itself, and another with its name is refused", async () => {
-  await machine(1);
-  const told: string[] = [];
-  const store = await defaultStore({ onError: (error) => told.push(error.message) });
-  onTestFinished(() => void (shared.warn = undefined));
-  onTestFinished(() => store.close());
-  const runs: number[] = [];
-  const load = (count: number) => schedule("* * * * * *", "a", () => void runs.push(count));
-  load(1);
-  expect(() => load(2)).toThrow(/scheduled already/);
-  await Promise.resolve();
-  expect(() => schedule("* * * * * *", "a", () => {})).toThrow(/scheduled already/);
-  load(3);
-  expect(told).toEqual([expect.stringMatching(/"a" was scheduled again/)]);
-  await until("it runs", () => runs.length > 0);
-  expect(runs[0]).toBe(3);
-});
+longTest(
+  "a job that is loaded again replaces itself, and another with its name is refused",
+  async () => {
+    await machine(1);
+    const told: string[] = [];
+    const store = await defaultStore({ onError: (error) => told.push(error.message) });
+    onTestFinished(() => void (shared.warn = undefined));
+    onTestFinished(() => store.close());
+    const runs: number[] = [];
+    const load = (count: number) => schedule("* * * * * *", "a", () => void runs.push(count));
+    load(1);
+    expect(() => load(2)).toThrow(/scheduled already/);
+    await Promise.resolve();
+    expect(() => schedule("* * * * * *", "a", () => {})).toThrow(/scheduled already/);
+    load(3);
+    expect(told).toEqual([expect.stringMatching(/"a" was scheduled again/)]);
+    await until("it runs", () => runs.length > 0);
+    expect(runs[0]).toBe(3);
+  },
+);
 
-test("a process that has long stood by says so once, for all its jobs", async () => {
+longTest("a process that has long stood by says so once, for all its jobs", async () => {
   await machine(1);
   const taken = join(process.env["QUORATE_DATA_DIR"] ?? "", "1");
   await mkdir(taken);

@@ -3,6 +3,7 @@ import { json } from "node:stream/consumers";
 import { RaftError } from "@quorate/core";
 import { createDashboard, type Dashboard } from "@quorate/server";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { connected, shown } from "../../server/test/served-store.ts";
 import { control } from "../../server/test/users.ts";
@@ -119,7 +120,7 @@ test("readiness follows the store, and a function is called again only after a f
   expect([open.mock.calls.length, errors.map(({ message }) => message)]).toEqual([2, ["a secret"]]);
 });
 
-test("a client shows its group with its own credentials, and gives none away", async () => {
+longTest("a client shows its group with its own credentials, and gives none away", async () => {
   const { url, member } = await shown();
   await control(member);
   const ask = await mounted(await connected([url], { user: { name: "ann", password: "secret" } }));

@@ -1,6 +1,7 @@
 import os from "node:os";
 import { freePorts, newSecret, startHost } from "@quorate/node";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { defaultStore } from "../src/default-store.ts";
 import { openStore } from "../src/open-store.ts";
@@ -48,7 +49,7 @@ test("a host starts there", async () => {
   expect(host.id).toBe(1);
 });
 
-test("an instance that is told where to listen founds its group there", async () => {
+longTest("an instance that is told where to listen founds its group there", async () => {
   const [port] = await freePorts(1);
   const discover = `127.0.0.1:${port}`;
   const store = await openStore({

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { connectStore } from "@quorate/client";
 import { connectInDirectory } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { control } from "../../server/test/users.ts";
@@ -50,7 +51,7 @@ test("a socket in a folder that others can write to is not trusted", async () =>
   await expect(connectInDirectory(dataDir)).rejects.toThrow("its sockets are not trusted");
 });
 
-test("the users of the store have the same rights there as at a port", async () => {
+longTest("the users of the store have the same rights there as at a port", async () => {
   const dataDir = (await SecretFiles.create()).path("data");
   const member = await open(dataDir);
   await member.put("b", 1, patiently);

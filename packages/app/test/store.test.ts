@@ -65,7 +65,7 @@ test("a store alone needs no tick to work, and revokes its leases when it is clo
   }
 });
 
-test("a store alone grows once it has a cluster, and then needs it", async () => {
+longTest("a store alone grows once it has a cluster, and then needs it", async () => {
   const [dataDir, cluster] = [await temporaryDirectory(), await newCluster(2)];
   const added = { id: 2, address: cluster.get(2) ?? "" };
   const alone = await open({ dataDir });

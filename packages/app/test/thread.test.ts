@@ -5,6 +5,7 @@ import { freePorts, lockDirectory, newSecret } from "@quorate/node";
 import type { GroupUpdate } from "@quorate/runtime";
 import { createDashboard, createHttpServer } from "@quorate/server";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { createEtcdServer } from "../../etcd/src/server.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
@@ -70,18 +71,21 @@ test("a member goes on while the application blocks", async () => {
   expect(store.status().keyCount).toBe(keyCount + 1);
 });
 
-test("the directory is locked on the application's thread, until the store is closed", async () => {
-  const dataDir = await temporaryDirectory();
-  const store = await open({ dataDir, thread: true });
-  await store.put("a", 1);
-  await expect(open({ dataDir, thread: true })).rejects.toThrow("which is this very process");
-  await store.close();
-  await expect(open({ dataDir, thread: true, tickMs: -1 })).rejects.toThrow(
-    "invalid_options: tickMs",
-  );
-  await (await lockDirectory(dataDir)).release();
-  expect((await (await open({ dataDir })).get("a"))?.value).toBe(1);
-});
+longTest(
+  "the directory is locked on the application's thread, until the store is closed",
+  async () => {
+    const dataDir = await temporaryDirectory();
+    const store = await open({ dataDir, thread: true });
+    await store.put("a", 1);
+    await expect(open({ dataDir, thread: true })).rejects.toThrow("which is this very process");
+    await store.close();
+    await expect(open({ dataDir, thread: true, tickMs: -1 })).rejects.toThrow(
+      "invalid_options: tickMs",
+    );
+    await (await lockDirectory(dataDir)).release();
+    expect((await (await open({ dataDir })).get("a"))?.value).toBe(1);
+  },
+);
 
 test.for([
   [{ discover: "127.0.0.1:port", secret: newSecret() }, "discover"],
@@ -95,7 +99,7 @@ test.for([
   expect(existsSync(dataDir)).toBe(false);
 });
 
-test("an option or a variable keeps an instance on the caller's thread", async () => {
+longTest("an option or a variable keeps an instance on the caller's thread", async () => {
   const instance = async (options: object): Promise<MemberStore> =>
     open({ discover: "local", dataDir: await temporaryDirectory(), ...options });
   const stores = await Promise.all([
@@ -113,7 +117,7 @@ test("an option or a variable keeps an instance on the caller's thread", async (
   await expect(instance({ thread: "yes" })).rejects.toThrow("thread must be true or false");
 });
 
-test("servers and the dashboard work over a member on a thread", async () => {
+longTest("servers and the dashboard work over a member on a thread", async () => {
   const store = await open({ inMemory: true, thread: true });
   const http = createHttpServer(store.replica, { store: store.raw });
   onTestFinished(() => http.close());

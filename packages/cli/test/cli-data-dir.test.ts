@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { freePorts, inspectDataDir } from "@quorate/node";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { ProcessGroup } from "../../../scripts/processes/group.ts";
 import { run, startCommand } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
@@ -181,38 +182,45 @@ test("recover --report tells how far each is, and how they are compared", async 
   expect((await runHere(["recover", "--data-dir", rotten, "--report"])).exit.status).toBe(1);
 });
 
-test("recover refuses a majority, a log that is behind another, and what was not confirmed", async () => {
-  const into = join(directory, "refused");
-  const one = ["recover", "--data-dir", left[0], "--into", into];
-  const { log } = await inspectDataDir(left[0]);
-  const further = `4=${log.last.term}/${log.last.index},99/999999`;
-  for (const [options, status, message] of [
-    [[...one, "--data-dir", left[1], "--yes"], 2, "a majority of voters 1, 2, 3 is available"],
-    [[...one, "--other", "2=1/1", "--yes"], 2, "a majority of voters 1, 2, 3 is available"],
-    [[...one, "--other", further, "--yes"], 2, "node 4 has entries up to index 999999 of term 99"],
-    [[...one, "--other", "4", "--yes"], 2, "must be of the form 2=5/1230,5/1234"],
-    [[...one, "--cluster-id", "docs", "--yes"], 2, "clusterId must be new"],
-    [[...one, "--up-to", "1", "--yes"], 2, "this needs force"],
-    [
-      ["recover", "--data-dir", left[0], "--yes"],
-      2,
-      "give --into to recover, or --report for a report only",
-    ],
-    [["recover", "--into", into], 2, "required option '--data-dir <dir>' not specified"],
-    [["recover", "--data-dir", left[0], "--into", directory], 2, "is not empty: it contains"],
-    [one, 1, "that is not the name of the group; nothing was done"],
-  ] as const) {
-    // Without --yes, it reads standard input.
-    const { exit, stderr } = await (options.includes("--yes") ? runHere : run)(options);
-    expect([options, exit.status, stderr]).toEqual([
-      options,
-      status,
-      expect.stringContaining(message),
-    ]);
-  }
-  expect(await readdir(directory)).not.toContain("refused");
-  expect(log.damages).toEqual([]);
-});
+longTest(
+  "recover refuses a majority, a log that is behind another, and what was not confirmed",
+  async () => {
+    const into = join(directory, "refused");
+    const one = ["recover", "--data-dir", left[0], "--into", into];
+    const { log } = await inspectDataDir(left[0]);
+    const further = `4=${log.last.term}/${log.last.index},99/999999`;
+    for (const [options, status, message] of [
+      [[...one, "--data-dir", left[1], "--yes"], 2, "a majority of voters 1, 2, 3 is available"],
+      [[...one, "--other", "2=1/1", "--yes"], 2, "a majority of voters 1, 2, 3 is available"],
+      [
+        [...one, "--other", further, "--yes"],
+        2,
+        "node 4 has entries up to index 999999 of term 99",
+      ],
+      [[...one, "--other", "4", "--yes"], 2, "must be of the form 2=5/1230,5/1234"],
+      [[...one, "--cluster-id", "docs", "--yes"], 2, "clusterId must be new"],
+      [[...one, "--up-to", "1", "--yes"], 2, "this needs force"],
+      [
+        ["recover", "--data-dir", left[0], "--yes"],
+        2,
+        "give --into to recover, or --report for a report only",
+      ],
+      [["recover", "--into", into], 2, "required option '--data-dir <dir>' not specified"],
+      [["recover", "--data-dir", left[0], "--into", directory], 2, "is not empty: it contains"],
+      [one, 1, "that is not the name of the group; nothing was done"],
+    ] as const) {
+      // Without --yes, it reads standard input.
+      const { exit, stderr } = await (options.includes("--yes") ? runHere : run)(options);
+      expect([options, exit.status, stderr]).toEqual([
+        options,
+        status,
+        expect.stringContaining(message),
+      ]);
+    }
+    expect(await readdir(directory)).not.toContain("refused");
+    expect(log.damages).toEqual([]);
+  },
+);
 
 test("recover says what stands before a damage, and goes on with that if it is told to", async () => {
   // The last batch was no entry's, or the last one's: the one before it is one that counts.

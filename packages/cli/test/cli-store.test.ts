@@ -20,42 +20,51 @@ async function serving(...options: readonly string[]): Promise<{ node: ClusterNo
   return { node, say };
 }
 
-test("keys are written under conditions, listed, read from the history and deleted", async () => {
-  const { node, say } = await serving("--history-count", "77");
-  expect(await say("put a/1 one --if-absent")).toBe("0 stored at revision 2");
-  expect(await say("put a/1 two --if-absent")).toMatch(/^6 .*is at revision 2/);
-  expect(await say("put a/1 two --if-revision 2 --json")).toBe('0 {"revision":3}');
-  expect(await say("put a/ä \u001B[2J\n")).toMatch(/^0 stored at index \d+$/);
-  expect(await say("get a/1 --json")).toContain('"two","createRevision":2,"modRevision":3');
-  expect(await say("get a/1 --revision 2")).toBe("0 one");
-  expect(await say("get a/1 --revision 99")).toMatch(/^1 .*future_revision/);
-  expect(await say("get b --json")).toBe("1 quorate: b: not found");
+longTest(
+  "keys are written under conditions, listed, read from the history and deleted",
+  async () => {
+    const { node, say } = await serving("--history-count", "77");
+    expect(await say("put a/1 one --if-absent")).toBe("0 stored at revision 2");
+    expect(await say("put a/1 two --if-absent")).toMatch(/^6 .*is at revision 2/);
+    expect(await say("put a/1 two --if-revision 2 --json")).toBe('0 {"revision":3}');
+    expect(await say("put a/ä \u001B[2J\n")).toMatch(/^0 stored at index \d+$/);
+    expect(await say("get a/1 --json")).toContain('"two","createRevision":2,"modRevision":3');
+    expect(await say("get a/1 --revision 2")).toBe("0 one");
+    expect(await say("get a/1 --revision 99")).toMatch(/^1 .*future_revision/);
+    expect(await say("get b --json")).toBe("1 quorate: b: not found");
 
-  expect(await say("list a/")).toBe("0 a/1\ttwo\na/ä\t$'\\x1b[2J\\n'");
-  expect(await say("list --keys-only --descending --limit 1 --local")).toBe("0 a/ä");
-  expect(await say("list --keys-only --json")).not.toContain("value");
-  expect(await say("list --count --revision 3 --json")).toBe('0 {"revision":3,"count":1}');
-  expect(await say("list b")).toBe("0");
+    expect(await say("list a/")).toBe("0 a/1\ttwo\na/ä\t$'\\x1b[2J\\n'");
+    expect(await say("list --keys-only --descending --limit 1 --local")).toBe("0 a/ä");
+    expect(await say("list --keys-only --json")).not.toContain("value");
+    expect(await say("list --count --revision 3 --json")).toBe('0 {"revision":3,"count":1}');
+    expect(await say("list b")).toBe("0");
 
-  expect(await say("delete a/1 --if-revision 2")).toMatch(/^6 /);
-  expect(await say("delete --prefix", "")).toMatch(/^2 .*the prefix is empty/);
-  expect(await say("delete --prefix a/")).toBe("0 deleted 2 keys at revision 5");
-  expect(await say("delete a/1 --json")).toMatch(/^1 /);
-  expect(await say("compact 4")).toBe("0 the history begins at revision 4");
-  expect(await say("watch --from-revision 2")).toMatch(/^1 .*before revision 4 is gone/s);
+    expect(await say("delete a/1 --if-revision 2")).toMatch(/^6 /);
+    expect(await say("delete --prefix", "")).toMatch(/^2 .*the prefix is empty/);
+    expect(await say("delete --prefix a/")).toBe("0 deleted 2 keys at revision 5");
+    expect(await say("delete a/1 --json")).toMatch(/^1 /);
+    expect(await say("compact 4")).toBe("0 the history begins at revision 4");
+    expect(await say("watch --from-revision 2")).toMatch(/^1 .*before revision 4 is gone/s);
 
-  expect(await say("put t v --ttl 1,5")).toMatch(/^2 .*must be a time/);
-  await say("put t v --ttl 2h");
-  expect(await say("status")).toContain("format 4, revision 6, history from 4, keys 1, leases 1");
-  const metrics = await (await fetch(`${node.url}/metrics`)).text();
-  for (const line of ["format 4", "revision 6", "keys 1", "leases 1", "history_limit_changes 77"]) {
-    expect(metrics).toContain(`\nquorate_store_${line}\n`);
-  }
-  const { stdout } = await runHere(["log", "inspect", node.dataDir, "--entries", "1-99"]);
-  expect(stdout).toContain("use format 4, and limit the history to 77 changes");
-  expect(stdout).toContain('if (modRevision of "a/1" = 2) then (put "a/1" = "two") else (get');
-  expect(stdout).toContain('put "t" = "v", for 7200000 ms');
-});
+    expect(await say("put t v --ttl 1,5")).toMatch(/^2 .*must be a time/);
+    await say("put t v --ttl 2h");
+    expect(await say("status")).toContain("format 4, revision 6, history from 4, keys 1, leases 1");
+    const metrics = await (await fetch(`${node.url}/metrics`)).text();
+    for (const line of [
+      "format 4",
+      "revision 6",
+      "keys 1",
+      "leases 1",
+      "history_limit_changes 77",
+    ]) {
+      expect(metrics).toContain(`\nquorate_store_${line}\n`);
+    }
+    const { stdout } = await runHere(["log", "inspect", node.dataDir, "--entries", "1-99"]);
+    expect(stdout).toContain("use format 4, and limit the history to 77 changes");
+    expect(stdout).toContain('if (modRevision of "a/1" = 2) then (put "a/1" = "two") else (get');
+    expect(stdout).toContain('put "t" = "v", for 7200000 ms');
+  },
+);
 
 longTest("watch goes on across a restart, and ends at a signal or a closed pipe", async () => {
   const { node, say } = await serving();

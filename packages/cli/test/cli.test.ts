@@ -238,7 +238,7 @@ test.each([
   expect(result.stdout).toBe("");
 });
 
-test("--version and --help answer on standard output with status 0", async () => {
+longTest("--version and --help answer on standard output with status 0", async () => {
   const printed = await run(["--version"]);
   expect([printed.exit.status, printed.stdout]).toEqual([0, `${version}\n`]);
   expect((await run(["--help"])).stdout).toContain("Usage: quorate");
@@ -262,7 +262,7 @@ test("a Node.js that is too old is named as such, with status 2", async () => {
   ]);
 });
 
-test("whoever reads the output may stop before its end", async () => {
+longTest("whoever reads the output may stop before its end", async () => {
   for (const command of ["--help", "serve --help", "sim --seed 1"]) {
     const process = startCommand(command.split(" "), {}, processes);
     process.stopReading();

@@ -6,6 +6,7 @@ import { RaftError } from "@quorate/core";
 import { askInDirectory, connectInDirectory } from "@quorate/node";
 import type { ContinuationPlan, FormingStatus } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { ControlSocket } from "../../node/src/forming/control.ts";
@@ -58,7 +59,7 @@ test("shows who is missing and what may be lost, as text and as JSON", async () 
   expect(JSON.parse(stdout)).toEqual({ ...usual, waitsFor: "a majority is gone" });
 });
 
-test.for([
+longTest.for([
   ["another word", "yes", usual.missing, /not confirmed/],
   ["a voter that has returned meanwhile", "continue", usual.missing.slice(1), /has changed/],
 ] as const)("gives no order after %s", async ([, answer, missing, complaint]) => {

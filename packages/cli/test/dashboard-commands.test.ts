@@ -74,7 +74,7 @@ test("dashboard --out writes the files, but not among others", async () => {
   }
 });
 
-test("replay --open leads to the record, at a step that it has", async () => {
+longTest("replay --open leads to the record, at a step that it has", async () => {
   const files = await SecretFiles.create();
   const replica = await startReplica({
     id: 1,

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { sampled } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { etcdAddresses } from "../src/local/set-up.ts";
 import { run } from "./command-process.ts";
@@ -30,7 +30,7 @@ test("serve names --etcd if its port is taken, and says what to do", async () =>
   expect(exit.status).toBe(2);
 });
 
-test.for(sampled(["listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"], 1))(
+longTest.for(sampled(["listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"], 1))(
   "quorate etcd names --%s if its port is taken",
   async (flag) => {
     const { taken, free } = await addresses();

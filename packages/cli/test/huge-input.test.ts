@@ -2,6 +2,7 @@ import { connectStore } from "@quorate/client";
 import { messageOf } from "@quorate/core";
 import { replicated, startHost, startReplica } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { connected, served } from "../../server/test/served-store.ts";
 import { runHere } from "./run-here.ts";
@@ -118,7 +119,7 @@ test("the routes quote little of huge input", async () => {
   }
 });
 
-test("the command quotes little of huge arguments", async () => {
+longTest("the command quotes little of huge arguments", async () => {
   const endpoints = ["--endpoints", (await served()).url];
   const commandLines = [
     [huge],

@@ -23,22 +23,29 @@ function run(url: string, line: string, script?: string) {
   };
 }
 
-test("lock passes on input, signals and the exit status, and keeps others out meanwhile", async () => {
-  const { url } = await served();
-  const store = await connected([url]);
-  const holder = run(url, "lock x", 'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait');
-  holder.child.write("hello\n");
-  await holder.printed();
-  expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
-  const waiter = run(url, "lock x", "echo never");
-  await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
-  waiter.child.signal("SIGINT");
-  expect([await waiter.status, waiter.lines]).toEqual([130, []]);
-  holder.child.signal("SIGTERM");
-  expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
-  expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
-  expect(await store.count()).toBe(0);
-});
+longTest(
+  "lock passes on input, signals and the exit status, and keeps others out meanwhile",
+  async () => {
+    const { url } = await served();
+    const store = await connected([url]);
+    const holder = run(
+      url,
+      "lock x",
+      'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait',
+    );
+    holder.child.write("hello\n");
+    await holder.printed();
+    expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
+    const waiter = run(url, "lock x", "echo never");
+    await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
+    waiter.child.signal("SIGINT");
+    expect([await waiter.status, waiter.lines]).toEqual([130, []]);
+    holder.child.signal("SIGTERM");
+    expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
+    expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
+    expect(await store.count()).toBe(0);
+  },
+);
 
 longTest("lock and lead say who keeps them waiting", async () => {
   const { url } = await served();
@@ -57,7 +64,7 @@ longTest("lock and lead say who keeps them waiting", async () => {
   }
 });
 
-test("lock ends the command and its children when the lock is lost", async () => {
+longTest("lock ends the command and its children when the lock is lost", async () => {
   const { url } = await served();
   const holder = run(url, "lock x --ttl-ms 4000", stubborn);
   await holder.printed();

@@ -5,6 +5,7 @@ import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
 import { createHttpServer, KvStore } from "@quorate/server";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
 import { run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
@@ -114,22 +115,25 @@ test("replay refuses what is no record", async () => {
   expect(malformed.stderr).toContain("cut.qfr: a flight record cannot be read: ");
 });
 
-test("a node that keeps no record says so, and one that does gives it to whoever asks", async () => {
-  const replica = new MemoryReplica();
-  const server = createHttpServer(replica);
-  const url = `http://127.0.0.1:${await server.listen("127.0.0.1", 0)}`;
-  const ask = (file: string) =>
-    run(["flight-record", "--endpoints", url, "--out", join(directory, file)]);
-  const none = await ask("none.qfr");
-  expect([none.exit.status, none.stderr]).toEqual([1, expect.stringContaining("not_found")]);
-  await expect(readFile(join(directory, "none.qfr"))).rejects.toThrow("ENOENT");
+longTest(
+  "a node that keeps no record says so, and one that does gives it to whoever asks",
+  async () => {
+    const replica = new MemoryReplica();
+    const server = createHttpServer(replica);
+    const url = `http://127.0.0.1:${await server.listen("127.0.0.1", 0)}`;
+    const ask = (file: string) =>
+      run(["flight-record", "--endpoints", url, "--out", join(directory, file)]);
+    const none = await ask("none.qfr");
+    expect([none.exit.status, none.stderr]).toEqual([1, expect.stringContaining("not_found")]);
+    await expect(readFile(join(directory, "none.qfr"))).rejects.toThrow("ENOENT");
 
-  replica.flight = new Uint8Array(5 * 1024 * 1024).fill(7);
-  const some = await ask("some.qfr");
-  expect([some.exit.status, some.stderr]).toEqual([0, ""]);
-  expect(replica.flight).toHaveLength(5 * 1024 * 1024);
-  expect(Buffer.compare(await readFile(join(directory, "some.qfr")), replica.flight)).toBe(0);
-  const again = await ask("some.qfr");
-  expect([again.exit.status, again.stderr]).toEqual([2, expect.stringContaining("EEXIST")]);
-  await server.close();
-});
+    replica.flight = new Uint8Array(5 * 1024 * 1024).fill(7);
+    const some = await ask("some.qfr");
+    expect([some.exit.status, some.stderr]).toEqual([0, ""]);
+    expect(replica.flight).toHaveLength(5 * 1024 * 1024);
+    expect(Buffer.compare(await readFile(join(directory, "some.qfr")), replica.flight)).toBe(0);
+    const again = await ask("some.qfr");
+    expect([again.exit.status, again.stderr]).toEqual([2, expect.stringContaining("EEXIST")]);
+    await server.close();
+  },
+);

@@ -36,7 +36,7 @@ async function campaign(...options: readonly string[]) {
 
 const scenario = new URL("../../sim/test/scenarios/flaw-forgets-vote.txt", import.meta.url);
 
-test("sim runs seeds on several threads and says what it has seen", async () => {
+longTest("sim runs seeds on several threads and says what it has seen", async () => {
   const failures = join(directory, "none.jsonl");
   const { status, stdout } = await campaign(
     "--seeds",
@@ -67,7 +67,7 @@ longTest("sim runs a seed the same way each time, and tells it line by line", as
   expect(second.stdout).toMatch(/^deliver n\d -> n\d request-vote/m);
 });
 
-test("sim writes the events of a run for tools to read", async () => {
+longTest("sim writes the events of a run for tools to read", async () => {
   const [trace, tla] = [join(directory, "trace.jsonl"), join(directory, "tla.jsonl")];
   const { status } = await sim("--seed", "3", "--trace", trace, "--tla", tla);
   expect(status).toBe(0);
@@ -104,7 +104,7 @@ test("sim replays a scenario, and says if it ends as expected", async () => {
   expect(otherwise.status).toBe(1);
 });
 
-test("sim explains what it cannot do", async () => {
+longTest("sim explains what it cannot do", async () => {
   const wrong = join(directory, "wrong.txt");
   await writeFile(wrong, "level core\nfly n1\n");
   const list = join(directory, "wrong.jsonl");

@@ -62,7 +62,7 @@ test("held locks, their waiters and a watch need a few connections", async () =>
   expect(balancer.connectionCountPeak).toBeLessThanOrEqual(45);
 });
 
-test("a watch that comes and goes does not move those that stay", async () => {
+longTest("a watch that comes and goes does not move those that stay", async () => {
   const balancer = await Balancer.before(await served());
   const { raw } = await connected([balancer.url], { silenceMs: 180_000 });
   await Promise.all(numbers(500).map((n) => raw.watch({ key: `stays/${n}` })));

@@ -3,6 +3,7 @@ import { lifeOf } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { MemoryTarget } from "../../forming/test/memory-target.ts";
 import { type Stored, Stores } from "../../store/test/instances.ts";
 import type { Store } from "../src/facade/store.ts";
@@ -19,28 +20,31 @@ function appOf(world: Stores, { pid, replica, store }: Stored): Store {
   return storeOn({ ...platformOf(world.clock, new SeededRandom(pid)), instance }, store);
 }
 
-test("a lead with a long TTL ends before its group is replaced, and resumes in the successor", async () => {
-  const world = new Stores();
-  const failing = new MemoryTarget();
-  const survivor = world.open({ ...quick, backupTarget: new MemoryTarget(failing.files) });
-  const holder = at(await world.ready(2, { ...quick, backupTarget: failing }), 0);
-  const tenures: Tenure[] = [];
-  const work = (tenure: Tenure): Promise<void> => {
-    tenures.push(tenure);
-    return new Promise((end) => tenure.signal.addEventListener("abort", () => end()));
-  };
-  void appOf(world, holder).lead("chief", work, lasting);
-  await world.run(5000);
+longTest(
+  "a lead with a long TTL ends before its group is replaced, and resumes in the successor",
+  async () => {
+    const world = new Stores();
+    const failing = new MemoryTarget();
+    const survivor = world.open({ ...quick, backupTarget: new MemoryTarget(failing.files) });
+    const holder = at(await world.ready(2, { ...quick, backupTarget: failing }), 0);
+    const tenures: Tenure[] = [];
+    const work = (tenure: Tenure): Promise<void> => {
+      tenures.push(tenure);
+      return new Promise((end) => tenure.signal.addEventListener("abort", () => end()));
+    };
+    void appOf(world, holder).lead("chief", work, lasting);
+    await world.run(5000);
 
-  failing.fail();
-  world.split([survivor.address]);
-  await world.until(() => survivor.events.some(({ kind }) => kind === "continued"), 100);
-  expect(tenures.map(({ signal }) => signal.aborted)).toEqual([true]);
-  failing.repair();
-  world.split([]);
-  await world.until(() => tenures.length > 1, 100);
-  expect(at(tenures, 1).fence).toBeGreaterThan(at(tenures, 0).fence);
-});
+    failing.fail();
+    world.split([survivor.address]);
+    await world.until(() => survivor.events.some(({ kind }) => kind === "continued"), 100);
+    expect(tenures.map(({ signal }) => signal.aborted)).toEqual([true]);
+    failing.repair();
+    world.split([]);
+    await world.until(() => tenures.length > 1, 100);
+    expect(at(tenures, 1).fence).toBeGreaterThan(at(tenures, 0).fence);
+  },
+);
 
 /** Lets a group of one run a job and take locks after its disk was copied, and then kills it. */
 async function withLostFuture() {
@@ -81,34 +85,37 @@ test("a directory from the past repeats no fence and no slot", async () => {
   expect(new Set(slots).size).toBe(slots.length);
 });
 
-test("a store that has served from the past is bumped before anything that has waited", async () => {
-  const { world, target, start, past, slots, lostFence } = await withLostFuture();
-  target.fail();
-  let endRun: (() => void) | undefined;
-  const { app, store } = await start(
-    past,
-    () => endRun ?? new Promise<void>((end) => (endRun = end)),
-  );
-  const lock = await world.done(app.lock("x", lasting));
-  const lease = await world.done(app.lease(lasting));
-  await world.until(() => endRun !== undefined, 100);
-  expect(lock.fence).toBeLessThan(lostFence);
+longTest(
+  "a store that has served from the past is bumped before anything that has waited",
+  async () => {
+    const { world, target, start, past, slots, lostFence } = await withLostFuture();
+    target.fail();
+    let endRun: (() => void) | undefined;
+    const { app, store } = await start(
+      past,
+      () => endRun ?? new Promise<void>((end) => (endRun = end)),
+    );
+    const lock = await world.done(app.lock("x", lasting));
+    const lease = await world.done(app.lease(lasting));
+    await world.until(() => endRun !== undefined, 100);
+    expect(lock.fence).toBeLessThan(lostFence);
 
-  target.repair();
-  await world.until(() => lock.signal.aborted, 100);
-  slots.length = 0;
-  // The end of this run waits to be recorded.
-  endRun?.();
-  const longCall = { timeoutMs: 60_000 };
-  const renewal = store.renew(lease.id, longCall);
-  const { revision } = await world.done(
-    store.write({ kind: "put", key: "k", value: "1" }, longCall),
-  );
-  const { restoredRevision = Infinity } = store.status();
-  expect(revision).toBeGreaterThan(restoredRevision);
-  expect(await world.done(renewal)).toBe(0);
-  await world.done(lock.release());
-  expect((await world.done(app.lock("x"))).fence).toBeGreaterThan(lostFence);
-  await world.until(() => slots.length > 0, 100);
-  expect(slots[0]).toBeGreaterThan(restoredRevision / 1000);
-});
+    target.repair();
+    await world.until(() => lock.signal.aborted, 100);
+    slots.length = 0;
+    // The end of this run waits to be recorded.
+    endRun?.();
+    const longCall = { timeoutMs: 60_000 };
+    const renewal = store.renew(lease.id, longCall);
+    const { revision } = await world.done(
+      store.write({ kind: "put", key: "k", value: "1" }, longCall),
+    );
+    const { restoredRevision = Infinity } = store.status();
+    expect(revision).toBeGreaterThan(restoredRevision);
+    expect(await world.done(renewal)).toBe(0);
+    await world.done(lock.release());
+    expect((await world.done(app.lock("x"))).fence).toBeGreaterThan(lostFence);
+    await world.until(() => slots.length > 0, 100);
+    expect(slots[0]).toBeGreaterThan(restoredRevision / 1000);
+  },
+);

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { openReplica } from "@quorate/runtime";
 import type { KeyValue, Operation, RawWatch } from "@quorate/store";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { MemoryGroup, replicaOptionsOf } from "../../runtime/test/memory-group.ts";
 import { Entries } from "../src/front/entries.ts";
 import type { Batch } from "../src/link/packing.ts";
@@ -107,7 +108,7 @@ describe("large answers for a blocked application", () => {
   });
 });
 
-test("neither side keeps the last page of a list that waits for its next", async () => {
+longTest("neither side keeps the last page of a list that waits for its next", async () => {
   const { group, store, far, pair, fill } = await setUp();
   await fill(201, "1");
   const [copy, decode] = [spyOnCopies(far), vi.spyOn(Entries.prototype, "entry")];
@@ -208,15 +209,18 @@ describe("a watch", () => {
     expect(revisions).toEqual(times(count, (at) => first + at));
   }
 
-  test("sees more keys expire together than the history holds, as long as it goes on reading", async () => {
-    const { group, member, fill } = await setUp();
-    await fill(300, "", 1000);
-    const watch = await group.done(member.watch({ key: "k", end: "l" }));
-    for (let count = 0; count < 3; count++) {
-      await group.run(6000);
-      await group.done(follow(watch, 100));
-    }
-  });
+  longTest(
+    "sees more keys expire together than the history holds, as long as it goes on reading",
+    async () => {
+      const { group, member, fill } = await setUp();
+      await fill(300, "", 1000);
+      const watch = await group.done(member.watch({ key: "k", end: "l" }));
+      for (let count = 0; count < 3; count++) {
+        await group.run(6000);
+        await group.done(follow(watch, 100));
+      }
+    },
+  );
 
   test("that is not read goes on from the history, or ends as compacted", async () => {
     const { group, member, fill } = await setUp();

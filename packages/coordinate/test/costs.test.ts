@@ -3,6 +3,7 @@
 import { RaftError } from "@quorate/core";
 import type { RawStore, StoreMember } from "@quorate/store";
 import { describe, expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import type { Store } from "../src/facade/store.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -186,7 +187,7 @@ describe("in a small store", () => {
     expect(warnings).toMatchObject([{ code: "quota_exceeded" }]);
   });
 
-  test("locks go on when keys have filled it, as far as their reserve reaches", async () => {
+  longTest("locks go on when keys have filled it, as far as their reserve reaches", async () => {
     const { members, store } = await small();
     const fill = async (call: Call): Promise<number> => {
       let count = 0;

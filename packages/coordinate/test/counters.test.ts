@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import type { QuorateStore } from "../src/facade/store.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -90,7 +91,7 @@ test("a member that has yet to hear of format 3 does not refuse an increment", a
   expect(await members.done(storeOfMember(members, one).increment("n"))).toBe(1);
 });
 
-test("three members allow one limit, and all say when its window ends", async () => {
+longTest("three members allow one limit, and all say when its window ends", async () => {
   const { members, a, b, times, index } = await group();
   await members.done(a.rateLimit("ip", limit));
   await members.run(45_000);

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Connection } from "../src/front/connection.ts";
 import { warnOfUnscheduledJobs } from "../src/jobs/unscheduled.ts";
 import { type JobWorld, world } from "./job-world.ts";
@@ -62,7 +63,7 @@ async function watched(isLeader = true): Promise<JobWorld> {
   return jobWorld;
 }
 
-test.each([
+longTest.each([
   [true, [expect.stringContaining('no process schedules job "é/job", which was due at')]],
   [false, []],
 ])(
@@ -77,15 +78,18 @@ test.each([
   },
 );
 
-test("a job that is done, is not due yet, or has a process again soon, is not told", async () => {
-  const { members, open, start, until, errors } = await watched();
-  const first = start(0, "25000");
-  first.store.schedule("@1000", "done", () => {});
-  first.store.schedule("@900000", "later", () => {});
-  await until(20);
-  await members.done(first.store.close());
-  await until(70);
-  open().store.schedule("25000", "é/job", () => {});
-  await until(160);
-  expect(errors).toEqual([]);
-});
+longTest(
+  "a job that is done, is not due yet, or has a process again soon, is not told",
+  async () => {
+    const { members, open, start, until, errors } = await watched();
+    const first = start(0, "25000");
+    first.store.schedule("@1000", "done", () => {});
+    first.store.schedule("@900000", "later", () => {});
+    await until(20);
+    await members.done(first.store.close());
+    await until(70);
+    open().store.schedule("25000", "é/job", () => {});
+    await until(160);
+    expect(errors).toEqual([]);
+  },
+);

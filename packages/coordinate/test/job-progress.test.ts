@@ -70,24 +70,27 @@ longTest("rolling deploys miss no slot and repeat none, although calls are slow"
   expect([seconds(), errors]).toEqual([count(1, 45), []]);
 });
 
-test("many jobs share a read, a watch, a lease and a timer, all run, and leave nothing behind", async () => {
-  const jobCount = sized(150, 1000, 2000);
-  const { members, open, until, errors } = await world();
-  const only = open();
-  const work = vi.fn<JobWork>();
-  const jobs = scheduleMany(only, jobCount, "5000", work);
-  await until(1);
-  const begun = only.calls.splice(0);
-  expect(begun.filter((name) => name !== "write").toSorted()).toEqual(["grant", "scan", "watch"]);
-  expect(begun.length).toBeLessThan(5 + jobCount / 32);
-  await until(4.9);
-  expect([only.calls, only.clock.timerCount]).toEqual([["renew"], 2]);
-  await until(5.5);
-  expect([work.mock.calls.length, errors]).toEqual([jobCount, []]);
-  await members.done(Promise.all(jobs.map((job) => job.stop())));
-  expect([only.clock.timerCount, only.watches.size, only.holds]).toEqual([0, 0, []]);
-  expect(await members.done(only.store.raw.leases("", 1))).toEqual([]);
-});
+longTest(
+  "many jobs share a read, a watch, a lease and a timer, all run, and leave nothing behind",
+  async () => {
+    const jobCount = sized(150, 1000, 2000);
+    const { members, open, until, errors } = await world();
+    const only = open();
+    const work = vi.fn<JobWork>();
+    const jobs = scheduleMany(only, jobCount, "5000", work);
+    await until(1);
+    const begun = only.calls.splice(0);
+    expect(begun.filter((name) => name !== "write").toSorted()).toEqual(["grant", "scan", "watch"]);
+    expect(begun.length).toBeLessThan(5 + jobCount / 32);
+    await until(4.9);
+    expect([only.calls, only.clock.timerCount]).toEqual([["renew"], 2]);
+    await until(5.5);
+    expect([work.mock.calls.length, errors]).toEqual([jobCount, []]);
+    await members.done(Promise.all(jobs.map((job) => job.stop())));
+    expect([only.clock.timerCount, only.watches.size, only.holds]).toEqual([0, 0, []]);
+    expect(await members.done(only.store.raw.leases("", 1))).toEqual([]);
+  },
+);
 
 longTest("jobs go on when their watch ends or hangs, and when their lease is revoked", async () => {
   const { members, start, until, seconds, errors } = await world({ ttlMs: 300_000 });

@@ -38,7 +38,7 @@ const differences = [
   { what: "clock", aheadMs: year, cron: "1000" },
 ];
 
-test.for(sampled(differences, 1))(
+longTest.for(sampled(differences, 1))(
   "a crash loop with another $what does not outvote two healthy processes",
   async ({ aheadMs, cron }) => {
     const all = await world(lasting);

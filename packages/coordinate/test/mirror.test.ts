@@ -3,6 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { RawStore, RawWatch } from "@quorate/store";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { backUp, restore } from "../../store/test/backups.ts";
 import { Stores } from "../../store/test/instances.ts";
 import { Members } from "../../store/test/members.ts";
@@ -88,7 +89,7 @@ test("a listener that fails stops neither the mirror nor other listeners", async
   expect([heard, told()]).toEqual([[2, 3], [expect.stringMatching(/a listener that failed/)]]);
 });
 
-test("one that is cut off says so once, and catches up over a compaction", async () => {
+longTest("one that is cut off says so once, and catches up over a compaction", async () => {
   const { members, writer, mirror, shown, told, link } = await mirrored([1, 2, 3]);
   const heard: unknown[] = [];
   mirror.onChange((keys) => heard.push(keys));

@@ -11,6 +11,7 @@ import {
   type View,
 } from "@quorate/store";
 import { describe, expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Stores } from "../../store/test/instances.ts";
 import { Group } from "./linked-group.ts";
 import { type LinkedStore, openLinked, platformOf } from "./linked-stores.ts";
@@ -342,29 +343,32 @@ describe("an application", () => {
     expect(await group.done(other.member.lease(lease.id))).toBeDefined();
   });
 
-  test("that exits keeps what it holds with a ttlMs for that time, and nothing else", async () => {
-    const [group, leaver] = await Group.of(2);
-    const [{ store }, { store: other }] = [leaver, group.followers[0] ?? leaver];
-    const timed = { ttlMs: 10_000 };
-    await group.done(
-      Promise.all([store.lock("kept", timed), store.lock("usual"), store.join("crew", 1, timed)]),
-    );
-    const released = await group.done(store.lock("released", timed));
-    void store.lead("chief", () => new Promise(() => {}), timed);
-    // One transaction cannot delete the keys of so many waiters.
-    for (let count = 0; count < 130; count++) store.lock("kept", timed).catch(() => {});
-    await group.run(500);
-    void released.release();
-    await group.exit(leaver, "leases");
-    leaver.pair.toMember.stall();
-    await group.run(7000);
-    expect((await group.done(other.locks())).items).toMatchObject([
-      { name: "kept", waiterCount: 0 },
-    ]);
-    expect((await group.done(other.leaders())).items).toEqual([]);
-    expect((await group.done(other.presence())).items).toHaveLength(1);
-    await group.done(other.lock("kept", { timeoutMs: 5000 }));
-  });
+  longTest(
+    "that exits keeps what it holds with a ttlMs for that time, and nothing else",
+    async () => {
+      const [group, leaver] = await Group.of(2);
+      const [{ store }, { store: other }] = [leaver, group.followers[0] ?? leaver];
+      const timed = { ttlMs: 10_000 };
+      await group.done(
+        Promise.all([store.lock("kept", timed), store.lock("usual"), store.join("crew", 1, timed)]),
+      );
+      const released = await group.done(store.lock("released", timed));
+      void store.lead("chief", () => new Promise(() => {}), timed);
+      // One transaction cannot delete the keys of so many waiters.
+      for (let count = 0; count < 130; count++) store.lock("kept", timed).catch(() => {});
+      await group.run(500);
+      void released.release();
+      await group.exit(leaver, "leases");
+      leaver.pair.toMember.stall();
+      await group.run(7000);
+      expect((await group.done(other.locks())).items).toMatchObject([
+        { name: "kept", waiterCount: 0 },
+      ]);
+      expect((await group.done(other.leaders())).items).toEqual([]);
+      expect((await group.done(other.presence())).items).toHaveLength(1);
+      await group.done(other.lock("kept", { timeoutMs: 5000 }));
+    },
+  );
 
   test("that survives its exit event no longer holds the locks that it has given up", async () => {
     const [group, leaver] = await Group.of(1);
@@ -383,7 +387,7 @@ describe("an application", () => {
     expect(group.clock.now() - beganAt).toBe(10_010);
   });
 
-  test.for([
+  longTest.for([
     ["takes back a slot that it has claimed and not begun", false, ["other"]],
     ["does not take back a slot that it has begun", true, ["leaver"]],
   ] as const)("that exits %s", async ([, hasBegun, expected]) => {

@@ -2,7 +2,7 @@ import { at, hasCode, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { RawStore, RawWatch } from "@quorate/store";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { type Backup, backUp, restore } from "../../store/test/backups.ts";
 import { Members } from "../../store/test/members.ts";
 import { storeOn } from "../src/facade/view.ts";
@@ -91,7 +91,7 @@ function nobody(): never {
   throw new RaftError("closed", "no group is running");
 }
 
-test.each(Array.from({ length: sized(1, 4) }, (_, seed) => seed + 1))(
+longTest.each(Array.from({ length: sized(1, 4) }, (_, seed) => seed + 1))(
   "revisions and fences only grow, whichever backups are restored: seed %i",
   async (seed) => {
     const random = new SeededRandom(seed);

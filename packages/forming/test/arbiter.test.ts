@@ -2,6 +2,7 @@ import { at, expected } from "@quorate/core";
 import { lifeOf } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { reasonsOf, saved } from "./backed-up.ts";
 import type { Chosen } from "./instances.ts";
 import { MemoryTarget } from "./memory-target.ts";
@@ -67,50 +68,59 @@ async function putBack(disk: MemoryDisk, content: Map<string, Uint8Array>): Prom
 }
 
 describe("the lease", () => {
-  test("a survivor continues by itself, even if the others die as soon as all are ready", async () => {
-    const { world, leader, second, third } = await group();
-    world.kill(leader.pid);
-    world.kill(second.pid);
-    expect(third.instance.status()).toMatchObject({
-      onLoss: "continue",
-      arbiter: { kind: "target" },
-    });
-    await world.run(lossWaitMs + 10_000);
-    expect(third.events[2]).toMatchObject({ kind: "continued", isProven: true });
-    expect(await world.read(third)).toBe("a");
-  });
+  longTest(
+    "a survivor continues by itself, even if the others die as soon as all are ready",
+    async () => {
+      const { world, leader, second, third } = await group();
+      world.kill(leader.pid);
+      world.kill(second.pid);
+      expect(third.instance.status()).toMatchObject({
+        onLoss: "continue",
+        arbiter: { kind: "target" },
+      });
+      await world.run(lossWaitMs + 10_000);
+      expect(third.events[2]).toMatchObject({ kind: "continued", isProven: true });
+      expect(await world.read(third)).toBe("a");
+    },
+  );
 
-  test("a majority that loses a voter and its target stops before that voter continues", async () => {
-    const { world, target, wayOf, attempt, leader, second, third } = await group();
-    world.split([third.address]);
-    for (const one of [leader, second]) wayOf(one).fail();
-    await world.write(leader, "m");
-    await world.run(6500);
-    expect([await attempt(leader), await attempt(second)]).toEqual(["unavailable", "unavailable"]);
-    expect([lifeOf(replicaOf(second))?.isHeldBack, kindsOf(third).length]).toEqual([true, 2]);
-    expect(second.instance.status().waitsFor).toMatch(
-      /cannot renew its claim.*npx quorate continue/,
-    );
-    await world.until(() => kindsOf(third).length === 4, 100);
-    for (const one of [leader, second]) wayOf(one).repair();
-    await world.run(4000);
-    expect(await attempt(leader)).toBe("unavailable");
-    world.split([]);
-    await world.until(() => kindsOf(leader).at(-2) === "yielded", 100);
-    expect(await world.read(leader)).toBe("a");
-    const [name, bytes] = at(
-      [...target.files].filter(([each]) => each.endsWith(".abandoned")),
-      0,
-    );
-    expect([leader, second].flatMap(reasonsOf).join()).toContain(name);
-    const elsewhere = new World();
-    const [reader] = await elsewhere.joined(1, {
-      backupTarget: new MemoryTarget(new Map([["x.snap", bytes]])),
-    });
-    expect(await elsewhere.read(reader)).toBe("am");
-  });
+  longTest(
+    "a majority that loses a voter and its target stops before that voter continues",
+    async () => {
+      const { world, target, wayOf, attempt, leader, second, third } = await group();
+      world.split([third.address]);
+      for (const one of [leader, second]) wayOf(one).fail();
+      await world.write(leader, "m");
+      await world.run(6500);
+      expect([await attempt(leader), await attempt(second)]).toEqual([
+        "unavailable",
+        "unavailable",
+      ]);
+      expect([lifeOf(replicaOf(second))?.isHeldBack, kindsOf(third).length]).toEqual([true, 2]);
+      expect(second.instance.status().waitsFor).toMatch(
+        /cannot renew its claim.*npx quorate continue/,
+      );
+      await world.until(() => kindsOf(third).length === 4, 100);
+      for (const one of [leader, second]) wayOf(one).repair();
+      await world.run(4000);
+      expect(await attempt(leader)).toBe("unavailable");
+      world.split([]);
+      await world.until(() => kindsOf(leader).at(-2) === "yielded", 100);
+      expect(await world.read(leader)).toBe("a");
+      const [name, bytes] = at(
+        [...target.files].filter(([each]) => each.endsWith(".abandoned")),
+        0,
+      );
+      expect([leader, second].flatMap(reasonsOf).join()).toContain(name);
+      const elsewhere = new World();
+      const [reader] = await elsewhere.joined(1, {
+        backupTarget: new MemoryTarget(new Map([["x.snap", bytes]])),
+      });
+      expect(await elsewhere.read(reader)).toBe("am");
+    },
+  );
 
-  test("a group whose target hangs fails no call, and then is plain Raft", async () => {
+  longTest("a group whose target hangs fails no call, and then is plain Raft", async () => {
     const { world, wayOf, attempt, all, leader, second } = await group();
     for (const one of all) wayOf(one).before = () => new Promise(() => {});
     for (let count = 0; count < 24; count++) {
@@ -130,7 +140,7 @@ describe("the lease", () => {
     expect(leader.instance.status().waitsFor).toContain("has given up its right");
   });
 
-  test("a voter whose attempt hangs confirms no leader, also after a restart", async () => {
+  longTest("a voter whose attempt hangs confirms no leader, also after a restart", async () => {
     const { world, add, wayOf, attempt, leader, second, third } = await group();
     let isHanging = false;
     wayOf(third).before = (method, name) => {
@@ -183,7 +193,7 @@ describe("the lease", () => {
 });
 
 describe("a start from the directories", () => {
-  test("a group that has released its claim serves only once it has a new one", async () => {
+  longTest("a group that has released its claim serves only once it has a new one", async () => {
     const { world, add, wayOf, ready, all } = await group();
     await world.leave(all);
     const back = all.map(({ disk, address }) => add({ disk, address }));
@@ -232,7 +242,7 @@ describe("a start from the directories", () => {
 });
 
 describe("a person's order", () => {
-  test("continues a group without a target, from an instance that is not ready", async () => {
+  longTest("continues a group without a target, from an instance that is not ready", async () => {
     const { world, add, leader, second, third } = await group({ backupTarget: undefined });
     expect(third.instance.planContinuation().action).toBe("none");
     world.kill(leader.pid);

@@ -34,7 +34,7 @@ describe("saving", () => {
     expect([target.backups.length, target.files.size]).toEqual([4, 7]);
   });
 
-  test.each(["list", "create"])(
+  longTest.each(["list", "create"])(
     "a target that fails to %s is told of once, and is a finding",
     async (failing) => {
       const { world, target, options } = backedUp();
@@ -74,7 +74,7 @@ describe("saving", () => {
     expect(reasonsOf(one).at(-1)).toContain("has kept 100 of the");
   });
 
-  test.each([1, 2])(
+  longTest.each([1, 2])(
     "a member that finds a later backup begun at listing %i puts its state aside",
     async (turn) => {
       const { world, target, options } = backedUp();
@@ -112,7 +112,7 @@ describe("saving", () => {
 });
 
 describe("leaving", () => {
-  test.each([0, 20, 200])("instances that stop %i ms apart lose nothing", async (gapMs) => {
+  longTest.each([0, 20, 200])("instances that stop %i ms apart lose nothing", async (gapMs) => {
     const { world, target } = backedUp();
     const all = await world.joined(3, { backupTarget: target });
     await saved(world, target, all[0]);
@@ -141,27 +141,30 @@ describe("leaving", () => {
     expect(await world.read((await world.joined(1, { backupTarget: target }))[0])).toBe("a");
   });
 
-  test("the backups of instances that stop together leave the earlier ones in place", async () => {
-    const { world, target } = backedUp();
-    const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
-    await saved(world, target, all[0]);
-    for (const value of ["a", "b"]) {
-      await world.write(all[0], value);
-      await world.run(61_000);
-    }
-    const before = target.backups;
-    for (const { instance } of all) {
-      instance.evict();
-      void instance.leave();
-    }
-    for (const value of ["c", "d", "e"]) {
-      await world.write(all[0], value);
+  longTest(
+    "the backups of instances that stop together leave the earlier ones in place",
+    async () => {
+      const { world, target } = backedUp();
+      const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
       await saved(world, target, all[0]);
-    }
-    await world.run(100);
-    expect(before).toHaveLength(3);
-    expect(target.backups.slice(3)).toEqual(expect.arrayContaining([...before]));
-  });
+      for (const value of ["a", "b"]) {
+        await world.write(all[0], value);
+        await world.run(61_000);
+      }
+      const before = target.backups;
+      for (const { instance } of all) {
+        instance.evict();
+        void instance.leave();
+      }
+      for (const value of ["c", "d", "e"]) {
+        await world.write(all[0], value);
+        await saved(world, target, all[0]);
+      }
+      await world.run(100);
+      expect(before).toHaveLength(3);
+      expect(target.backups.slice(3)).toEqual(expect.arrayContaining([...before]));
+    },
+  );
 
   test("the last instance saves when it begins to leave, and again when it ends", async () => {
     const { world, target } = backedUp();
@@ -177,19 +180,22 @@ describe("leaving", () => {
     expect(await world.read((await world.joined(1, { backupTarget: target }))[0])).toBe("ab");
   });
 
-  test("instances that wait for a replacement go on saving, since they may be killed", async () => {
-    const { world, target } = backedUp();
-    const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
-    for (const { instance } of all) {
-      instance.evict();
-      void instance.leave();
-    }
-    await world.run(3000);
-    await world.write(all[0], "a");
-    await world.run(2000);
-    for (const { pid } of all) world.kill(pid);
-    expect(await world.read((await world.joined(3, { backupTarget: target }))[0])).toBe("a");
-  });
+  longTest(
+    "instances that wait for a replacement go on saving, since they may be killed",
+    async () => {
+      const { world, target } = backedUp();
+      const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
+      for (const { instance } of all) {
+        instance.evict();
+        void instance.leave();
+      }
+      await world.run(3000);
+      await world.write(all[0], "a");
+      await world.run(2000);
+      for (const { pid } of all) world.kill(pid);
+      expect(await world.read((await world.joined(3, { backupTarget: target }))[0])).toBe("a");
+    },
+  );
 
   test("a follower whose fellows have just died saves as soon as it begins to leave", async () => {
     const { world, target } = backedUp();

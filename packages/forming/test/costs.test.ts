@@ -1,6 +1,7 @@
 import { at, confStateOf } from "@quorate/core";
 import type { Network, Replica, StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { InstanceNetwork } from "../src/network.ts";
 import { Instances } from "./instances.ts";
 
@@ -49,29 +50,32 @@ test("an idle learner answers two heartbeats a second, and a voter ten", async (
   expect(all.map((member) => member.status().counters.leaderChanges)).toEqual([1, 1, 1, 1]);
 });
 
-test("whenever the leader leaves, a learner has its vote at once, and no write waits long", async () => {
-  const world = new Instances();
-  let all = await joined(world, 3);
-  const [leaves, writes]: [number[], number[]] = [[], []];
-  for (const idleMs of [100, 300, 500, 700, 900, 1100]) {
-    const newcomer = at(await joined(world, 1), 0);
-    await world.run(idleMs);
-    const leader = at(
-      all.filter((member) => member.status().role === "leader"),
-      0,
-    );
-    all = [...all.filter((member) => member !== leader), newcomer];
-    const beganAt = world.clock.now();
-    const leaving = leader.close().then(() => leaves.push(world.clock.now() - beganAt));
-    for (const count = leaves.length; leaves.length === count; await world.until(() => true)) {
-      writes.push(await msOf(world, newcomer.propose("x")));
-      world.clock.advance(5);
+longTest(
+  "whenever the leader leaves, a learner has its vote at once, and no write waits long",
+  async () => {
+    const world = new Instances();
+    let all = await joined(world, 3);
+    const [leaves, writes]: [number[], number[]] = [[], []];
+    for (const idleMs of [100, 300, 500, 700, 900, 1100]) {
+      const newcomer = at(await joined(world, 1), 0);
+      await world.run(idleMs);
+      const leader = at(
+        all.filter((member) => member.status().role === "leader"),
+        0,
+      );
+      all = [...all.filter((member) => member !== leader), newcomer];
+      const beganAt = world.clock.now();
+      const leaving = leader.close().then(() => leaves.push(world.clock.now() - beganAt));
+      for (const count = leaves.length; leaves.length === count; await world.until(() => true)) {
+        writes.push(await msOf(world, newcomer.propose("x")));
+        world.clock.advance(5);
+      }
+      await leaving;
     }
-    await leaving;
-  }
-  expect(Math.max(...leaves)).toBeLessThan(150);
-  expect(Math.max(...writes)).toBeLessThan(50);
-});
+    expect(Math.max(...leaves)).toBeLessThan(150);
+    expect(Math.max(...writes)).toBeLessThan(50);
+  },
+);
 
 test("a joiner connects to none of the past members that its log takes it through", () => {
   const told: number[][] = [];

@@ -79,23 +79,26 @@ test("all stop at once, and return with their folders", async () => {
   expect(next.map(kindsOf)).toEqual(next.map(() => ["joined"]));
 });
 
-test("an instance that was cut off and removed joins anew, under the same replica", async () => {
-  const world = new World();
-  const all = await world.joined(4);
-  const [away, other] = all;
-  assert(away !== undefined, "there are four");
-  await world.write(away, "a");
-  world.split([away.address]);
-  await world.run(65_000);
-  await world.write(other, "b");
-  expect(away.instance.status().phase).toBe("stranded");
-  world.split([]);
-  await world.until(() => away.events.length === 4);
-  expect(kindsOf(away)).toEqual(["founded", "joined", "removed", "joined"]);
-  await world.write(away, "c");
-  expect([await world.read(away), replicaOf(away).id]).toEqual(["abc", 5]);
-  expect((await away.disk.list()).filter((name) => name.endsWith(".removed"))).toEqual([]);
-});
+longTest(
+  "an instance that was cut off and removed joins anew, under the same replica",
+  async () => {
+    const world = new World();
+    const all = await world.joined(4);
+    const [away, other] = all;
+    assert(away !== undefined, "there are four");
+    await world.write(away, "a");
+    world.split([away.address]);
+    await world.run(65_000);
+    await world.write(other, "b");
+    expect(away.instance.status().phase).toBe("stranded");
+    world.split([]);
+    await world.until(() => away.events.length === 4);
+    expect(kindsOf(away)).toEqual(["founded", "joined", "removed", "joined"]);
+    await world.write(away, "c");
+    expect([await world.read(away), replicaOf(away).id]).toEqual(["abc", 5]);
+    expect((await away.disk.list()).filter((name) => name.endsWith(".removed"))).toEqual([]);
+  },
+);
 
 longTest(
   "nothing is founded beside a survivor, which continues once any instance is told to",

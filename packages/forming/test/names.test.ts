@@ -1,5 +1,6 @@
 // Instances whose discoveries look up different names. Each letter is an address, and each word a name.
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { times } from "../src/rules/limits.ts";
 import { MemoryTarget } from "./memory-target.ts";
 import { type Process, replicaOf, World } from "./world.ts";
@@ -60,7 +61,7 @@ test("instances under different names restore their backup, whichever of them do
   expect(await world.read(next[0])).toBe("kept");
 });
 
-test.each<[string, Answers]>([
+longTest.each<[string, Answers]>([
   ["one address has passed", { a: "abx", b: "abx", x: "xy", y: "xy" }],
   ["an address has passed in each direction", { a: "abx", b: "abx", x: "bxy", y: "bxy" }],
   ["one of them is told only of the other", { a: "x", b: "x", x: "xy", y: "xy" }],
@@ -77,17 +78,20 @@ test.each<[string, Answers]>([
   expect(groupCountOf(all)).toBe(2);
 });
 
-test("a lone instance does not take the heir of its predecessor's address for a seed", async () => {
-  const answers = { a: "x", x: "x" };
-  const world = worldOf(answers);
-  const all = start(world, "ax", { expect: 1 });
-  await world.run(times.staleAnswer - 5000);
-  answers.a = "a";
-  await world.run(20_000);
-  expect(groupCountOf(all)).toBe(2);
-});
+longTest(
+  "a lone instance does not take the heir of its predecessor's address for a seed",
+  async () => {
+    const answers = { a: "x", x: "x" };
+    const world = worldOf(answers);
+    const all = start(world, "ax", { expect: 1 });
+    await world.run(times.staleAnswer - 5000);
+    answers.a = "a";
+    await world.run(20_000);
+    expect(groupCountOf(all)).toBe(2);
+  },
+);
 
-test("a newcomer that takes another service for its seed does not merge the two", async () => {
+longTest("a newcomer that takes another service for its seed does not merge the two", async () => {
   const answers = { a: "x", b: "b", x: "x" };
   const world = worldOf(answers);
   const all = start(world, "bx", { expect: 1 });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { turnBitOf } from "../../runtime/test/rot.ts";
 import { Cluster, found, words } from "./cluster.ts";
 
@@ -31,7 +32,7 @@ test.for([
   expect(cluster.errors[0]).toContain("its start waits until another member supplies");
 });
 
-test("a copy with an onMissing of its own tells only that", async () => {
+longTest("a copy with an onMissing of its own tells only that", async () => {
   const cluster = await damagedHost("copy", "precious");
   const places: string[] = [];
   const limits = { onMissing: ({ place }: { place: string }) => void places.push(place) };

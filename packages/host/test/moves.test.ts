@@ -21,17 +21,20 @@ async function withShards(hostCount: number, count: number, copies = 3) {
   return { cluster, shards, expectWordsOn };
 }
 
-test("a fourth host takes its share of copies and leaders, and the first removes itself", async () => {
-  const { cluster, expectWordsOn } = await withShards(3, 4);
-  await cluster.add(4);
-  await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
-  await cluster.until(() => cluster.leaderCounts.join() === "1,1,1,1");
-  await cluster.done(cluster.node(1).members.remove(1));
-  await cluster.until(() => cluster.copyCounts.join() === "0,4,4,4");
-  await expectWordsOn(4);
-  await cluster.until(() => cluster.errors.length > 0);
-  expect(cluster.errors).toEqual([expect.stringContaining("host 1 was removed")]);
-});
+longTest(
+  "a fourth host takes its share of copies and leaders, and the first removes itself",
+  async () => {
+    const { cluster, expectWordsOn } = await withShards(3, 4);
+    await cluster.add(4);
+    await cluster.until(() => cluster.copyCounts.join() === "3,3,3,3");
+    await cluster.until(() => cluster.leaderCounts.join() === "1,1,1,1");
+    await cluster.done(cluster.node(1).members.remove(1));
+    await cluster.until(() => cluster.copyCounts.join() === "0,4,4,4");
+    await expectWordsOn(4);
+    await cluster.until(() => cluster.errors.length > 0);
+    expect(cluster.errors).toEqual([expect.stringContaining("host 1 was removed")]);
+  },
+);
 
 longTest("single copies move, and a drain is refused if no host can take them", async () => {
   const { cluster, expectWordsOn } = await withShards(2, 4, 1);

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Host } from "../src/index.ts";
 import { Cluster, Words, words } from "./cluster.ts";
 
@@ -41,7 +42,7 @@ test("idle hosts have no findings, and looking at them wakes no group", async ()
   expect(states).toEqual(groups.map((_, at) => (at < 3 ? "elsewhere false" : "running true")));
 });
 
-test("hosts that are down are told once, with what that costs", async () => {
+longTest("hosts that are down are told once, with what that costs", async () => {
   const cluster = await withCarts(3);
   const names = '12 groups ("carts/0", "carts/1", "carts/2" and 9 more)';
   cluster.kill(3);
@@ -63,23 +64,26 @@ test("hosts that are down are told once, with what that costs", async () => {
   expect(said(cluster.node(1))).toEqual(["error replica_closed: Host 1 is closed."]);
 });
 
-test("copies that wait for a state machine are told there, and missed by the others", async () => {
-  const cluster = await withCarts(3);
-  cluster.kill(3);
-  const host = await cluster.start(3);
-  expect(said(host).at(-1)).toMatch(
-    /^info copy_unclaimed: Host 3 has no state machine for 12 groups/,
-  );
-  await cluster.run(6000);
-  expect(said(host)).toEqual([expect.stringMatching(/^warning copy_unclaimed/)]);
-  expect(said(cluster.node(1))).toEqual([
-    expect.stringMatching(
-      /^warning peer_unreachable: .* not connected to host 3.* concerns 12 groups/,
-    ),
-  ]);
-  await cluster.done(host.shards("carts", carts));
-  await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
-});
+longTest(
+  "copies that wait for a state machine are told there, and missed by the others",
+  async () => {
+    const cluster = await withCarts(3);
+    cluster.kill(3);
+    const host = await cluster.start(3);
+    expect(said(host).at(-1)).toMatch(
+      /^info copy_unclaimed: Host 3 has no state machine for 12 groups/,
+    );
+    await cluster.run(6000);
+    expect(said(host)).toEqual([expect.stringMatching(/^warning copy_unclaimed/)]);
+    expect(said(cluster.node(1))).toEqual([
+      expect.stringMatching(
+        /^warning peer_unreachable: .* not connected to host 3.* concerns 12 groups/,
+      ),
+    ]);
+    await cluster.done(host.shards("carts", carts));
+    await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
+  },
+);
 
 test("copies that have failed alike are one finding", async () => {
   class Broken extends Words {
@@ -101,29 +105,32 @@ test("copies that have failed alike are one finding", async () => {
   ]);
 });
 
-test("a drain without room is told, then its moves, and a move that takes long is a warning", async () => {
-  const cluster = await Cluster.start(4);
-  await cluster.onAll((host) => host.replica("orders", { ...words, hosts: [1, 2, 3] }));
-  const host = cluster.node(1);
-  cluster.kill(4);
-  void host.members.drain(3, { timeoutMs: 600_000 }).catch(() => {});
-  await cluster.run(3000);
-  expect(said(host)).toEqual([
-    "warning host_down: Host 1 does not hear from host 4. No group is at risk.",
-    expect.stringMatching(
-      /^warning copies_not_spread: No host can take over the group "orders" from host 3/,
-    ),
-  ]);
-  // A directory that is never made holds the move up.
-  await cluster.start(4, { groups: () => words });
-  cluster.disksOf(4).open = () => new Promise(() => {});
-  await cluster.until(() => host.status().groups[0]?.isMoving === true);
-  expect(host.status().hosts.map(({ moves }) => moves)).toEqual([0, 0, 1, 1]);
-  const what = 'move_under_way: A copy of the group "orders" is moving from host 3 to host 4';
-  expect(said(host)).toEqual([`info ${what}.`]);
-  await cluster.run(61_000);
-  expect(said(host)).toEqual([`warning ${what}, and overdue.`]);
-});
+longTest(
+  "a drain without room is told, then its moves, and a move that takes long is a warning",
+  async () => {
+    const cluster = await Cluster.start(4);
+    await cluster.onAll((host) => host.replica("orders", { ...words, hosts: [1, 2, 3] }));
+    const host = cluster.node(1);
+    cluster.kill(4);
+    void host.members.drain(3, { timeoutMs: 600_000 }).catch(() => {});
+    await cluster.run(3000);
+    expect(said(host)).toEqual([
+      "warning host_down: Host 1 does not hear from host 4. No group is at risk.",
+      expect.stringMatching(
+        /^warning copies_not_spread: No host can take over the group "orders" from host 3/,
+      ),
+    ]);
+    // A directory that is never made holds the move up.
+    await cluster.start(4, { groups: () => words });
+    cluster.disksOf(4).open = () => new Promise(() => {});
+    await cluster.until(() => host.status().groups[0]?.isMoving === true);
+    expect(host.status().hosts.map(({ moves }) => moves)).toEqual([0, 0, 1, 1]);
+    const what = 'move_under_way: A copy of the group "orders" is moving from host 3 to host 4';
+    expect(said(host)).toEqual([`info ${what}.`]);
+    await cluster.run(61_000);
+    expect(said(host)).toEqual([`warning ${what}, and overdue.`]);
+  },
+);
 
 test("a spread that the program has made uneven is told", async () => {
   const cluster = await Cluster.start(2);
@@ -138,35 +145,41 @@ test("a spread that the program has made uneven is told", async () => {
   ]);
 });
 
-test("a host that comes back empty is told how hosts are replaced, and that advice works", async () => {
-  const cluster = await withCarts(3);
-  cluster.kill(3);
-  cluster.wipe(3);
-  await cluster.start(3);
-  await cluster.run(13_000);
-  const steps =
-    /new id, an empty data directory and `join: true`.*members\.add.*members\.remove\(3\)/;
-  const advice = (id: number): string[] => [
-    ...cluster.errors.filter((error) => error.startsWith(`${id} `)),
-    ...cluster
-      .node(id)
-      .explain()
-      .map(({ message, remedy }) => `${message} ${remedy}`),
-  ];
-  expect(advice(3)).toEqual([expect.stringMatching(steps), expect.stringMatching(steps)]);
+longTest(
+  "a host that comes back empty is told how hosts are replaced, and that advice works",
+  async () => {
+    const cluster = await withCarts(3);
+    cluster.kill(3);
+    cluster.wipe(3);
+    await cluster.start(3);
+    await cluster.run(13_000);
+    const steps =
+      /new id, an empty data directory and `join: true`.*members\.add.*members\.remove\(3\)/;
+    const advice = (id: number): string[] => [
+      ...cluster.errors.filter((error) => error.startsWith(`${id} `)),
+      ...cluster
+        .node(id)
+        .explain()
+        .map(({ message, remedy }) => `${message} ${remedy}`),
+    ];
+    expect(advice(3)).toEqual([expect.stringMatching(steps), expect.stringMatching(steps)]);
 
-  cluster.kill(3);
-  await cluster.add(4, { groups: () => words });
-  await cluster.done(cluster.node(1).members.remove(3));
-  await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
-  expect(cluster.copyCounts).toEqual([12, 12, 12]);
-});
+    cluster.kill(3);
+    await cluster.add(4, { groups: () => words });
+    await cluster.done(cluster.node(1).members.remove(3));
+    await cluster.until(() => cluster.nodes.flatMap(said).length === 0);
+    expect(cluster.copyCounts).toEqual([12, 12, 12]);
+  },
+);
 
-test("a host that was not started to join is told the option, and no flag of the command", async () => {
-  const cluster = await withCarts(3);
-  const host = await cluster.start(4, { join: false, voters: [1, 2, 3, 4] });
-  await cluster.run(13_000);
-  const advice = [...cluster.errors, JSON.stringify(host.explain())].join();
-  expect(advice).toContain("`join: true`");
-  expect(advice).not.toMatch(/quorate member|--join/);
-});
+longTest(
+  "a host that was not started to join is told the option, and no flag of the command",
+  async () => {
+    const cluster = await withCarts(3);
+    const host = await cluster.start(4, { join: false, voters: [1, 2, 3, 4] });
+    await cluster.run(13_000);
+    const advice = [...cluster.errors, JSON.stringify(host.explain())].join();
+    expect(advice).toContain("`join: true`");
+    expect(advice).not.toMatch(/quorate member|--join/);
+  },
+);

@@ -1,5 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { nextFormats, ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
 import { Cluster, found } from "./cluster.ts";
 
@@ -74,7 +75,7 @@ const mishaps: Record<string, (cluster: Cluster, id: NodeId) => Promise<void>> =
   "is drained": (cluster, id) => cluster.done(cluster.node(id).members.drain(id)),
 };
 
-test.each(Object.keys(mishaps))(
+longTest.each(Object.keys(mishaps))(
   "typed commands from every host take effect once while the leader %s",
   async (mishap) => {
     const cluster = await Cluster.start(4);

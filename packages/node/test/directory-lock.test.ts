@@ -32,7 +32,7 @@ test("lockDirectory refuses a directory that this process has, until it is relea
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("lockDirectory names the directory and the process that has it", async () => {
+longTest("lockDirectory names the directory and the process that has it", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();
   const holder = startChild("lock-child.mjs", [directory]);

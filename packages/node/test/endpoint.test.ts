@@ -3,6 +3,7 @@ import net from "node:net";
 import { messageOf } from "@quorate/core";
 import type { Receiver } from "@quorate/runtime";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { parseAddress } from "../src/addresses/address.ts";
 import { TcpEndpoint, type TcpEndpointOptions } from "../src/forming/endpoint.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
@@ -97,7 +98,7 @@ describe("an endpoint", () => {
     expect(await trust(tlsOfSecrets(ours), theirs && tlsOfSecrets(theirs))).toBe(isTrusted);
   });
 
-  test("with certificates lets in those that name any node of its cluster", async () => {
+  longTest("with certificates lets in those that name any node of its cluster", async () => {
     const authority = await Authority.create();
     const { ca } = authority;
     const own = { ca, ...(await authority.node(7)) };

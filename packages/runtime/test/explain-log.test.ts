@@ -9,6 +9,7 @@ import {
 } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member } from "./cluster.ts";
 import { DurableLedger } from "./ledger.ts";
 
@@ -320,7 +321,7 @@ test("a peer that is heard and cannot be reached is told apart from one that is 
   await cluster.close();
 });
 
-test("what is under way is told: a change that waits, a hand-over, a late loop", async () => {
+longTest("what is under way is told: a change that waits, a hand-over, a late loop", async () => {
   const cluster = await Cluster.ready(3);
   const { leader } = cluster;
   const change = leader.replica.members.add({ id: 4, address: "d" });

@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Network, Receiver } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 
 /** With default options, followers wait for at least this long before they miss their leader. */
@@ -99,7 +100,7 @@ test("leases run out first, and then nobody waits any longer", async () => {
   await cluster.close();
 });
 
-test("whoever wrongly takes the leader for gone disturbs nobody, however often", async () => {
+longTest("whoever wrongly takes the leader for gone disturbs nobody, however often", async () => {
   const misinformed = await MisinformedCluster.ready(5);
   const { cluster } = misinformed;
   const { id } = cluster.leader;

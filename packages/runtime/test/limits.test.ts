@@ -1,5 +1,6 @@
 import { explain } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 
 function followerOf(cluster: Cluster): Member {
@@ -92,24 +93,27 @@ test("a leader whose disk is behind by unpersistedBytesMax refuses commands as b
   await cluster.close();
 });
 
-test("a follower whose disk is behind drops appends, stays bounded, and catches up", async () => {
-  const unpersistedBytesMax = 20_000;
-  const cluster = await Cluster.ready(3, { segmentBytes: 512 * 1024 });
-  const { id } = followerOf(cluster);
-  const memory = await cluster.crash(id);
-  const slow = await cluster.start(id, memory, { unpersistedBytesMax });
-  await cluster.untilLed();
-  slow.disk.holdsSyncs = true;
-  for (let n = 0; n < 100; n++) {
-    await cluster.write(cluster.leader, `${n}`.padEnd(1000, "."));
-    // One more append may be taken when the limit is not reached yet.
-    expect(slow.replica.status().unpersistedBytes).toBeLessThan(unpersistedBytesMax + 2000);
-  }
-  expect(slow.replica.status().unpersistedBytes).toBeGreaterThan(unpersistedBytesMax / 2);
-  slow.disk.release();
-  await cluster.until(() => slow.journal.commands.length === 100);
-  await cluster.close();
-});
+longTest(
+  "a follower whose disk is behind drops appends, stays bounded, and catches up",
+  async () => {
+    const unpersistedBytesMax = 20_000;
+    const cluster = await Cluster.ready(3, { segmentBytes: 512 * 1024 });
+    const { id } = followerOf(cluster);
+    const memory = await cluster.crash(id);
+    const slow = await cluster.start(id, memory, { unpersistedBytesMax });
+    await cluster.untilLed();
+    slow.disk.holdsSyncs = true;
+    for (let n = 0; n < 100; n++) {
+      await cluster.write(cluster.leader, `${n}`.padEnd(1000, "."));
+      // One more append may be taken when the limit is not reached yet.
+      expect(slow.replica.status().unpersistedBytes).toBeLessThan(unpersistedBytesMax + 2000);
+    }
+    expect(slow.replica.status().unpersistedBytes).toBeGreaterThan(unpersistedBytesMax / 2);
+    slow.disk.release();
+    await cluster.until(() => slow.journal.commands.length === 100);
+    await cluster.close();
+  },
+);
 
 test("a leader whose state machine is behind by unappliedBytesMax refuses commands as busy", async () => {
   const cluster = await Cluster.ready(1, { unappliedBytesMax: 3000, raft: { applyBytesMax: 100 } });

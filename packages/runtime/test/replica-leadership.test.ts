@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { bytesOf } from "./journal.ts";
 
@@ -64,7 +65,7 @@ test("a hand-over to whoever does not answer fails, writes go on, and no lease i
   await cluster.close();
 });
 
-test("a transfer settles whatever becomes of the leader meanwhile", async () => {
+longTest("a transfer settles whatever becomes of the leader meanwhile", async () => {
   for (const end of ["closed", "crashed", "isolated", "failed", "removed"] as const) {
     const cluster = await Cluster.ready(3);
     const { leader } = cluster;

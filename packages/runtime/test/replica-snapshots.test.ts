@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { bytesOf } from "./journal.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
@@ -192,7 +193,7 @@ test("a database gives the snapshot that it has after a restart to whoever asks"
   await cluster.close();
 });
 
-test("a database that a snapshot filled gives that snapshot after a restart", async () => {
+longTest("a database that a snapshot filled gives that snapshot after a restart", async () => {
   const cluster = await ready(new Map());
   const { leader, followers } = cluster;
   const { id } = followers[0] ?? expect.unreachable();

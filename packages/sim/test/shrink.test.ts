@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Flaw, nameFailure, parseScenario, play, shrink, simulate } from "@quorate/sim";
-import { sampled, sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { shrinkScenario } from "../src/scenarios/shrink.ts";
 
 /** A seed whose run fails if every host has `flaw`; not 0, which fails late and takes long to shrink. */
@@ -48,7 +48,7 @@ test("a run that does not fail has nothing to shrink", async () => {
   expect(await shrink(sized(3, 1))).toBeUndefined();
 });
 
-test("a failure of liveness shrinks to what keeps the cluster from converging", async () => {
+longTest("a failure of liveness shrinks to what keeps the cluster from converging", async () => {
   const noise = Array.from({ length: 300 }, (_, offset) => `tick n${1 + (offset % 3)}`);
   const scenario = parseScenario(`
 node n1 pipelined memory

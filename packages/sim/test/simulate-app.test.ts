@@ -76,7 +76,7 @@ longTest(
   },
 );
 
-test("what differs from the model is found", async () => {
+longTest("what differs from the model is found", async () => {
   const model = (): BoxOffice => {
     const office = new BoxOffice();
     office.apply([{ term: 1, index: 1, kind: "command", data: Uint8Array.of(0) }]);
@@ -86,7 +86,7 @@ test("what differs from the model is found", async () => {
   expect(failure.message).toContain("should have been");
 });
 
-test("what a check throws is a failure", async () => {
+longTest("what a check throws is a failure", async () => {
   const check = (): never => {
     throw new TypeError("too many seats");
   };
@@ -95,7 +95,7 @@ test("what a check throws is a failure", async () => {
   expect(failure.seed).toBe(1);
 });
 
-test("a state machine that throws, and a query that does, are found", async () => {
+longTest("a state machine that throws, and a query that does, are found", async () => {
   const throwing = (what: "apply" | "query"): SimulateAppOptions<number, number> => ({
     ...boxOffice,
     shrinkRunsMax,

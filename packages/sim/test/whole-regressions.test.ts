@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { playWhole, simulateWhole } from "@quorate/sim";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 
 // Each file is a small run that shows a defect. With the defect gone, the run holds. Runs stay what they
 // are only as long as replicas do the same things in the same order, so scripts/mutants/scenarios.test.ts
@@ -33,6 +34,6 @@ test("a scenario says what it expects, and how the run went can be read", async 
   expect(lines.some((line) => /call 1 at n1, .*: (applied|answered)/.test(line))).toBe(true);
 });
 
-test("a snapshot whose chunks overtake each other arrives in time", async () => {
+longTest("a snapshot whose chunks overtake each other arrives in time", async () => {
   await expect(simulateWhole(790_683_535_504)).resolves.toBeDefined();
 });

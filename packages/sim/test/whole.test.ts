@@ -48,7 +48,7 @@ if (chosen !== undefined) {
     expect(hashes.size).toBe(3);
   });
 
-  test("runs that take turns do not change one another", async () => {
+  longTest("runs that take turns do not change one another", async () => {
     const [one, other] = sized<[number, number]>([11, 20], [1, 12]);
     const alone = [(await simulateWhole(one)).hash, (await simulateWhole(other)).hash];
     const together = await Promise.all([simulateWhole(one), simulateWhole(other)]);

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import { at } from "@quorate/core";
 import { ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -103,7 +103,7 @@ function expiring(key: string, ttlMs: number): Operation {
 describe("deletes in bulk", () => {
   const seeds = Array.from({ length: sized(6, 40) }, (_, seed) => seed + 1);
 
-  test.for(seeds)("cannot be told from single ones, for the seed %i", (seed) => {
+  longTest.for(seeds)("cannot be told from single ones, for the seed %i", (seed) => {
     const random = new SeededRandom(seed);
     const below = (count: number): number => random.uint32() % count;
     const twins = filled(at([0, 150, 5000], seed % 3));
@@ -231,7 +231,7 @@ describe("deletes in bulk", () => {
     expect([twins.bulk.prune(Infinity), staleCountOf(twins.bulk)]).toEqual([false, 0]);
   });
 
-  test("do not pile up while the leader never catches up", () => {
+  longTest("do not pile up while the leader never catches up", () => {
     const twins = filled(0);
     for (let round = 0; round < 100; round++) {
       const keys = Array.from({ length: 100 }, (_, place) => `n${place}/${round}`);
@@ -310,7 +310,7 @@ describe("deletes in bulk", () => {
   );
 });
 
-test.for([
+longTest.for([
   ["at once", Infinity],
   ["in slices", 2000],
 ] as const)("pruning keeps up with bursts of keys that are applied %s", async ([, sliceEffort]) => {
@@ -386,7 +386,7 @@ describe("a group with a backlog", () => {
     expect(store.machine.keyCount).toBe(6001);
   });
 
-  test("prunes slowly while it is idle, and faster while keys are written", async () => {
+  longTest("prunes slowly while it is idle, and faster while keys are written", async () => {
     const group = await withBacklog(Array.from({ length: 14_000 }, (_, number) => `k${number}`));
     const { store } = group.leader;
     const prunedIn20Ms = async (writeCount: number): Promise<number> => {

@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { restoreOf } from "../src/admin/restore.ts";
 import { encodeStoreCommand } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
@@ -41,27 +42,30 @@ test("a revision is bumped to the time of day, or by a large step if the clock m
   expect(bumpedRevision(7, Date.UTC(2199, 11, 31))).toBeLessThan(2 ** 53 - 2 ** 50);
 });
 
-test("a restored group serves nothing before its bump, and its members agree after it", async () => {
-  const { old, backup, kept, lost } = await lostGroup();
-  const members = await restore(old, backup, {}, [1]);
-  const { store } = at(members.all, 0);
-  const local = { consistency: "local", timeoutMs: 60_000 } as const;
-  const calls = [store.range({ key: "kept" }, local), store.write(put("new"), local)] as const;
-  await expect(members.done(untilBumped(store, {}) ?? Promise.resolve())).rejects.toThrow(
-    "is a majority of it running?",
-  );
-  for (const id of [2, 3]) await members.start(id, {}, await restoredDisk(id, backup));
-  const [page, written] = await members.done(Promise.all(calls));
-  expect(page.entries).toMatchObject([{ value: "v", modRevision: kept }]);
-  expect(page.revision).toBeGreaterThan(lost);
-  expect(written.revision).toBe(page.revision + 1);
-  await members.run(100);
-  expect(new Set(members.all.map((one) => one.store.machine.digest().join())).size).toBe(1);
+longTest(
+  "a restored group serves nothing before its bump, and its members agree after it",
+  async () => {
+    const { old, backup, kept, lost } = await lostGroup();
+    const members = await restore(old, backup, {}, [1]);
+    const { store } = at(members.all, 0);
+    const local = { consistency: "local", timeoutMs: 60_000 } as const;
+    const calls = [store.range({ key: "kept" }, local), store.write(put("new"), local)] as const;
+    await expect(members.done(untilBumped(store, {}) ?? Promise.resolve())).rejects.toThrow(
+      "is a majority of it running?",
+    );
+    for (const id of [2, 3]) await members.start(id, {}, await restoredDisk(id, backup));
+    const [page, written] = await members.done(Promise.all(calls));
+    expect(page.entries).toMatchObject([{ value: "v", modRevision: kept }]);
+    expect(page.revision).toBeGreaterThan(lost);
+    expect(written.revision).toBe(page.revision + 1);
+    await members.run(100);
+    expect(new Set(members.all.map((one) => one.store.machine.digest().join())).size).toBe(1);
 
-  for (const id of [1, 2, 3]) await members.start(id);
-  const again = await members.done(at(members.all, 0).store.write(put("new")));
-  expect(again.revision).toBe(written.revision + 1);
-});
+    for (const id of [1, 2, 3]) await members.start(id);
+    const again = await members.done(at(members.all, 0).store.write(put("new")));
+    expect(again.revision).toBe(written.revision + 1);
+  },
+);
 
 test("whoever names a revision from before a restore is told of it", async () => {
   const { old, backup, kept, lost } = await lostGroup();

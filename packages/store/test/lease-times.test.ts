@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { RawStore } from "../src/model/raw-store.ts";
 import { Members } from "./members.ts";
 
@@ -84,16 +85,19 @@ function expectOnTime(lifeMs: number, ttlMs: number, lateMsMax = 300): void {
 }
 
 describe.for(["unheld", "implicit"] as const)("an %s lease", (kind) => {
-  test("of a day ends on time in a group that is down each night, also from a snapshot", async () => {
-    const leased = await Leased.for(24 * hourMs, kind);
-    const { group } = leased;
-    expect(await leased.outage(12 * hourMs)).toBe(true);
-    await group.run(100);
-    for (const { replica } of group.all) await group.done(replica.snapshot());
-    expect(await leased.outage(12 * hourMs - 15_000)).toBe(true);
-    expect((await group.done(group.leader.store.lease(leased.id)))?.leftMs).toBeLessThan(15_000);
-    expectOnTime(await leased.lifeMs(), 24 * hourMs);
-  });
+  longTest(
+    "of a day ends on time in a group that is down each night, also from a snapshot",
+    async () => {
+      const leased = await Leased.for(24 * hourMs, kind);
+      const { group } = leased;
+      expect(await leased.outage(12 * hourMs)).toBe(true);
+      await group.run(100);
+      for (const { replica } of group.all) await group.done(replica.snapshot());
+      expect(await leased.outage(12 * hourMs - 15_000)).toBe(true);
+      expect((await group.done(group.leader.store.lease(leased.id)))?.leftMs).toBeLessThan(15_000);
+      expectOnTime(await leased.lifeMs(), 24 * hourMs);
+    },
+  );
 
   test("is gone for the first read if it ran out while the group was down", async () => {
     expect(await (await Leased.for(500, kind)).outage(1000)).toBe(false);
@@ -136,7 +140,7 @@ describe.for(["unheld", "implicit"] as const)("an %s lease", (kind) => {
   });
 });
 
-test.for([
+longTest.for([
   { wrongMs: hourMs, how: "alone" },
   { wrongMs: -hourMs, how: "alone" },
   { wrongMs: hourMs, how: "beside a grant" },
@@ -210,13 +214,13 @@ describe("a lease that somebody holds", () => {
     expectOnTime(await leased.lifeMs(), hourMs);
   });
 
-  test("is not shortened by the time of day or by another boot", async () => {
+  longTest("is not shortened by the time of day or by another boot", async () => {
     const leased = await Leased.for(8000, "held", { boot: 1 });
     expect(await leased.outage(0, { boot: 2, aheadMs: [hourMs, hourMs, hourMs] })).toBe(true);
     expect(await leased.lifeMs()).toBeGreaterThanOrEqual(8000);
   });
 
-  test("counts from its last renewal, and not from the checkpoint before that", async () => {
+  longTest("counts from its last renewal, and not from the checkpoint before that", async () => {
     const leased = await Leased.for(10_000, "held", { boot: 1 });
     const { group } = leased;
     await group.run(4000);
@@ -226,7 +230,7 @@ describe("a lease that somebody holds", () => {
     expect(await leased.lifeMs()).toBeGreaterThanOrEqual(10_000);
   });
 
-  test("ends in a group whose members never run for as long as it lasts", async () => {
+  longTest("ends in a group whose members never run for as long as it lasts", async () => {
     const leased = await Leased.for(10_000, "held");
     const { group } = leased;
     await group.done(group.leader.store.renew(lease));
@@ -236,7 +240,7 @@ describe("a lease that somebody holds", () => {
     expect(await leased.lifeMs()).toBeGreaterThanOrEqual(10_000);
   });
 
-  test("ends in a group whose machines never run for as long as it lasts", async () => {
+  longTest("ends in a group whose machines never run for as long as it lasts", async () => {
     const leased = await Leased.for(20_000, "held", { boot: 1 });
     let boot = 2;
     for (; boot < 8 && (await leased.outage(0, { boot })); boot++) await leased.group.run(9000);

@@ -171,28 +171,31 @@ test("a watch misses nothing when its member catches up by a snapshot", async ()
   expect(behind.store.machine.digest()).toEqual(leader.store.machine.digest());
 });
 
-test("a lease is renewed again without an entry, and a leader that missed this ends it on time", async () => {
-  const group = await Members.ready();
-  const { leader } = group;
-  const [told, untold] = group.followers;
-  await group.done(told.store.grant(lease, 20_000));
-  await group.done(told.store.write(put("a", lease)));
-  await group.done(told.store.renew(lease));
-  await group.run(5000);
-  const index = leader.replica.status().commitIndex;
-  group.hub.isolate(untold.id);
-  const renewedAt = group.clock.now();
-  expect(await group.done(told.store.renew(lease))).toBe(20_000);
-  expect(leader.replica.status().commitIndex).toBe(index);
-  group.hub.rejoin(untold.id);
-  await group.run(10_000);
-  await group.done(leader.replica.transferLeadership(untold.id));
-  await group.done(leader.store.close());
-  await group.until(() => told.store.machine.keyCount === 0);
-  expect(group.clock.now() - renewedAt).toBeGreaterThanOrEqual(20_000);
-  expect(group.clock.now() - renewedAt).toBeLessThan(20_300);
-  expect(await group.done(told.store.renew(lease))).toBe(0);
-});
+longTest(
+  "a lease is renewed again without an entry, and a leader that missed this ends it on time",
+  async () => {
+    const group = await Members.ready();
+    const { leader } = group;
+    const [told, untold] = group.followers;
+    await group.done(told.store.grant(lease, 20_000));
+    await group.done(told.store.write(put("a", lease)));
+    await group.done(told.store.renew(lease));
+    await group.run(5000);
+    const index = leader.replica.status().commitIndex;
+    group.hub.isolate(untold.id);
+    const renewedAt = group.clock.now();
+    expect(await group.done(told.store.renew(lease))).toBe(20_000);
+    expect(leader.replica.status().commitIndex).toBe(index);
+    group.hub.rejoin(untold.id);
+    await group.run(10_000);
+    await group.done(leader.replica.transferLeadership(untold.id));
+    await group.done(leader.store.close());
+    await group.until(() => told.store.machine.keyCount === 0);
+    expect(group.clock.now() - renewedAt).toBeGreaterThanOrEqual(20_000);
+    expect(group.clock.now() - renewedAt).toBeLessThan(20_300);
+    expect(await group.done(told.store.renew(lease))).toBe(0);
+  },
+);
 
 test("a leader that is cut off neither renews a lease nor ends it", async () => {
   const group = await Members.ready();

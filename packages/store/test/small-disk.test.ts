@@ -1,7 +1,7 @@
 import { at, type NodeId } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { Members, type Running } from "./members.ts";
 
 const kibi = 1024;
@@ -61,7 +61,7 @@ test("a first write that is larger than the disk names the disk", async () => {
   await expect(members.done(put(member, 500 * kibi))).rejects.toThrow("the disk is full");
 });
 
-test("a reserve that has grown frees a disk that others have filled", async () => {
+longTest("a reserve that has grown frees a disk that others have filled", async () => {
   const [members, member] = await startOn([Infinity]);
   const { disk, replica, store } = member;
   const kinds: string[] = [];

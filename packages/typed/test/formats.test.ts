@@ -1,5 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { TypedRegistry } from "../src/machine/registry.ts";
 import { endOf, Group, type Version } from "./group.ts";
 import { nextFormats } from "./next-format.ts";
@@ -58,7 +59,7 @@ test("a group switches when its last member is upgraded, and until then each may
   for (const id of ids) expect(formatAt(group, id)).toEqual({ used: 2, newest: 2, waitsFor: [] });
 });
 
-test.for([
+longTest.for([
   ["log", []],
   ["snapshots", ids],
 ] as const)("the format outlasts a restart of all, with less agreed: %s", async ([, compacted]) => {
@@ -162,7 +163,7 @@ test.for([
   },
 );
 
-test.for([
+longTest.for([
   [present, /unsupported_version: node 4 lacks format 2, .* so it stays a learner/],
   // It answers no question before it knows the members.
   [released, /catch_up_failed: .* it stays a learner/],

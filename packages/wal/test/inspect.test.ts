@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { type FoundBatch, inspectLog, markDiverged, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, newRandom, walOptions, workload } from "./harness.ts";
@@ -188,7 +188,7 @@ test("an empty disk holds no log, and nothing is wrong with it", async () => {
   });
 });
 
-test("an install that a crash cut short is told as a start would complete it", async () => {
+longTest("an install that a crash cut short is told as a start would complete it", async () => {
   let resets = 0;
   for (let crash = 1; crash <= 150; crash += sized(4, 4, 1)) {
     const log = await inspectLog(await diskAfter(crash));

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import { sampled, sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { sectorBytes, segmentHeaderBytes, segmentName } from "../src/segments/segment.ts";
 import { MemoryDisk } from "../src/testing.ts";
@@ -192,12 +192,15 @@ test("nothing is doubted if the batch of the close mark has kept its end", async
   expect([storage.entries.length, storage.doubted]).toEqual([2, undefined]);
 });
 
-test("a lost sector is noticed in a log of many short batches and several segments", async () => {
-  const shorts = [0, 10, 70, 30, 0, 0, 250, 40, 5, 0, 600, 20, 20, 20, 333, 0, 90, 0];
-  const steps = shorts.map((length) => ({ append: [length], term: 1 }));
-  expect(await countNoticed(steps)).toBeGreaterThan(10);
-  expect(await countNoticed(steps, 8192)).toBeGreaterThan(10);
-});
+longTest(
+  "a lost sector is noticed in a log of many short batches and several segments",
+  async () => {
+    const shorts = [0, 10, 70, 30, 0, 0, 250, 40, 5, 0, 600, 20, 20, 20, 333, 0, 90, 0];
+    const steps = shorts.map((length) => ({ append: [length], term: 1 }));
+    expect(await countNoticed(steps)).toBeGreaterThan(10);
+    expect(await countNoticed(steps, 8192)).toBeGreaterThan(10);
+  },
+);
 
 /** A log of several segments, closed. */
 async function longLog(): Promise<Harness> {

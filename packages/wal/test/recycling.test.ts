@@ -1,6 +1,6 @@
 import { newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { newSegmentHeader } from "../src/segments/segment.ts";
 import { type DiskFault, MemoryDisk, type MemoryDiskOptions } from "../src/testing.ts";
@@ -83,7 +83,7 @@ test("a log that is compacted regularly creates no more files, and takes no more
   await log.survive();
 });
 
-test.each<DiskFault>(["kill-after", "fail"])(
+longTest.each<DiskFault>(["kill-after", "fail"])(
   "recycling survives any operation (%s)",
   async (fault) => {
     const steps = rounds(6);

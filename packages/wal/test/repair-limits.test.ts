@@ -1,6 +1,6 @@
 import { type Entry, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { sampled, sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { findDamage, openWal } from "../src/index.ts";
 import { fileSeed } from "../src/files/header.ts";
 import { batchBytes, decodeBatchHeader } from "../src/segments/batch.ts";
@@ -108,40 +108,43 @@ test("entries are not forgotten where the batch after them was cut short", async
   expect(await repair(log)).toBe("refused");
 });
 
-test("whatever bit went bad, a log that ends with a torn batch keeps all that was durable", async () => {
-  const steps: Step[] = [
-    { term: 1, vote: 3 },
-    { append: [30, 60] },
-    { append: [100] },
-    { term: 2, vote: 2 },
-    { append: [20, 0], term: 2, after: 2 },
-    { term: 3, vote: 1 },
-  ];
-  const counts = { held: 0, repaired: 0, refused: 0 };
-  for (const last of [
-    { append: [700] },
-    { append: [500], term: 4 },
-    { append: [900], after: 3, term: 5 },
-    { append: [2500] },
-    { append: [300, 10], after: 2, term: 7 },
-  ] satisfies Step[]) {
-    for (const left of sampled([[2, 4], [], [2], [3], [4], [2, 3, 5], [3, 4], [5]], 1)) {
-      const log = await torn(steps, last, left);
-      const random = newRandom(left.length);
-      for (const name of await segmentNames(log.disk)) {
-        const bytes = log.disk.readFile(name);
-        for (let bit = 0; bit < 8 * bytes.length; bit += 1 + Math.floor(random() * 3000)) {
-          const next = log.fork(log.disk.afterKill());
-          next.disk.writeFile(name, flipped(bytes, bit));
-          const outcome = await repair(next);
-          counts[outcome]++;
-          if (outcome !== "refused") await next.survive();
+longTest(
+  "whatever bit went bad, a log that ends with a torn batch keeps all that was durable",
+  async () => {
+    const steps: Step[] = [
+      { term: 1, vote: 3 },
+      { append: [30, 60] },
+      { append: [100] },
+      { term: 2, vote: 2 },
+      { append: [20, 0], term: 2, after: 2 },
+      { term: 3, vote: 1 },
+    ];
+    const counts = { held: 0, repaired: 0, refused: 0 };
+    for (const last of [
+      { append: [700] },
+      { append: [500], term: 4 },
+      { append: [900], after: 3, term: 5 },
+      { append: [2500] },
+      { append: [300, 10], after: 2, term: 7 },
+    ] satisfies Step[]) {
+      for (const left of sampled([[2, 4], [], [2], [3], [4], [2, 3, 5], [3, 4], [5]], 1)) {
+        const log = await torn(steps, last, left);
+        const random = newRandom(left.length);
+        for (const name of await segmentNames(log.disk)) {
+          const bytes = log.disk.readFile(name);
+          for (let bit = 0; bit < 8 * bytes.length; bit += 1 + Math.floor(random() * 3000)) {
+            const next = log.fork(log.disk.afterKill());
+            next.disk.writeFile(name, flipped(bytes, bit));
+            const outcome = await repair(next);
+            counts[outcome]++;
+            if (outcome !== "refused") await next.survive();
+          }
         }
       }
     }
-  }
-  expect(counts.repaired).toBeGreaterThan(sized(20, 300));
-});
+    expect(counts.repaired).toBeGreaterThan(sized(20, 300));
+  },
+);
 
 test("a log is repaired whose batches know less of what is committed than its beginning tells", async () => {
   const log = await logOf([
@@ -271,20 +274,23 @@ class CountedDisk extends MemoryDisk {
   }
 }
 
-test("the ways to repair a log of many batches are found by reading it a few times", async () => {
-  const disk = new CountedDisk();
-  const options = { ...walOptions, segmentBytes: 2 ** 20 };
-  const { wal, snapshots } = await openWal(disk, options);
-  for (let index = 1; index <= 3000; index++) {
-    const entry = newEntry({ term: 1, index }, "command", new Uint8Array(3));
-    const hardState = index === 1 ? { term: 1, vote: 1, commitIndex: 0 } : undefined;
-    await wal.append({ entries: [entry], hardState });
-  }
-  await wal.close();
-  await snapshots.close();
-  await turnHead(disk, 5);
-  disk.readCount = 0;
-  const found = await findDamage(disk, walOptions.identity);
-  expect(found?.ways.map(({ missing }) => missing)).toEqual([{ first: 1, last: 5, lastTerm: 1 }]);
-  expect(disk.readCount).toBeLessThan(40);
-});
+longTest(
+  "the ways to repair a log of many batches are found by reading it a few times",
+  async () => {
+    const disk = new CountedDisk();
+    const options = { ...walOptions, segmentBytes: 2 ** 20 };
+    const { wal, snapshots } = await openWal(disk, options);
+    for (let index = 1; index <= 3000; index++) {
+      const entry = newEntry({ term: 1, index }, "command", new Uint8Array(3));
+      const hardState = index === 1 ? { term: 1, vote: 1, commitIndex: 0 } : undefined;
+      await wal.append({ entries: [entry], hardState });
+    }
+    await wal.close();
+    await snapshots.close();
+    await turnHead(disk, 5);
+    disk.readCount = 0;
+    const found = await findDamage(disk, walOptions.identity);
+    expect(found?.ways.map(({ missing }) => missing)).toEqual([{ first: 1, last: 5, lastTerm: 1 }]);
+    expect(disk.readCount).toBeLessThan(40);
+  },
+);

@@ -1,5 +1,6 @@
 import { isDiskFull } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { type DiskFault, MemoryDisk } from "../src/testing.ts";
 import {
   coin,
@@ -127,7 +128,7 @@ test.each<DiskFault>(["kill-after", "fail", "full"])(
   "a sparse segment, and the next one in its file, survive any operation (%s)",
   async (fault) => {
     const steps: Step[] = [long, { append: [280_000], isCommitted: true }, { compact: 3 }, short];
-    for (let number = 1; ; number++) {
+    for (let number = 1; ; number += sized(17, 1)) {
       const log = await newLog();
       log.recycles = true;
       const target = log.disk.operationCount + number;
@@ -298,7 +299,7 @@ test("an append to a sparse file waits for room", async () => {
   expect(found.storage.hardState).toEqual(hardState);
 });
 
-test.each([1, 2, 3, 4])(
+longTest.each(sampled([1, 2, 3, 4], 1))(
   "bursts, calm, compactions and power failures in any order (seed %i)",
   async (seed) => {
     const random = newRandom(seed);

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, segmentNames, type Step } from "./harness.ts";
 import { flipped, repair } from "./repairing.ts";
@@ -64,22 +64,25 @@ test("a log survives a power failure at any operation of its way from version 3 
   }
 });
 
-test("damage to a segment of version 3 is repaired in that version, its header too", async () => {
-  const old = await oldLog();
-  const versions = await versionsOf(old);
-  const counts = { held: 0, repaired: 0, refused: 0 };
-  for (const name of await segmentNames(old.disk)) {
-    const bytes = old.disk.readFile(name);
-    for (let bit = 64; bit < 8 * bytes.length; bit += sized(2203, 211, 1)) {
-      const log = old.fork(old.disk.afterKill());
-      log.disk.writeFile(name, flipped(bytes, bit));
-      const outcome = await repair(log);
-      counts[outcome]++;
-      expect(outcome !== "refused" || bit >= 8 * 1024).toBe(true);
-      if (outcome === "refused") continue;
-      expect(await versionsOf(log)).toBe(versions);
-      await log.survive();
+longTest(
+  "damage to a segment of version 3 is repaired in that version, its header too",
+  async () => {
+    const old = await oldLog();
+    const versions = await versionsOf(old);
+    const counts = { held: 0, repaired: 0, refused: 0 };
+    for (const name of await segmentNames(old.disk)) {
+      const bytes = old.disk.readFile(name);
+      for (let bit = 64; bit < 8 * bytes.length; bit += sized(2203, 211, 1)) {
+        const log = old.fork(old.disk.afterKill());
+        log.disk.writeFile(name, flipped(bytes, bit));
+        const outcome = await repair(log);
+        counts[outcome]++;
+        expect(outcome !== "refused" || bit >= 8 * 1024).toBe(true);
+        if (outcome === "refused") continue;
+        expect(await versionsOf(log)).toBe(versions);
+        await log.survive();
+      }
     }
-  }
-  expect(counts.refused).toBeLessThan(counts.repaired / 10);
-});
+    expect(counts.refused).toBeLessThan(counts.repaired / 10);
+  },
+);

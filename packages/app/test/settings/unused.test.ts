@@ -1,6 +1,7 @@
 import { processWide } from "@quorate/core";
 import { freePorts, startHost, startReplica, variableUse } from "@quorate/node";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { defaultStore } from "../../src/default-store.ts";
 import { openStore } from "../../src/open-store.ts";
@@ -108,7 +109,7 @@ test.for([
   expectPrinted("secret", `${name} ignores QUORATE_BACKUP.`);
 });
 
-test.for([false, true])("a variable limits the memory, with the thread: %s", async (thread) => {
+longTest.for([false, true])("a variable limits the memory, with the thread: %s", async (thread) => {
   vi.stubEnv("QUORATE_MEMORY_BYTES", "1 GB");
   await expect(openStore({ inMemory: true, thread })).rejects.toThrow("must be a number of bytes");
   vi.stubEnv("QUORATE_MEMORY_BYTES", "12345678");

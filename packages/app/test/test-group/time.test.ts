@@ -1,5 +1,6 @@
 import { setTimeout as realSleep } from "node:timers/promises";
 import { describe, expect, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { day, everywhere, forever, hour, minute, open, second, start } from "./groups.ts";
 
 describe("time", () => {
@@ -11,24 +12,27 @@ describe("time", () => {
     expect(group.now).toBe(start + day);
   });
 
-  test("a week takes a few steps a day, and loses no lock, lead, presence or lease", async () => {
-    let stepCount = 0;
-    const { group, a, b, c } = await open({ onTime: () => stepCount++ });
-    const runs = everywhere(group, "0 3 * * *");
-    const lead = vi.fn(forever);
-    for (const store of group.stores) void store.lead("boss", lead);
-    const [lock, lease] = [await a.lock("x"), await b.lease({ ttlMs: hour })];
-    await b.put("k", 1, { lease });
-    await c.join("all");
-    const flags = await c.mirror("flags/");
-    await group.advance("7d");
-    expect(runs).toHaveLength(7);
-    expect([lock.signal.aborted, lease.signal.aborted]).toEqual([false, false]);
-    expect(await c.tryLock("x")).toBeUndefined();
-    expect([await a.count("k"), (await a.members("all")).length]).toEqual([1, 1]);
-    expect([lead.mock.calls.length, flags.isCurrent]).toEqual([1, true]);
-    expect(stepCount).toBeLessThan(100);
-  });
+  longTest(
+    "a week takes a few steps a day, and loses no lock, lead, presence or lease",
+    async () => {
+      let stepCount = 0;
+      const { group, a, b, c } = await open({ onTime: () => stepCount++ });
+      const runs = everywhere(group, "0 3 * * *");
+      const lead = vi.fn(forever);
+      for (const store of group.stores) void store.lead("boss", lead);
+      const [lock, lease] = [await a.lock("x"), await b.lease({ ttlMs: hour })];
+      await b.put("k", 1, { lease });
+      await c.join("all");
+      const flags = await c.mirror("flags/");
+      await group.advance("7d");
+      expect(runs).toHaveLength(7);
+      expect([lock.signal.aborted, lease.signal.aborted]).toEqual([false, false]);
+      expect(await c.tryLock("x")).toBeUndefined();
+      expect([await a.count("k"), (await a.members("all")).length]).toEqual([1, 1]);
+      expect([lead.mock.calls.length, flags.isCurrent]).toEqual([1, true]);
+      expect(stepCount).toBeLessThan(100);
+    },
+  );
 
   test("a slot at the very end runs, and a zone changes its offset", async () => {
     const { group } = await open({ now: "2030-03-30T09:00:00+01:00" });
@@ -80,7 +84,7 @@ describe("time", () => {
 });
 
 describe("work", () => {
-  test("real timers in it take none of the group's time", async () => {
+  longTest("real timers in it take none of the group's time", async () => {
     const { group } = await open();
     let doneCount = 0;
     const runs = everywhere(group, "* * * * *", () => realSleep(2).then(() => doneCount++));
@@ -89,7 +93,7 @@ describe("work", () => {
     expect(doneCount).toBe(5);
   });
 
-  test("a sleep in it does", async () => {
+  longTest("a sleep in it does", async () => {
     const { group } = await open({ onError() {} });
     const runs = everywhere(group, "* * * * *", () => group.sleep("90s"), { overlap: "skip" });
     await group.advance("6m");
@@ -123,7 +127,7 @@ describe("work", () => {
     expect(JSON.stringify(await a.jobs())).toContain("no mail");
   });
 
-  test("time goes on beside work that never ends", async () => {
+  longTest("time goes on beside work that never ends", async () => {
     const { group, told } = await open({ workWaitMs: 5 });
     const runs = everywhere(group, "0 * * * *", forever, { timeoutMs: minute });
     await group.advance("2h1m");

@@ -3,6 +3,7 @@ import { connectStore } from "@quorate/client";
 import { freePorts, replicated, startReplica } from "@quorate/node";
 import { structured } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { sampled } from "../../../../scripts/suite/effort.ts";
 import { Cluster } from "../cluster.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
@@ -12,7 +13,7 @@ const released = fileURLToPath(new URL("../released", import.meta.url));
 /** Sets the date of a process to before all releases: an idempotency key is forgotten after a day. */
 const earlyDate = "const now=Date.now,shift=now()-Date.UTC(2026,0);Date.now=()=>now()-shift";
 
-test.for(releasesWith("node-1"))("the data of release %s opens whole", async (name) => {
+test.for(sampled(releasesWith("node-1"), 1))("the data of release %s opens whole", async (name) => {
   vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${encodeURIComponent(earlyDate)}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = await Cluster.prepare(3, [], `${released}/${name}`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { freePorts, newSecret } from "@quorate/node";
 import { type MemberStore, openStore, replicated, startHost } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 
@@ -59,7 +59,7 @@ test.for(logs)(
   },
 );
 
-test.for(releasesWith("instances"))(
+longTest.for(releasesWith("instances"))(
   "instances of %s resume their group at other addresses",
   async (release) => {
     const directory = await copyOfReleased(release, "instances");
@@ -84,12 +84,15 @@ test.for(releasesWith("instances"))(
   },
 );
 
-test.for(releasesWith("local"))("one process resumes the local group of %s", async (release) => {
-  const dataDir = await copyOfReleased(release, "local");
-  const store = await openStore({ ...asInstance, discover: "local", dataDir });
-  onTestFinished(() => store.close());
-  expect(await valuesOf(store)).toEqual(numbered(20, String));
-});
+test.for(sampled(releasesWith("local"), 1))(
+  "one process resumes the local group of %s",
+  async (release) => {
+    const dataDir = await copyOfReleased(release, "local");
+    const store = await openStore({ ...asInstance, discover: "local", dataDir });
+    onTestFinished(() => store.close());
+    expect(await valuesOf(store)).toEqual(numbered(20, String));
+  },
+);
 
 /** Starts three instances with the copy of a target, and with the directories below `folder`. */
 async function startWithTarget(
@@ -127,7 +130,7 @@ async function expectSaving(stores: readonly MemberStore[], count: number): Prom
 }
 
 for (const release of releasesWith("backups")) {
-  test(`new instances begin from a target that ${release} has released`, async () => {
+  longTest(`new instances begin from a target that ${release} has released`, async () => {
     await expectSaving(await startWithTarget(release, "released", "new"), 30);
   });
 
@@ -156,7 +159,7 @@ const tally = replicated({
   queries: { all: ({ times }) => Object.fromEntries(times) },
 });
 
-test.for(releasesWith("hosts"))(
+test.for(sampled(releasesWith("hosts"), 1))(
   "hosts of %s have their groups, and none that was removed",
   async (release) => {
     const directory = await copyOfReleased(release, "hosts");

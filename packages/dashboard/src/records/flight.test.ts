@@ -55,7 +55,7 @@ function momentsOf(run: Run): Moment[] {
   return Array.from({ length: run.outline().length + 1 }, (_, position) => run.momentAt(position));
 }
 
-test("flightRun shows the state of a replay at every position, in whatever order", () => {
+longTest("flightRun shows the state of a replay at every position, in whatever order", () => {
   const bytes = at(group(45, 8192), 0).flightRecord();
   const steps = stepsOf(bytes);
   expect(decodeFlight(bytes).parts).toHaveLength(2);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { addressOf, placeOf } from "./address.ts";
 import { opened } from "./files.ts";
 import { packed, unpacked } from "./packing.ts";
@@ -43,7 +44,7 @@ describe("placeOf", () => {
   });
 });
 
-test("unpacked refuses what is cut short, or unfolds without end", async () => {
+longTest("unpacked refuses what is cut short, or unfolds without end", async () => {
   const letters = await packed("§5.2 ".repeat(100));
   expect(await unpacked(letters)).toBe("§5.2 ".repeat(100));
   await expect(unpacked(letters.slice(0, -4))).rejects.toThrow(/cut short/);

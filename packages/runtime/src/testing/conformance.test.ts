@@ -140,26 +140,29 @@ longTest("networkConformance finds a network that loses, repeats, swaps or misna
   expect(await failuresOfNetwork(() => ({ close: async () => {} }))).not.toEqual([]);
 });
 
-test("networkConformance finds a network that does not follow the table of its peers", async () => {
-  const ignored = await failuresOfNetwork(() => ({ setPeers: () => {} }));
-  expect(ignored).toContain("Network refuses a peer with another log than its table says");
-  expect(ignored).toContain("Network lets a peer go that is left out, and in again");
-  const keepsAll = await failuresOfNetwork(() => ({ setRemoved: () => {} }));
-  expect(keepsAll).toContain("Network refuses a removed node, and tells it so");
-  expect(keepsAll).toContain("Network delivers to a peer what it is sent before it is let go");
-  const nameless = await failuresOfNetwork((network) => ({
-    open: (receiver) => network.open(receiver, new Uint8Array(16)),
-  }));
-  expect(nameless).toContain("Network refuses a peer with another log than its table says");
-  const cutsOff = await failuresOfNetwork((network) => {
-    let removed: readonly number[] = [];
-    return {
-      setRemoved: (ids) => network.setRemoved((removed = ids)),
-      send: (to, chunks) => !removed.includes(to) && network.send(to, chunks),
-    };
-  });
-  expect(cutsOff).toEqual(["Network delivers to a peer what it is sent before it is let go"]);
-});
+longTest(
+  "networkConformance finds a network that does not follow the table of its peers",
+  async () => {
+    const ignored = await failuresOfNetwork(() => ({ setPeers: () => {} }));
+    expect(ignored).toContain("Network refuses a peer with another log than its table says");
+    expect(ignored).toContain("Network lets a peer go that is left out, and in again");
+    const keepsAll = await failuresOfNetwork(() => ({ setRemoved: () => {} }));
+    expect(keepsAll).toContain("Network refuses a removed node, and tells it so");
+    expect(keepsAll).toContain("Network delivers to a peer what it is sent before it is let go");
+    const nameless = await failuresOfNetwork((network) => ({
+      open: (receiver) => network.open(receiver, new Uint8Array(16)),
+    }));
+    expect(nameless).toContain("Network refuses a peer with another log than its table says");
+    const cutsOff = await failuresOfNetwork((network) => {
+      let removed: readonly number[] = [];
+      return {
+        setRemoved: (ids) => network.setRemoved((removed = ids)),
+        send: (to, chunks) => !removed.includes(to) && network.send(to, chunks),
+      };
+    });
+    expect(cutsOff).toEqual(["Network delivers to a peer what it is sent before it is let go"]);
+  },
+);
 
 longTest(
   "networkConformance finds a network that tells too little, too much or too soon",

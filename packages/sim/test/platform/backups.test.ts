@@ -22,17 +22,20 @@ async function backedUp(
   return platform;
 }
 
-test("34: after all are killed, at most an interval is lost, and no slot runs twice", async () => {
-  const platform = await backedUp(2000, { takesLocks: true, jobs: [poll] });
-  const keys = await endAll(platform, "kill");
-  expect(keys.length).toBeGreaterThan(0);
-  await startAfresh(platform, 3, keys);
-  await platform.pass(15_000);
-  expect(warningsOf(...platform.running)).toMatch(/from a backup that is \d+ s old/);
-  platform.checkers.finish();
-});
+longTest(
+  "34: after all are killed, at most an interval is lost, and no slot runs twice",
+  async () => {
+    const platform = await backedUp(2000, { takesLocks: true, jobs: [poll] });
+    const keys = await endAll(platform, "kill");
+    expect(keys.length).toBeGreaterThan(0);
+    await startAfresh(platform, 3, keys);
+    await platform.pass(15_000);
+    expect(warningsOf(...platform.running)).toMatch(/from a backup that is \d+ s old/);
+    platform.checkers.finish();
+  },
+);
 
-test.each(
+longTest.each(
   sized(
     [{ drains: false, hasThread: false, exitPerMille: 0 }],
     [true, false].flatMap((drains) => [
@@ -68,7 +71,7 @@ async function stopWhileWriting(
   return keys;
 }
 
-test.each(
+longTest.each(
   sized([false], [false, true]).flatMap((hasThread) =>
     sized([2000], [2000, 10_000]).map((leaveWaitMs) => ({ hasThread, leaveWaitMs })),
   ),
@@ -121,7 +124,7 @@ longTest(
   },
 );
 
-test.each(targetFaults.filter((fault) => sized(fault === "unreachable", true)))(
+longTest.each(targetFaults.filter((fault) => sized(fault === "unreachable", true)))(
   "35: a group serves on beside a target that is %s, and nobody founds without it",
   async (fault) => {
     const platform = await backedUp(2000);
@@ -139,7 +142,7 @@ test.each(targetFaults.filter((fault) => sized(fault === "unreachable", true)))(
   },
 );
 
-test.each(sized(["changed"] as const, ["cut", "changed"] as const))(
+longTest.each(sized(["changed"] as const, ["cut", "changed"] as const))(
   "35: a founding passes over a newest backup that is %s",
   async (how) => {
     const platform = await backedUp(2000);

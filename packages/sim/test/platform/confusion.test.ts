@@ -101,17 +101,20 @@ longTest(
   },
 );
 
-test("33: copies of an older group's directory in a rollout join the running group", async () => {
-  const platform = newPlatform();
-  const laptop = await laptopOn(platform);
-  platform.origins.mayBeNew = true;
-  platform.start(3);
-  await platform.heal();
-  const { origin } = platform.leader;
-  await rollWithCopies(platform, laptop);
-  await platform.heal();
-  expect(platform.leader.origin).toBe(origin);
-});
+longTest(
+  "33: copies of an older group's directory in a rollout join the running group",
+  async () => {
+    const platform = newPlatform();
+    const laptop = await laptopOn(platform);
+    platform.origins.mayBeNew = true;
+    platform.start(3);
+    await platform.heal();
+    const { origin } = platform.leader;
+    await rollWithCopies(platform, laptop);
+    await platform.heal();
+    expect(platform.leader.origin).toBe(origin);
+  },
+);
 
 longTest("33: copies that cannot reach the running group are not opened", async () => {
   const platform = newPlatform();

@@ -147,7 +147,7 @@ describe.each([
   const possible = situations.filter(
     ([, plan]) => membership === "fixed" || plan.clientCount === undefined,
   );
-  test.each(sampled(possible, 2))("%s", async (__, plan, seen) => {
+  test.each(sampled(possible, 1))("%s", async (__, plan, seen) => {
     const options = { expect: plan.instanceCount };
     const { coverage } = await runPlatform(
       { ...calmPlatformPlan(membership), options, ...plan },

@@ -117,7 +117,7 @@ longTest("28: a sound version is rolled out while all instances crash in a loop"
   expect(platform.running.filter((process) => old.includes(process))).toEqual([]);
 });
 
-test("29: all are evicted together, and wait for replacements that start later", async () => {
+longTest("29: all are evicted together, and wait for replacements that start later", async () => {
   const platform = await formed(3);
   await drain(platform);
   await platform.heal();

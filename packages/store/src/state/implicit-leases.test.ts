@@ -1,5 +1,6 @@
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { endOfKeys } from "../model/keys.ts";
 import { firstNumberFrom, numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
 import type { Keyed } from "../tree/leaf.ts";
@@ -32,7 +33,7 @@ test("other ids have no number", () => {
   expect(ids.map(numberOfLease)).toEqual([0, 0, 0]);
 });
 
-test.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i", (seed) => {
+longTest.for([1, 2, 3])("the table and its copies agree with a list, for the seed %i", (seed) => {
   const random = new SeededRandom(seed);
   const below = (count: number): number => random.uint32() % count;
   const table = new ImplicitLeases<Keyed>();

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { DrivenMachine, put, when } from "../../test/driven-machine.ts";
 import { byteStringOf } from "../model/bytes.ts";
 import { endOfKeys, prefixRange } from "../model/keys.ts";
@@ -37,29 +38,32 @@ test.each([0, 32, 33, 208, 209, 1024, 1025])(
   },
 );
 
-test("values that outlast their neighbours move, and stay the same in views and in the history", () => {
-  const store = new DrivenMachine();
-  store.step({ kind: "limit-history", limits: { countMax: 40, bytesMax: 2 ** 24 } });
-  const expected: string[] = [];
-  const views: View[] = [];
-  for (let number = 100; number < 200; number++) {
-    expected.push(valueFor(number));
-    store.write(put(`k${number}`, valueFor(number)));
-    for (let count = 0; count < 15; count++) store.write(put("hot", valueFor(count)));
-    views.push(store.view);
-    // What is undone must not stay either.
-    const failing = when([], [put("undone", valueFor(0)), put("z", "", "00000000000000aa")]);
-    for (let count = 0; count < 3; count++) {
-      expect(() => store.write(failing)).toThrow("lease_not_found");
+longTest(
+  "values that outlast their neighbours move, and stay the same in views and in the history",
+  () => {
+    const store = new DrivenMachine();
+    store.step({ kind: "limit-history", limits: { countMax: 40, bytesMax: 2 ** 24 } });
+    const expected: string[] = [];
+    const views: View[] = [];
+    for (let number = 100; number < 200; number++) {
+      expected.push(valueFor(number));
+      store.write(put(`k${number}`, valueFor(number)));
+      for (let count = 0; count < 15; count++) store.write(put("hot", valueFor(count)));
+      views.push(store.view);
+      // What is undone must not stay either.
+      const failing = when([], [put("undone", valueFor(0)), put("z", "", "00000000000000aa")]);
+      for (let count = 0; count < 3; count++) {
+        expect(() => store.write(failing)).toThrow("lease_not_found");
+      }
     }
-  }
-  const { revision } = store.view;
-  store.write({ kind: "delete", key: "k100" });
-  expect(valuesOf(store.view, revision)).toEqual(expected);
-  expect(views.map((view) => valuesOf(view).join())).toEqual(
-    views.map((_, place) => expected.slice(0, place + 1).join()),
-  );
-  const pages = pagesOf(store.view);
-  expect(pages.reduce((sum, page) => sum + page.usedBytes, 0)).toBe(1000 * (100 + 1 + 37));
-  expect(pages.length).toBeLessThanOrEqual(10);
-});
+    const { revision } = store.view;
+    store.write({ kind: "delete", key: "k100" });
+    expect(valuesOf(store.view, revision)).toEqual(expected);
+    expect(views.map((view) => valuesOf(view).join())).toEqual(
+      views.map((_, place) => expected.slice(0, place + 1).join()),
+    );
+    const pages = pagesOf(store.view);
+    expect(pages.reduce((sum, page) => sum + page.usedBytes, 0)).toBe(1000 * (100 + 1 + 37));
+    expect(pages.length).toBeLessThanOrEqual(10);
+  },
+);

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { newEntry } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { encodeTypedCommand } from "./command.ts";
 import { definitionOf } from "./definition.ts";
 import { TypedMachine } from "./machine.ts";
@@ -75,23 +76,26 @@ class Member {
   }
 }
 
-test("a snapshot has the state of the moment of save, however that changes while it is read", async () => {
-  const [first, second] = [new Member(), new Member()];
-  first.run("grow", 10_000);
-  const digest = await first.machine.digest();
-  const saved = first.save();
-  async function* disturbed(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of saved) {
-      first.run("touch");
-      await first.machine.digest();
-      yield* [chunk.subarray(0, 1), chunk.subarray(1)];
+longTest(
+  "a snapshot has the state of the moment of save, however that changes while it is read",
+  async () => {
+    const [first, second] = [new Member(), new Member()];
+    first.run("grow", 10_000);
+    const digest = await first.machine.digest();
+    const saved = first.save();
+    async function* disturbed(): AsyncGenerator<Uint8Array> {
+      for await (const chunk of saved) {
+        first.run("touch");
+        await first.machine.digest();
+        yield* [chunk.subarray(0, 1), chunk.subarray(1)];
+      }
     }
-  }
-  await second.machine.snapshots.restore(disturbed());
-  expect(second.machine.memoryBytes()).toBeGreaterThan(1e6);
-  expect(await second.machine.digest()).toEqual(digest);
-  expect(await first.machine.digest()).not.toEqual(digest);
-});
+    await second.machine.snapshots.restore(disturbed());
+    expect(second.machine.memoryBytes()).toBeGreaterThan(1e6);
+    expect(await second.machine.digest()).toEqual(digest);
+    expect(await first.machine.digest()).not.toEqual(digest);
+  },
+);
 
 test("a snapshot fails if a later one has begun", async () => {
   const member = new Member();

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../../../scripts/suite/effort.ts";
 import { callOf } from "../apps/app.ts";
 import { uncaughtStray } from "./divergence.ts";
 import { parseDecision } from "../decisions/decision.ts";
@@ -45,7 +46,7 @@ test("a replica that starts again although its state differs is found", async ()
   await expect(demandWholeLiveness(world)).rejects.toThrow("node 2 starts again");
 });
 
-test("a replica that goes on with a state of its own is found", async () => {
+longTest("a replica that goes on with a state of its own is found", async () => {
   const world = await strayWorld(2 ** 30);
   expect(world.log.isStray(2)).toBe(true);
   const found = await uncaughtStray(world, [1, 2, 3], 200_000);

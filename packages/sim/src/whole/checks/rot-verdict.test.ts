@@ -53,7 +53,7 @@ test("a log that tells itself what belongs there is repaired with nobody's help"
   await demandWholeLiveness(world);
 });
 
-test("a node that finds nobody to help it starts once the others are back", async () => {
+longTest("a node that finds nobody to help it starts once the others are back", async () => {
   const cut = "@900ms cut links=n1>n2,n2>n1,n3>n2,n2>n3 forMs=700";
   const world = await worldAfter(3000, [cut, rot("head")]);
   expect(world.coverage.counts.get("rot-mended-later")).toBe(1);

@@ -85,13 +85,13 @@ test.each([new TypeError("oops"), new RaftError("invalid_options", "oops")])(
   },
 );
 
-test("a watch that starves fails the run", async () => {
+longTest("a watch that starves fails the run", async () => {
   vi.spyOn(StoreMember.prototype, "watch").mockReturnValue(new Promise(() => {}));
   const { failure } = await replay({ plan, decisions }, setup);
   expect(failure?.message).toContain("errand-not-finished");
 });
 
-test.each([
+longTest.each([
   ["format-not-switched", 0],
   ["lease-not-ended", 500],
 ])("members that are too slow fail with %s", async (stall, ratePerMille) => {

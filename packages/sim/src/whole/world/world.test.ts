@@ -47,23 +47,26 @@ test("a calm world elects one leader and applies every write", async () => {
   await checkDisks(world);
 });
 
-test("checkDisks finds a log that would not open, and one that lost what it promised", async () => {
-  const world = await worldAfter(1200, writes);
-  const { memory } = world.host(1);
-  for (const name of await memory.list()) {
-    const bytes = memory.readFile(name);
-    // The first batch of the first segment.
-    bytes[1030] = (bytes[1030] ?? 0) ^ 1;
-    memory.writeFile(name, bytes);
-  }
-  await expect(checkDisks(world)).rejects.toThrow("I10: the log of node 1 would not survive");
+longTest(
+  "checkDisks finds a log that would not open, and one that lost what it promised",
+  async () => {
+    const world = await worldAfter(1200, writes);
+    const { memory } = world.host(1);
+    for (const name of await memory.list()) {
+      const bytes = memory.readFile(name);
+      // The first batch of the first segment.
+      bytes[1030] = (bytes[1030] ?? 0) ^ 1;
+      memory.writeFile(name, bytes);
+    }
+    await expect(checkDisks(world)).rejects.toThrow("I10: the log of node 1 would not survive");
 
-  const other = await worldAfter(1200, writes);
-  // The disk would keep files that are open, as Windows does.
-  const { memory: lost } = other.host(1);
-  vi.spyOn(lost, "afterPowerLoss").mockReturnValue(new MemoryDisk());
-  await expect(checkDisks(other)).rejects.toThrow(/I6|I7|I10/);
-});
+    const other = await worldAfter(1200, writes);
+    // The disk would keep files that are open, as Windows does.
+    const { memory: lost } = other.host(1);
+    vi.spyOn(lost, "afterPowerLoss").mockReturnValue(new MemoryDisk());
+    await expect(checkDisks(other)).rejects.toThrow(/I6|I7|I10/);
+  },
+);
 
 test("checkDisks finds what was applied and is on too few disks", async () => {
   const world = await worldAfter(1200, writes);
@@ -136,7 +139,7 @@ function change(
 
 const done = { kind: "done" };
 
-test("a node joins, and one that is removed stops and leaves nothing behind", async () => {
+longTest("a node joins, and one that is removed stops and leaves nothing behind", async () => {
   const world = await worldAfter(800, writes, { spares: 1, snapshotEveryCount: 3 });
   world.perform({ kind: "join", node: 11 });
   await pass(change(world, 2, "add:11"), 500);

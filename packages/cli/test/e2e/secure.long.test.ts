@@ -4,7 +4,6 @@ import { ApiError, Client } from "@quorate/client";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
-import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Authority, type Certified } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
@@ -165,7 +164,7 @@ async function startServing(): Promise<SecureGroup> {
 
 const key = Buffer.from("a");
 
-longTest("tokens are changed while the nodes run", async () => {
+test("tokens are changed while the nodes run", async () => {
   const group = await startServing();
   const { files, processes } = group;
   const tls = await clientTls(group);
@@ -185,7 +184,7 @@ longTest("tokens are changed while the nodes run", async () => {
   await next.put(key, Buffer.from("4"));
 });
 
-longTest("certificates are changed while the nodes run, and broken ones are not used", async () => {
+test("certificates are changed while the nodes run, and broken ones are not used", async () => {
   const group = await startServing();
   const { authority, files, ports, processes } = group;
   const tls = await clientTls(group);
@@ -212,7 +211,7 @@ longTest("certificates are changed while the nodes run, and broken ones are not 
   await client.put(key, Buffer.from("2"));
 });
 
-longTest("another authority takes the place of the first while the nodes run", async () => {
+test("another authority takes the place of the first while the nodes run", async () => {
   const group = await startServing();
   const { authority, files } = group;
   const old = await clientTls(group);
@@ -236,7 +235,7 @@ longTest("another authority takes the place of the first while the nodes run", a
   expect(String((await newer.get(key)).value)).toBe("2");
 });
 
-longTest("a node with another's certificate, or none, stays out of the group", async () => {
+test("a node with another's certificate, or none, stays out of the group", async () => {
   const { files, processes, ports, endpoints, show } = await startServing();
   const where = ["--endpoints", endpoints.join(","), ...show, "--token-file", files.path("tokens")];
   const polling = ["--timeout-ms", "60000"];
@@ -270,7 +269,7 @@ longTest("a node with another's certificate, or none, stays out of the group", a
   expect(status.exit.status).toBe(3);
 });
 
-longTest("an unguarded node listens for this machine only, unless told otherwise", async () => {
+test("an unguarded node listens for this machine only, unless told otherwise", async () => {
   const files = await SecretFiles.create();
   const [peers = 0, http = 0] = await freePorts(2);
   const line = (peerHost: string, httpHost: string): string[] => [
@@ -311,7 +310,7 @@ longTest("an unguarded node listens for this machine only, unless told otherwise
   await until("it warns", () => guarded.stdout.includes("tokens and values travel in the clear"));
 });
 
-longTest("a node joins a group by what it shows to its own clients", async () => {
+test("a node joins a group by what it shows to its own clients", async () => {
   const group = await start();
   const { files, endpoints, show } = group;
   const [peer, http] = await freePorts(2);

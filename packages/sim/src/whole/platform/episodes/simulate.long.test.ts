@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { longTest, sized } from "../../../../../../scripts/suite/effort.ts";
 import { seedsFor } from "../../../../test/seeds.ts";
-import { calmPlatformPlan, drawPlatformPlan } from "../../plan/platform-plan.ts";
+import { drawPlatformPlan } from "../../plan/platform-plan.ts";
 import { platformSimulation, runPlatform } from "./simulate.ts";
 
 describe.each([
@@ -21,8 +20,7 @@ describe.each([
   ],
 ] as const)("the service %s", (service, membership, varied) => {
   test("runs a plan in the same way each time", async () => {
-    const small = { ...calmPlatformPlan(membership), writesKeys: true, tickMs: 200 } as const;
-    const plan = { ...sized(small, drawPlatformPlan(5, membership)), episodes: ["roll"] } as const;
+    const plan = { ...drawPlatformPlan(5, membership), episodes: ["roll"] } as const;
     expect((await runPlatform(plan)).hash).toBe((await runPlatform(plan)).hash);
   });
 
@@ -38,12 +36,12 @@ describe.each([
 
   // On a busy machine, all seeds together would be taken for a test that hangs.
   for (const seed of varied) {
-    longTest(`holds for the seed ${seed}`, async () => {
+    test(`holds for the seed ${seed}`, async () => {
       expect(await kindsOf(seed)).not.toEqual([]);
     });
   }
 
-  longTest("holds for seeds that meet with everything", async () => {
+  test("holds for seeds that meet with everything", async () => {
     const unseen = new Set(simulation.coverageKinds);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 100, seedMax: 200 })) {
       for (const kind of await kindsOf(seed)) unseen.delete(kind);
@@ -52,7 +50,7 @@ describe.each([
   });
 });
 
-longTest("a group whose disks were put back is not restored again by its next leader", async () => {
+test("a group whose disks were put back is not restored again by its next leader", async () => {
   const run = platformSimulation("forming", "forming").simulate(5109);
   await expect(run).resolves.toHaveProperty("coverage");
 });
