@@ -82,7 +82,8 @@ describe("a group of replicas", () => {
     async () => {
       const bytes = 4096;
       const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
-      // A short frame is copied for each follower, and each log moves its copy apart for the stamps of sectors.
+      // A short frame is copied for each follower, and each log moves its copy apart for the stamps of
+      // sectors.
       expect(copiedBytes / bytes).toBeLessThan(9.6);
     },
   );
