@@ -17,7 +17,7 @@ export type Operands<Name extends keyof PlainCalls> =
 
 /** How a call crosses a link. */
 export interface CallRule<Given extends unknown[] = unknown[]> {
-  readonly operandCount: Given["length"];
+  readonly operandCount: Given["length"] & (1 | 2);
   /** The time of a `write` runs while it waits for the member. `shared` reads of a batch wait together. */
   readonly timing: "read" | "shared" | "write";
   /** The member checks every call. This refuses a very large first operand before it is copied there. */

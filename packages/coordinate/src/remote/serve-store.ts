@@ -58,11 +58,14 @@ export class StoreServer {
     };
     const plain = mapCalls<Handlers<PlainProtocol>>((name, { operandCount, timing }) => {
       const optionsOf = optionsFor[timing];
-      return (args: Parameters<PlainProtocol[typeof name]>, call: ServedCall): unknown => {
-        const store = storeOf(args[0]);
-        const given: unknown[] = args.slice(2);
-        given[operandCount] = optionsOf(args[1], call);
-        return Reflect.apply(store[name], store, given);
+      return (
+        [who, sent, first, second]: Parameters<PlainProtocol[typeof name]>,
+        call,
+      ): unknown => {
+        const store = storeOf(who);
+        const options = optionsOf(sent, call);
+        const args = operandCount === 1 ? [first, options] : [first, second, options];
+        return Reflect.apply(store[name], store, args);
       };
     });
     link.serve<StoreProtocol>({

@@ -51,23 +51,25 @@ export function remoteCalls(
   const call = <Name extends keyof StoreProtocol>(
     name: Name,
     rule: Pick<CallRule, "checkLarge">,
-    operands: readonly unknown[],
+    first: unknown,
+    second: unknown,
     options: AnyOptions = noOptions,
   ): Promise<ReturnType<StoreProtocol[Name]>> => {
     try {
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all calls with options have this form
-      const args = [who, sentOptions(options), ...operands] as Parameters<StoreProtocol[Name]>;
-      const first = operands[0];
+      const sent = sentOptions(options);
       if (isLargerThan(storedValueBytesMax, first)) rule.checkLarge?.(first, deps.commandBytesMax);
-      return deps.remote.call(name, args, options.signal);
+      const args = second === undefined ? [who, sent, first] : [who, sent, first, second];
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all calls with options have this form
+      return deps.remote.call(name, args as Parameters<StoreProtocol[Name]>, options.signal);
     } catch (error) {
       return Promise.reject(asError(error));
     }
   };
-  const plain = mapCalls<PlainCalls>((name, rule) => (...args) => {
-    const options = args[rule.operandCount];
-    return call(name, rule, args.slice(0, rule.operandCount), options);
-  });
+  const plain = mapCalls<PlainCalls>((name, rule) =>
+    rule.operandCount === 1
+      ? (first, options) => call(name, rule, first, undefined, options)
+      : (first, second, options) => call(name, rule, first, second, options),
+  );
 
   async function* pages(
     handle: Handle,
@@ -75,7 +77,7 @@ export function remoteCalls(
     options: StoreReadOptions = noOptions,
   ): AsyncGenerator<RawPage, undefined> {
     try {
-      let page = await call("scan", ofRange, [request, handle], options);
+      let page = await call("scan", ofRange, request, handle, options);
       while (page !== undefined) {
         const { more } = page;
         yield page;
@@ -107,7 +109,7 @@ export function remoteCalls(
     async watch(request, options) {
       const handle = deps.newHandle();
       try {
-        const revision = await call("watch", ofRange, [request, handle], options);
+        const revision = await call("watch", ofRange, request, handle, options);
         return new RemoteWatch(deps, handle, request, revision);
       } catch (error) {
         deps.remote.tell("drop", [handle]);
