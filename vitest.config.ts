@@ -45,7 +45,9 @@ type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
 
 /** Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts. */
 const childEnv = { NODE_EXTRA_CA_CERTS: "" };
-const bytecodeCache = join(root, "scripts/suite/bytecode-cache.cjs");
+const preloads = ["bytecode-cache.cjs", "late-optimizer.cjs"]
+  .map((name) => `--require ${JSON.stringify(join(root, "scripts/suite", name))}`)
+  .join(" ");
 
 const withProcesses: Options = {
   pool: "forks",
@@ -73,7 +75,7 @@ const projects: readonly Options[] = [
     exclude: loners,
     // Threads have those of their process. Tests that run alone may measure, and keep the defaults.
     execArgv: [...v8Flags],
-    env: { ...childEnv, NODE_OPTIONS: `--require ${JSON.stringify(bytecodeCache)}` },
+    env: { ...childEnv, NODE_OPTIONS: preloads },
     isolate: false,
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],
