@@ -114,7 +114,11 @@ async function attackFront(
   const isOver = over(extent, share);
   const attackers = peerIds.map(async (who) => {
     const draw = newDraw(Math.imul(seed + 1, 0x9e37_79b1) ^ who);
-    while (!isOver(inputCount)) inputCount += await attack(draw, who);
+    while (!isOver(inputCount)) {
+      // `+= await` would overwrite what the other attackers count meanwhile.
+      const count = await attack(draw, who);
+      inputCount += count;
+    }
   });
   const watch = (async (): Promise<void> => {
     while (!isOver(inputCount)) {
