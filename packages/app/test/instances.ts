@@ -53,6 +53,8 @@ export class App {
     await this.seesVoters(3);
     await third.process.stop("SIGTERM");
     await this.seesVoters(2);
+    // A member without a leader ends without leaving. This read waits for one.
+    await this.ask("keys");
   }
 
   /** Makes its member the leader of the group. */

@@ -22,7 +22,8 @@ export function byCookie({ headers }: Request | IncomingMessage): "none" | "read
 export async function listening(
   listener: RequestListener,
 ): Promise<{ server: Server; url: string }> {
-  const server = createServer(listener).listen(0, "127.0.0.1");
+  // A starved server would otherwise close an idle connection on which the next request has arrived.
+  const server = createServer({ keepAliveTimeout: 0 }, listener).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { fetchFresh } from "../../../scripts/processes/fetch.ts";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -25,7 +26,7 @@ async function startSummer(
   const args = [String(id), dataDir, JSON.stringify(cluster), isWrong ? "wrong" : "right"];
   const child = startChild("differing-child.mjs", args);
   const url = await child.firstLine();
-  const ask = async (path: string): Promise<string> => (await fetch(`${url}${path}`)).text();
+  const ask = async (path: string): Promise<string> => (await fetchFresh(url + path)).text();
   return { id, child, ask, status: async () => JSON.parse(await ask("/status")) as ReplicaStatus };
 }
 

@@ -1,5 +1,6 @@
 import type { Store } from "@quorate/coordinate";
 import { expect, onTestFinished, vi } from "vitest";
+import { fetchFresh } from "../../../../scripts/processes/fetch.ts";
 import { shared } from "../../src/shared.ts";
 import { type TestGroup, testGroup } from "../../src/testing.ts";
 
@@ -28,7 +29,7 @@ export function visitorOf(request: { readonly headers: Record<string, unknown> }
 export async function visit(url: string, request = "/", visitor: unknown = "ann"): Promise<Seen> {
   const [path = "", method = "GET"] = request.split(" ").toReversed();
   const sent = { visitor: encodeURIComponent(JSON.stringify(visitor)) };
-  const response = await fetch(url + path, { method, headers: sent });
+  const response = await fetchFresh(url + path, { method, headers: sent });
   const headers = [...response.headers].filter(([name]) => /ratelimit|retry-after/.test(name));
   const { status } = response;
   return { status, headers: Object.fromEntries(headers), body: await response.text() };

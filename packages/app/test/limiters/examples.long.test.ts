@@ -6,6 +6,7 @@ import { rateLimit } from "express-rate-limit";
 import { fastify } from "fastify";
 import { openStore, type Store } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
+import { fetchFresh } from "../../../../scripts/processes/fetch.ts";
 import { sharedLimit } from "../../../../examples/services/express-limit.ts";
 import { sharedHits } from "../../../../examples/services/fastify-limit.ts";
 import { expressApp } from "./apps.ts";
@@ -44,7 +45,7 @@ test.each([expressUrl, fastifyUrl])("two servers share their limits: %o", async 
   const urls = [await start(store), await start(store)];
   const answers = [];
   for (const [at, path] of ["/", "/", "/login", "/login", "/", "/"].entries()) {
-    answers.push(await fetch(urls[at % 2] + path));
+    answers.push(await fetchFresh(urls[at % 2] + path));
   }
   expect(answers.map(({ status }) => status)).toEqual([200, 200, 200, 429, 200, 429]);
   expect(Math.ceil(Number(answers.at(-1)?.headers.get("retry-after")) / 1801)).toBe(2);
