@@ -1,5 +1,7 @@
+import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "@quorate/client";
 import { expect } from "vitest";
+import { restMs } from "./load.ts";
 import { runHere } from "./run-here.ts";
 
 /** A client that writes new keys below `kept/`, each with itself as value, and deletes every fifth. */
@@ -32,6 +34,7 @@ export class KeptKeys {
       await client.put(key, key);
       if (number % 5 === 4) await client.delete(key, { idempotencyKey: key });
       else this.#keys.push(key);
+      await delay(restMs);
     }
   }
 }

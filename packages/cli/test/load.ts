@@ -1,17 +1,20 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ApiError, Client } from "@quorate/client";
 import { onTestFinished } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { isNodeLoading } from "./cluster.ts";
 import { VersionHistory } from "./version-history.ts";
 
 const writerCount = 3;
-/** For how long a reader rests after an answer, unless a test waits for it. */
-const readerPauseMs = 40;
+/** For how long a client rests after an answer, unless a test waits for it. */
+export const restMs: number = sized(250, 250, 0);
+/** So many more writes follow without a rest, so that whatever a test does after `progress` hits some. */
+const overrunCount = 20;
 
 /**
- * Clients that write and read while a test breaks things: writers that use any node without pause,
- * each alone on its key, and on every node a reader that uses that node only. They end with the test.
+ * Clients that write and read while a test breaks things: writers that use any node, each alone on its key,
+ * and on every node a reader that uses that node only. They end with the test.
  * All rest while a node loads its code, which shows nothing and needs the processor.
  */
 export class Load {
@@ -21,6 +24,7 @@ export class Load {
   readonly #running: Promise<void>[];
   #stopped = false;
   #writeCount = 0;
+  #writeGoal = 0;
   readonly #unknownWrites: string[] = [];
   readonly #readCounts = new Map<string, number>();
   readonly #readGoals = new Map<string, number>();
@@ -47,6 +51,7 @@ export class Load {
   /** Waits until `count` more writes are acknowledged. Rejects if the writes stall, not if they are slow. */
   async progress(count: number): Promise<void> {
     const goal = this.#writeCount + count;
+    this.#writeGoal = goal + overrunCount;
     while (this.#writeCount < goal) {
       const before = this.#writeCount;
       await until(`${goal - before} more writes are acknowledged`, () => this.#writeCount > before);
@@ -83,9 +88,11 @@ export class Load {
     return this.#histories.flatMap(({ history }) => history.violations);
   }
 
-  /** Waits while a node loads. False once the clients are to end. */
-  async #goesOn(): Promise<boolean> {
-    while (!this.#stopped && isNodeLoading()) await delay(10);
+  /** Rests unless the client `isAwaited`, and while a node loads. False once the clients are to end. */
+  async #goesOn(isAwaited: () => boolean): Promise<boolean> {
+    const restedAt = performance.now() + restMs;
+    const isDue = (): boolean => isAwaited() || performance.now() >= restedAt;
+    while (!this.#stopped && (isNodeLoading() || !isDue())) await delay(25);
     return !this.#stopped;
   }
 
@@ -98,7 +105,7 @@ export class Load {
       const key = Buffer.from(name);
       this.#histories.push({ key, history });
       this.#current[writer] = at;
-      while (!history.closed && (await this.#goesOn())) {
+      while (!history.closed && (await this.#goesOn(() => this.#writeCount < this.#writeGoal))) {
         const version = history.beginWrite();
         try {
           await client.put(key, Buffer.from(String(version)));
@@ -119,7 +126,13 @@ export class Load {
 
   async #read(endpoint: string): Promise<void> {
     const client = new Client({ endpoints: [endpoint], timeoutMs: 2_000 });
-    for (let count = 0; await this.#goesOn(); count++) {
+    let readCount = 0;
+    // A read can be stale only if something was written, so reads also keep up with the writes.
+    let readAtCount = 0;
+    const isAwaited = (): boolean =>
+      readCount < (this.#readGoals.get(endpoint) ?? 0) || this.#writeCount >= readAtCount + 10;
+    for (let count = 0; await this.#goesOn(isAwaited); count++) {
+      readAtCount = this.#writeCount;
       const at = this.#current[count % writerCount];
       const target = at === undefined ? undefined : this.#histories[at];
       if (target === undefined) {
@@ -129,9 +142,7 @@ export class Load {
       const { floor } = target.history;
       try {
         target.history.endRead(floor, await readVersion(client, target.key), endpoint);
-        const readCount = (this.#readCounts.get(endpoint) ?? 0) + 1;
-        this.#readCounts.set(endpoint, readCount);
-        if (readCount >= (this.#readGoals.get(endpoint) ?? 0)) await delay(readerPauseMs);
+        this.#readCounts.set(endpoint, ++readCount);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         await delay(20);

@@ -48,6 +48,7 @@ export class UpgradingGroup {
 
   /** Runs `node` with the present command, and waits until all agree. */
   async upgrade(node: ClusterNode, options: readonly string[] = []): Promise<void> {
+    await this.load.progress(3);
     await node.stop();
     node.start(["--digest-every-count", String(digestEveryCount), ...options]);
     await this.agreed();
@@ -55,6 +56,7 @@ export class UpgradingGroup {
 
   /** Runs `node` with the earlier command, and waits until all agree. */
   async downgrade(node: ClusterNode): Promise<void> {
+    await this.load.progress(3);
     await node.stop();
     node.start([], this.earlier);
     await this.agreed();
@@ -62,10 +64,12 @@ export class UpgradingGroup {
 
   /** Kills `node`, and waits until it can only catch up from a snapshot. */
   async leaveBehind(node: ClusterNode): Promise<void> {
+    await this.load.progress(3);
     await node.kill();
     const index = await this.#mark();
     for (const other of this.cluster.nodes.filter(({ isRunning }) => isRunning)) {
       await until(`node ${other.id} has dropped entry ${index}`, async () => {
+        await this.load.progress(3);
         return ((await other.status())?.firstIndex ?? 0) > index;
       });
     }
@@ -75,6 +79,7 @@ export class UpgradingGroup {
   async agreed(): Promise<void> {
     for (const { url } of this.cluster.nodes) await this.load.readsAt(url, 1);
     const index = (await this.#mark()) + 2 * digestEveryCount;
+    await this.load.progress(2 * digestEveryCount);
     for (const node of this.cluster.nodes) {
       await until(`node ${node.id} has the state of the others`, async () => {
         const digest = (await node.status())?.digest;

@@ -7,7 +7,7 @@ const tally = replicated({
   queries: { all: ({ times }) => times },
 });
 // Small logs, so that a new copy gets a snapshot.
-const limits = { snapshotEveryCount: 50, snapshotTailCount: 10, digestEveryCount: 16 };
+const limits = { snapshotEveryCount: 20, snapshotTailCount: 5, digestEveryCount: 16 };
 const host = await startHost({
   ...options,
   limits,
@@ -18,6 +18,9 @@ const shards = await host.shards("tallies", { count, stateMachine: tally });
 
 let isWriting = true;
 let number = 0;
+// The clients write in a burst at the start and on request, and otherwise leave the processor to the hosts.
+const burstCount = 32;
+let burstEnd = burstCount;
 const clients = Array.from({ length: 4 }, async () => {
   while (isWriting) {
     const key = `${run} ${++number}`;
@@ -28,13 +31,14 @@ const clients = Array.from({ length: 4 }, async () => {
       if (!(error instanceof RaftError)) throw error;
       if (error.outcome === "not-applied") process.send({ refused: key });
     }
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await new Promise((resolve) => setTimeout(resolve, number < burstEnd ? 20 : 800));
   }
 });
 
 const long = { timeoutMs: 120_000 };
 let room;
 const calls = {
+  burst: () => void (burstEnd = number + burstCount),
   status: () => host.status(),
   add: (member) => host.members.add(member, long),
   drain: (id) => host.members.drain(id, long),

@@ -8,8 +8,10 @@ export class WriteOutcomes {
   readonly refused: string[] = [];
   readonly errors: string[] = [];
 
-  /** Waits until twenty more writes of the process `run` are acknowledged. */
-  by(run: string): Promise<void> {
+  /** Starts a burst of writes at `host`, and returns in its midst, once twenty are acknowledged. */
+  async by(host: HostProcess): Promise<void> {
+    const { run } = host;
+    await host.ask("burst");
     const before = this.acknowledged.length;
     const since = (): string[] => this.acknowledged.slice(before);
     return until(`${run} has written`, () => {
@@ -28,6 +30,7 @@ export class WriteOutcomes {
 
 /** A process of `host-child.mjs`. */
 export interface HostProcess {
+  readonly run: string;
   /** Calls are made one at a time, and the first waits for its shards. */
   ask(call: string, argument?: unknown): Promise<unknown>;
   kill(): Promise<unknown>;
@@ -75,5 +78,6 @@ export function startHostProcess(
     child.send({ call, argument });
     return answered();
   };
-  return { ask, kill: () => child.kill(), exit: child.exited.then(({ status }) => status) };
+  const exit = child.exited.then(({ status }) => status);
+  return { run: settings.run, ask, kill: () => child.kill(), exit };
 }

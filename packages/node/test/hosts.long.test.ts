@@ -18,13 +18,14 @@ test("a fourth host takes its share under load, across a kill, and no write is l
   };
   const logsOf = (id: number) => readdir(join(directory, `${id}`, "host-logs"));
   const [one, killed, three] = [start(1, "one"), start(2, "two"), start(3, "three")];
-  await writes.by("two");
+  await writes.by(killed);
 
   const four = start(4, "four", { cluster: { 4: d }, join: true });
+  await killed.ask("burst");
   await one.ask("add", { id: 4, address: d });
   await until("the first copy is on its way", async () => (await logsOf(4)).length > 1);
   await killed.kill();
-  await writes.by("four");
+  await writes.by(four);
   const two = start(2, "again");
   const shared = (hosts: (typeof one)[], share: object): Promise<void> =>
     until(`each has ${JSON.stringify(share)}`, async () => {
@@ -33,10 +34,11 @@ test("a fourth host takes its share under load, across a kill, and no write is l
     });
   await shared([one, two, three, four], { copies: 9, leaders: 3 });
 
+  await Promise.all([one, two, three, four].map((host) => writes.by(host)));
   await three.ask("drain", 1);
   await shared([two, three, four], { copies: 12, leaders: 4 });
   await until("host 1 has only the catalog", async () => (await logsOf(1)).length === 1);
-  await writes.by("one");
+  await writes.by(one);
 
   const hosts = [one, two, three, four];
   await Promise.all(hosts.map((host) => host.ask("stop")));

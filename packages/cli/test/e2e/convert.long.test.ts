@@ -1,10 +1,12 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { Client } from "@quorate/client";
 import { test } from "vitest";
 import { Instances, until } from "../instances.ts";
+import { restMs } from "../load.ts";
 
 const released = fileURLToPath(new URL("../released/b3f5156", import.meta.url));
 const program = fileURLToPath(new URL("instance-program.mjs", import.meta.url));
@@ -50,9 +52,12 @@ test.concurrent("fixed members of 0.2.0 become instances one by one, under load"
   await group.ready(...ids);
   const client = new Client({ endpoints: ids.map((id) => group.url(id)), timeoutMs: 120_000 });
   context.onTestFinished(() => client.close());
-  let [count, isDone] = [0, false];
+  let [count, goal, isDone] = [0, 0, false];
   const writing = (async () => {
-    for (; !isDone; count++) await client.put(`key-${count}`, "");
+    for (; !isDone; count++) {
+      await client.put(`key-${count}`, "");
+      if (count > goal + 20) await delay(restMs);
+    }
   })();
   const plain = { env: { QUORATE_SECRET: "" } };
   for (const id of ids) {
@@ -63,7 +68,7 @@ test.concurrent("fixed members of 0.2.0 become instances one by one, under load"
     const leads = async (): Promise<boolean> =>
       (await client.transferLeadership(1).catch(() => 0)) === 1;
     if (id === 1) await until("it leads", leads);
-    const goal = count + 20;
+    goal = count + 20;
     await Promise.race([writing, until("writes go on", () => count >= goal)]);
   }
   isDone = true;

@@ -1,9 +1,11 @@
 import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
+import { restMs } from "../load.ts";
 
 const changeCount = sized(2, 2, 3);
 
@@ -94,7 +96,7 @@ test("a client's writes take effect once and succeed, though leaders are killed 
   const client = new Client({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   onTestFinished(() => client.close());
   let isOver = false;
-  let count = 0;
+  let [count, goal] = [0, 0];
   // Alone on its key, so that each write replaces the one before: none is missing, and none is there twice.
   const write = async (name: string): Promise<void> => {
     const key = Buffer.from(name);
@@ -104,7 +106,8 @@ test("a client's writes take effect once and succeed, though leaders are killed 
       const { index, previousIndex } = await client.put(key, value);
       expect([name, number, previousIndex]).toEqual([name, number, last]);
       last = index;
-      count += 1;
+      // The writers do not rest before the kill that follows a goal.
+      if (++count > goal + 40) await delay(restMs);
     }
     const { value = new Uint8Array(0) } = await client.get(key);
     expect(Buffer.from(value).length).toBeGreaterThan(0);
@@ -112,7 +115,7 @@ test("a client's writes take effect once and succeed, though leaders are killed 
   const writing = Promise.all(["a", "b", "c", "d"].map(write));
   writing.catch(() => {});
   const progress = async (more: number): Promise<void> => {
-    const goal = count + more;
+    goal = count + more;
     await until(`${more} more writes`, () => count >= goal);
   };
   for (let change = 0; change < changeCount; change++) {

@@ -28,6 +28,7 @@ test.each<[string, (cluster: Cluster, joiner: ClusterNode) => Promise<ClusterNod
   // Nothing of the change can be finished before the node runs.
   const asking = startCommand(add);
   await isAdded(cluster);
+  await load.progress(3);
   const victim = await victimOf(cluster, joiner);
   joiner.start(["--join"]);
   await victim.kill();

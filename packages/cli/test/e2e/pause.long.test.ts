@@ -10,9 +10,9 @@ test("a leader that was stopped and goes on answers no read with what it knew be
   const key = Buffer.from("paused");
   await cluster.leader();
   const load = new Load(cluster.endpoints);
-  await load.progress(20);
 
   for (let round = 1; round <= roundCount; round++) {
+    await load.progress(20);
     const old = await cluster.leader();
     const before = new Client({ endpoints: [old.url], timeoutMs: 20_000 });
     await before.put(key, Buffer.from(`${round} before`));

@@ -6,9 +6,9 @@ test("every node is restarted once under load, and no request fails that may not
   const cluster = await Cluster.led(3);
   const leader = await cluster.leader();
   const load = new Load(cluster.endpoints);
-  await load.progress(20);
 
   for (const node of cluster.nodes) {
+    await load.progress(20);
     expect(await node.stop()).toEqual({ status: 0, signal: null });
     await load.progress(10);
     node.start();

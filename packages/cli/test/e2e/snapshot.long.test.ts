@@ -16,6 +16,7 @@ test("a follower that is far behind catches up by a snapshot while writes go on"
   const last = (await follower.status())?.last.index ?? 0;
   await follower.kill();
 
+  await load.progress(150);
   await until(
     "the logs of the others have forgotten where it was",
     async () => {

@@ -70,8 +70,7 @@ class Hosts {
     const place = { id, cluster: this.#cluster, dataDir: join(this.#directory, String(id)) };
     const settings = { ...place, run, library, count: 4, tickMs: 50 };
     this.#running.set(id, startHostProcess(settings, this.#writes));
-    await this.#host(id).ask("status");
-    await this.#writes.by(run);
+    await this.#writes.by(this.#host(id));
   }
 
   /** Ends a host, does `meanwhile`, and starts it with `library`. It must then have the present room. */
@@ -82,6 +81,7 @@ class Hosts {
     meanwhile?: () => Promise<void>,
   ): Promise<void> {
     const host = this.#host(id);
+    await this.#writes.by(host);
     this.#running.delete(id);
     if (end === "kill") await host.kill();
     else await close(host);

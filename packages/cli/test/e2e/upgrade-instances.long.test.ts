@@ -81,6 +81,7 @@ async function deploy(
   /** Waits until the three that run are the voters, and have compared their states after new writes. */
   const agreed = async (): Promise<void> => {
     const after = (await client.put("mark", "")).index + 2 * digestEveryCount;
+    await load.progress(2 * digestEveryCount);
     for (const place of running.keys()) {
       await load.readsAt(group.url(place), 1);
       await group.status(place, ({ id, voters, digest }) => {
@@ -92,6 +93,7 @@ async function deploy(
   /** As in a deploy: a new instance without data is ready, and then an old one leaves with its disk. */
   const replace = async (old: number, place: number, version: object): Promise<void> => {
     await start(place, version);
+    await load.progress(3);
     expect(await group.stop(old)).toEqual({ status: 0, signal: null });
     running.delete(old);
     list("peers.test", running.keys());
@@ -134,6 +136,7 @@ test.for(cases)(
 
     // Each version takes over the directory of one of the other that was killed.
     for (const version of [present, earlier, present]) {
+      await load.progress(3);
       await running.get(2)?.kill();
       await start(2, version);
       await agreed();
@@ -146,6 +149,7 @@ test.for(cases)(
     // The whole group goes back, with new and with old directories, and is then upgraded again.
     for (const version of isExhaustive && withBackups.has(commit) ? [earlier, present] : []) {
       await replace(3, 1, version);
+      await load.progress(3);
       await running.get(2)?.kill();
       await start(2, version);
       await agreed();
