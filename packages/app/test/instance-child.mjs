@@ -213,7 +213,7 @@ function failingCommands(store) {
     hang: () =>
       void setImmediate(() => {
         say("hangs");
-        for (;;);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
       }),
     break: (how) => {
       store.replica.subscribe(

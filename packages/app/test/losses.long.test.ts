@@ -1,6 +1,7 @@
 // Real processes on a platform that kills them, evicts them together, or keeps them apart.
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, test } from "vitest";
+import { sized } from "../../../scripts/suite/effort.ts";
 import { allReady } from "./instances.ts";
 import { expectOneGroup, outputOf, Platform, type Pod } from "./platform.ts";
 
@@ -22,8 +23,8 @@ describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
     );
     const next = hosts.map((host) => platform.start({ host }));
     for (const pod of next) await pod.says(/127\.0\.1\.[123]:\d+ does not answer/);
-    // The partition outlasts the wait for an address that discovery does not name.
-    await delay(30_000);
+    // A founding takes 1 s. The simulator shows that they also wait beyond the 30 s for an unnamed address.
+    await delay(sized(3000, 3000, 30_000));
     context.expect(outputOf(next)).not.toMatch(/^(ready|founded)/m);
     await old[1].ask("put b");
 

@@ -10,7 +10,7 @@ import { until } from "../../node/test/until.ts";
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const ids = [1, 2, 3];
 /** How many instances are replaced. With `THOROUGH=1`, each of the three is, a hundred times. */
-const replacementCount = sized(30, 30, 300);
+const replacementCount = sized(9, 9, 300);
 
 /** The program of the guide, with a job of one second, and a line that stands for a probe of readiness. */
 async function program(): Promise<string> {

@@ -29,8 +29,9 @@ const store = await defaultStore();
 async function answer() {
   const keys = [];
   for await (const { key } of store.list("keys/", { timeoutMs: 60_000 })) keys.push(key);
-  const { id, role, origin } = store.replica.status();
-  print({ kind: "state", keys, id, role, origin: origin.id });
+  const { id, role, origin, confState } = store.replica.status();
+  const voters = [...confState.voters, ...confState.votersOutgoing];
+  print({ kind: "state", keys, id, role, voters, origin: origin.id });
 }
 questions.on("line", (line) => void (line === "" ? answer() : endAt(JSON.parse(line))));
 print({ kind: "ready" });
@@ -47,7 +48,8 @@ for (let count = 0; ; count++) {
     if (isEnding) break;
     print({ kind: "failed", error: String(error), at: Date.now() });
   }
-  await delay(100);
+  // An end is meant to hit a write now and then.
+  await delay(end === undefined ? 250 : 100);
 }
 
 /** Ends this process at the `Moment` of `service.ts`. */

@@ -37,8 +37,8 @@ test("a service without disks is deployed, scaled and killed, and loses nothing"
     await service.stop(old, "SIGTERM");
   });
   await step("scale to 7", () => service.start(4));
-  for (const pauseMs of [0, 25_000, 25_000]) {
-    await delay(pauseMs);
+  for (let count = 0; count < 3; count++) {
+    await untilVotersRun(service);
     await step("kill the leader", async () => service.stop([await leaderOf(service)], "SIGKILL"));
   }
   await step("scale to 1", () => service.stop(service.running.slice(0, -1), "SIGTERM"));
@@ -75,6 +75,17 @@ test("a run that is under way at SIGTERM ends before the process does", async ()
   expect(await started.exited).toEqual({ status: null, signal: "SIGTERM" });
   expect(started.output.match(/^(begun|done)$/gm)?.at(-1)).toBe("done");
 });
+
+/** Waits until the group can lose a voter: it has three or more, and those that were killed are replaced. */
+function untilVotersRun(service: Service): Promise<void> {
+  return until("all voters run", async () => {
+    // A state has all keys, so it is asked for rarely.
+    await delay(1000);
+    const states = await Promise.all(service.running.map((one) => service.stateOf(one)));
+    const runs = (voter: number): boolean => states.some(({ id }) => id === voter);
+    return states.every(({ voters }) => new Set(voters).size >= 3 && voters.every(runs));
+  });
+}
 
 async function leaderOf(service: Service): Promise<ServiceInstance> {
   for (;;) {

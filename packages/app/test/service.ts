@@ -29,7 +29,7 @@ type Line =
   | { kind: "ending"; at: number }
   | { kind: "failed"; error: string; at: number }
   | { kind: "locked"; fence: number; from: number; to: number }
-  | { kind: "state"; keys: string[]; id: number; role: string; origin: string }
+  | { kind: "state"; keys: string[]; id: number; role: string; voters: number[]; origin: string }
   | { kind: "starved"; from: number; to: number }
   | { kind: "warned"; text: string; at: number };
 
