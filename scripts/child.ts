@@ -51,7 +51,7 @@ export function runTool(
 ): Promise<Ended> {
   // The compiler and the linter are written in Go, whose garbage collector can trade memory for time too.
   const env = { GOGC: "400", ...options.env };
-  return run(process.execPath, [...v8Flags, scriptOf(tool), ...args], { ...options, env });
+  return runScript(scriptOf(tool), args, { ...options, env });
 }
 
 /** On Windows, node_modules/.bin has no links to the scripts, but programs for shells that name them. */
@@ -68,7 +68,7 @@ export function runScript(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Ended> {
-  return run(process.execPath, [path, ...args], options);
+  return run(process.execPath, [...v8Flags, path, ...args], options);
 }
 
 /** Runs the program `command`. Never throws or rejects. */

@@ -1,45 +1,55 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { publint } from "publint";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { exportsIn, readReleases } from "../api/releases.ts";
 import { aliasOf, specifierOf, subpaths } from "../bundle/subpaths.ts";
-import { outputOf, runTool } from "../child.ts";
+import { outputOf, runScript, runTool } from "../child.ts";
+import { addPackages } from "../platforms/tools/packages.ts";
 import { root } from "../tree.ts";
-import { aliasFolders, newProject, removeTarballs, tarballs } from "./project.ts";
+import { aliasFolders, newProject, pack } from "./project.ts";
+
+/** The first release of the oldest TypeScript that the guide names, and types of Node.js that it reads. */
+const oldest = ["typescript@4.7.2", "@types/node@20.11.30"];
 
 const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
-afterAll(removeTarballs);
+let tarballs: readonly string[];
+beforeAll(async () => {
+  tarballs = await pack([".", ...aliasFolders], join(scratch, "tarballs"));
+});
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 function node(folder: string, ...args: string[]): Promise<string> {
   return outputOf(process.execPath, args, { folder, timeoutMs: 240_000 });
 }
 
-/** Compiles `text` as each of `files`, with declarations, and returns what the compiler says. */
+/** Compiles `text` as each file in `words`, which may also have flags. Returns what the compiler says. */
 async function compile(
   folder: string,
   mode: string,
-  files: string[],
+  words: string[],
   text: string,
 ): Promise<string> {
+  const files = words.filter((word) => !word.startsWith("--"));
   for (const file of files) writeFileSync(join(folder, file), text);
   const args = [
     ...["--module", mode === "bundler" ? "preserve" : mode, "--moduleResolution", mode],
     ...["--strict", "--declaration", "--target", "es2023", "--lib", "es2023"],
+    ...["--singleThreaded", "--skipDefaultLibCheck"],
     ...["--types", "node", "--typeRoots", join(root, "node_modules/@types")],
   ];
-  const { ok, how, output } = await runTool("tsc", [...args, ...files], { folder });
+  const { ok, how, output } = await runTool("tsc", [...args, ...words], { folder });
   return ok ? output : `${how}: ${output}`;
 }
 
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
   const installed = join(folder, "node_modules/quorate");
+  const isQuorate = (path: string): boolean => /^quorate-\d/.test(basename(path));
   const command = join(folder, "node_modules/.bin/quorate");
-  beforeAll(async () => newProject(folder, [(await tarballs()).quorate]), 300_000);
+  beforeAll(() => newProject(folder, tarballs.filter(isQuorate)));
 
   test("gets a manifest that tools find no fault with", async () => {
     const { messages } = await publint({ pkgDir: installed, pack: false, level: "warning" });
@@ -80,7 +90,7 @@ describe("a project that installs the tarball of quorate", () => {
       await using other = await openStore({ inMemory: true });
       await using lease = await other.lease();
       export const signal: AbortSignal = lease.signal;`;
-    expect(await compile(folder, "nodenext", ["both.mts"], text)).toBe("");
+    expect(await compile(folder, "nodenext", ["--skipLibCheck", "both.mts"], text)).toBe("");
     expect(await node(folder, "both.mjs")).toBe("-2 100 -1 config/new\n");
   });
 
@@ -94,7 +104,7 @@ describe("a project that installs the tarball of quorate", () => {
       console.log(atob(JSON.parse(await answer.text()).kvs[0].value));
       await etcd.close();
       await store.close();`;
-    expect(await compile(folder, "nodenext", ["etcd.mts"], text)).toBe("");
+    expect(await compile(folder, "nodenext", ["--skipLibCheck", "etcd.mts"], text)).toBe("");
     expect(await node(folder, "etcd.mjs")).toBe('"hello"\n');
   });
 
@@ -135,7 +145,7 @@ describe("a project that was written for the seven packages of 0.1.0", () => {
         path.replace("packages", "@quorate").replace(/\/dist(\/index)?/, ""),
       ]),
   );
-  beforeAll(async () => newProject(folder, (await tarballs()).all), 300_000);
+  beforeAll(() => newProject(folder, tarballs));
 
   test("finds every value and every type where it was", async () => {
     expect(aliases.size).toBe(11);
@@ -209,8 +219,31 @@ describe("a project that was written for the seven packages of 0.1.0", () => {
       new Counter({ name: "mine_total", help: "mine", registers: [registry] }).inc();
       if (!(registry instanceof Registry)) throw new Error("another prom-client");
       console.log(await Registry.merge([registry, new Registry()]).metrics());`;
-    expect(await compile(folder, "nodenext", ["metrics.mts"], text)).toBe("");
+    expect(await compile(folder, "nodenext", ["--skipLibCheck", "metrics.mts"], text)).toBe("");
     expect(await node(folder, "metrics.mjs")).toMatch(/quorate_[^]*mine_total 1/);
+  });
+
+  test("the oldest TypeScript compiles the declarations, and the programs of all releases", async () => {
+    const guide = readFileSync(join(root, "docs/guides/install.md"), "utf8");
+    expect(oldest[0]).toContain(`@${/TypeScript (\d+\.\d+) or newer/.exec(guide)?.[1]}.`);
+
+    await addPackages(folder, oldest);
+    cpSync(join(root, "scripts/api/programs"), join(folder, "programs"), { recursive: true });
+    const entries = subpaths.map(
+      (each, at) => `export * as part${at} from "${specifierOf(each)}";`,
+    );
+    for (const name of ["all.mts", "all.cts"]) {
+      writeFileSync(join(folder, "programs", name), entries.join("\n"));
+    }
+    const files = readdirSync(join(folder, "programs"), { recursive: true, encoding: "utf8" })
+      .filter((name) => /\.[cm]ts$/.test(name))
+      // The guide says that this needs a newer one.
+      .filter((name) => !name.endsWith("generic-state.mts"))
+      .map((name) => join("programs", name));
+    const flags = "--noEmit --strict --module nodenext --target es2022 --lib es2022 --types node";
+    const args = [...flags.split(" "), "--skipDefaultLibCheck", ...files];
+    const compiled = await runScript("node_modules/typescript/lib/tsc.js", args, { folder });
+    expect(compiled).toMatchObject({ ok: true, output: "" });
   });
 
   test.for([".bin/quorate", "@quorate/server/bin/quorate.js"])(

@@ -41,7 +41,7 @@ function loadedWith(folder: string, name: string): readonly string[] {
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
   const installed = join(folder, "node_modules/quorate");
-  beforeAll(async () => newProject(folder, await pack(["."], join(scratch, "tarballs"))), 300_000);
+  beforeAll(async () => newProject(folder, await pack(["."], join(scratch, "tarballs"))));
 
   test("runs the first program of the README", async () => {
     const readme = readFileSync(join(installed, "README.md"), "utf8");

@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf } from "../child.ts";
 import { root } from "../tree.ts";
@@ -24,41 +23,6 @@ export async function pack(folders: readonly string[], into: string): Promise<re
     ...folders.map((folder) => join(root, folder)),
   ]);
   return readdirSync(into).map((name) => join(into, name));
-}
-
-/** The paths of the published packages. */
-export interface Tarballs {
-  readonly quorate: string;
-  readonly all: readonly string[];
-}
-
-let packing: Promise<string> | undefined;
-let own: string | undefined;
-
-/** Packs all that is published: once, for this process and for those that it starts afterwards. */
-export async function tarballs(): Promise<Tarballs> {
-  const folder = process.env["PACKED_TARBALLS"] ?? (await (packing ??= packAll()));
-  const names = readdirSync(folder);
-  return {
-    quorate: join(folder, names.find((name) => /^quorate-\d/.test(name)) ?? ""),
-    all: names.map((name) => join(folder, name)),
-  };
-}
-
-/** Removes what this thread has packed. A process does so by itself when it ends. */
-export function removeTarballs(): void {
-  if (own !== undefined) rmSync(own, { recursive: true, force: true });
-  if (own === process.env["PACKED_TARBALLS"]) delete process.env["PACKED_TARBALLS"];
-  [own, packing] = [undefined, undefined];
-}
-
-async function packAll(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-tarballs-"));
-  own = folder;
-  process.once("exit", removeTarballs);
-  await pack([".", ...aliasFolders], folder);
-  process.env["PACKED_TARBALLS"] = folder;
-  return folder;
 }
 
 /** Makes a project in `folder` as a user would, and installs `packages` there. */

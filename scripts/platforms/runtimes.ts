@@ -44,17 +44,18 @@ const deno: Runtime = {
   v8Words: (flags) => [`--v8-flags=${flags.join()}`],
 };
 
-/** All that are supported; of Node.js, the oldest release and every even major. */
-export const runtimes: readonly Runtime[] = [
-  bun,
-  deno,
-  ...["20.19.0", "22.24.0", "24.24.0", "26.15.1"].map(node),
-];
+/** The newest version of each runtime that is supported. */
+export const newestRuntimes: readonly Runtime[] = [node("26.15.1"), deno, bun];
+
+/** The oldest release of Node.js that is supported, and the even majors after it. */
+export const olderRuntimes: readonly Runtime[] = ["20.19.0", "22.24.0", "24.24.0"].map(node);
 
 /** Variables with which no runtime calls its makers. */
 export const offline: Readonly<Record<string, string>> = {
   DENO_NO_UPDATE_CHECK: "1",
   DO_NOT_TRACK: "1",
+  // To read the machine's authorities doubles the time in which Node.js starts.
+  NODE_EXTRA_CA_CERTS: "",
 };
 
 function node(version: string): Runtime {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "rolldown";
 import { run } from "../child.ts";
-import { newProject, tarballs } from "../install/project.ts";
+import { newProject, pack } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
 import { Progress } from "../progress.ts";
 import {
@@ -19,7 +19,14 @@ import {
 import { root } from "../tree.ts";
 import { linesInBrowser } from "./browser.ts";
 import { tryMacosBranches, tryWindows } from "./other-systems.ts";
-import { bun, offline, ownRuntime, type Runtime, runtimes } from "./runtimes.ts";
+import {
+  bun,
+  newestRuntimes,
+  offline,
+  olderRuntimes,
+  ownRuntime,
+  type Runtime,
+} from "./runtimes.ts";
 import { tryBundledThreads, tryBundlers } from "./tools/bundlers.ts";
 import { tryNest } from "./tools/nest.ts";
 import { tryNextBuild, tryNextDev } from "./tools/next.ts";
@@ -29,8 +36,8 @@ import { anywhere, threadTrials, type Trial, trials } from "./trials.ts";
 const here = join(root, "scripts/platforms");
 const timeoutMs = 300_000;
 
-/** Webpack and Rollup take seconds for each program. */
-const sampleOfLimits = sizeLimits.filter(({ specifier }) => /^quorate(\/core)?$/.test(specifier));
+/** Webpack and Rollup take seconds for each program. The first shows that they can drop the main entry. */
+const sampleOfLimits = sizeLimits.slice(0, 1);
 
 const next15 = "next@15.5.31";
 
@@ -38,27 +45,26 @@ const next15 = "next@15.5.31";
 export const platforms: readonly Stage[] = [
   // These begin by installing, and so come first.
   tool("next-16-build", (folder) => tryNextBuild(folder, {})),
-  tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
   tool("nest", tryNest),
   tool("bundlers", (folder) => tryBundlers(folder, sampleOfLimits)),
   tool("next-16-dev", (folder) => tryNextDev(folder, {})),
-  ...runtimes.map((runtime) =>
-    stage(runtime.name, packed, (folder) => tryRuntime(runtime, folder)),
-  ),
-  stage("browser", packed, tryBrowser),
+  ...newestRuntimes.map(inRuntime),
+  stage("browser", fromTarball, tryBrowser),
 ];
 
 const turbopack = { version: next15, flags: ["--turbopack"] };
 const webpack = { flags: ["--webpack"] };
 
-/** Those that `npm run test:all` has no time for. */
+/** Those that `npm run test:all` has no time for. A workflow runs them every night. */
 export const morePlatforms: readonly Stage[] = [
   // The last commit, which npm builds by itself.
   stage(
     "git",
-    () => Promise.resolve(`git+${pathToFileURL(root).href}`),
+    (folder) => newProject(folder, [`git+${pathToFileURL(root).href}`]),
     (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder),
   ),
+  ...olderRuntimes.map(inRuntime),
+  tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
   tool("next-15-build", (folder) => tryNextBuild(folder, { version: next15 })),
   tool("next-15-build-turbopack", (folder) => tryNextBuild(folder, turbopack)),
   tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
@@ -71,8 +77,8 @@ export const morePlatforms: readonly Stage[] = [
   tool("pm2", tryPm2),
   tool("windows", tryWindows),
   tool("macos-branches", tryMacosBranches),
-  ...runtimes.map((runtime) =>
-    stage(`thread-in-${runtime.name}`, packed, (folder) =>
+  ...[...newestRuntimes, ...olderRuntimes].map((runtime) =>
+    stage(`thread-in-${runtime.name}`, fromTarball, (folder) =>
       tryRuntime(runtime, folder, threadTrials),
     ),
   ),
@@ -86,24 +92,41 @@ export async function runPlatforms(
   const progress = new Progress("platforms", stages.length);
   const left = counted(stages, progress).values();
   const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line, print));
-  const tallies = await Promise.all(Array.from({ length: 2 * availableParallelism() }, lane));
+  const tallies = await Promise.all(Array.from({ length: availableParallelism() + 1 }, lane));
   progress.end();
   return totalOf(tallies);
 }
 
-async function packed(): Promise<string> {
-  return (await tarballs()).quorate;
+let original: Promise<string> | undefined;
+
+/** Makes `folder` a copy of a project that has installed the tarball, so that npm has to do that once. */
+async function fromTarball(folder: string): Promise<void> {
+  cpSync(await (original ??= installTarball()), folder, {
+    recursive: true,
+    verbatimSymlinks: true,
+  });
+}
+
+async function installTarball(): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "quorate installed "));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  await newProject(folder, await pack(["."], join(folder, "tarballs")));
+  return folder;
+}
+
+function inRuntime(runtime: Runtime): Stage {
+  return stage(runtime.name, fromTarball, (folder) => tryRuntime(runtime, folder));
 }
 
 /** A stage that passes unless `tryIn` rejects. */
 function tool(name: string, tryIn: (folder: string) => Promise<void>): Stage {
-  return stage(name, packed, (folder) => tryIn(folder).then(() => verdictOn([])));
+  return stage(name, fromTarball, (folder) => tryIn(folder).then(() => verdictOn([])));
 }
 
-/** A stage with a project of its own, which has installed `source`. */
+/** A stage with a project of its own, which `install` makes. */
 function stage(
   name: string,
-  source: () => Promise<string>,
+  install: (folder: string) => Promise<void>,
   tryIn: (folder: string) => Promise<Verdict>,
 ): Stage {
   return {
@@ -111,7 +134,7 @@ function stage(
     async run() {
       const folder = mkdtempSync(join(tmpdir(), `quorate ${name} `));
       try {
-        await newProject(folder, [await source()]);
+        await install(folder);
         return await tryIn(folder);
       } finally {
         rmSync(folder, { recursive: true, force: true });

@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { programOf, type SizeLimit } from "../../install/sizes.ts";
+import { v8Flags } from "../../suite/v8-flags.ts";
 import { addPackages } from "./packages.ts";
 import { node, programs } from "./project.ts";
 import { addWitness, witness } from "./witness.ts";
@@ -37,7 +38,7 @@ export async function tryBundlers(folder: string, limits: readonly SizeLimit[]):
   }
   const alone = mkdtempSync(`${folder}alone`);
   try {
-    assert.equal(await node(folder, "bundle.mjs", alone), "", "a bundler warns");
+    assert.equal(await node(folder, ...v8Flags, "bundle.mjs", alone), "", "a bundler warns");
     await checkApplication(join(alone, "app"));
     await checkSizes(alone, limits);
   } finally {

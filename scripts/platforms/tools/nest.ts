@@ -3,12 +3,14 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { specifierOf, subpaths } from "../../bundle/subpaths.ts";
 import { fetchFresh } from "../../processes/fetch.ts";
+import { v8Flags } from "../../suite/v8-flags.ts";
 import { addPackages } from "./packages.ts";
 import { copyExample, node, programs, withApp } from "./project.ts";
 import { checkFailingJob, checkPage, checkRateLimit } from "./visits.ts";
 import { addWitness, printedBy, witness } from "./witness.ts";
 
 const runner = "node_modules/jest/bin/jest.js";
+const flags = ["--runInBand", "--no-cache", "--testTimeout=300000"];
 
 /** Tests, builds and runs examples/nest in `folder`, with another version of Jest if one is given. */
 export async function tryNest(folder: string, jest?: string): Promise<void> {
@@ -19,7 +21,7 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
   );
 
   copyFileSync(join(programs, "sandbox.cjs"), join(folder, "src/sandbox.spec.ts"));
-  const tested = await node(folder, runner, "--runInBand", "--no-cache");
+  const tested = await node(folder, runner, ...flags);
   assert.match(tested, /^Test Suites: 2 passed, 2 total/m);
   assert.doesNotMatch(tested, /did not exit|after the Jest environment|after tests are done/);
 
@@ -27,7 +29,6 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
   copyExample("testing", plain);
   copyFileSync(join(programs, "fake-timers.cjs"), join(plain, "fakes.jest.test.js"));
   copyFileSync(join(programs, "any-timers.cjs"), join(plain, "any-timers.cjs"));
-  const flags = ["--runInBand", "--no-cache", "--testTimeout=300000"];
   assert.match(await node(plain, `../${runner}`, "jest.test.js", ...flags), /^Tests: +4 passed/m);
 
   addWitness(folder);
@@ -41,7 +42,7 @@ export async function tryNest(folder: string, jest?: string): Promise<void> {
   const all = subpaths.map((each, at) => `export * as part${at} from "${specifierOf(each)}";\n`);
   writeFileSync(join(folder, "src/sandbox.spec.ts"), all.join(""));
   const older = ["--module", "commonjs", "--moduleResolution", "node10"];
-  await node(folder, "node_modules/typescript/bin/tsc", ...older);
+  await node(folder, ...v8Flags, "node_modules/typescript/bin/tsc", ...older);
 
   const env = { QUORATE_DISCOVER: "local" };
   await withApp({ folder, args: ["dist/main.js"], env }, async (app) => {

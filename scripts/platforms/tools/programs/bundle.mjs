@@ -16,11 +16,12 @@ function withEsbuild(input, file, options) {
   return build({ ...common, ...options, entryPoints: [input], outfile: join(path, file) });
 }
 
-async function withWebpack(entry, filename) {
+async function withWebpack(entry, filename, optimization) {
   const stats = await promisify(webpack)({
     entry,
     target: "node",
     mode: "production",
+    optimization,
     output: { path, filename },
   });
   process.stdout.write(
@@ -33,10 +34,10 @@ async function withRollup(input, file, plugins) {
   await bundle.write({ file: join(path, file) });
 }
 
-// A whole application.
+// A whole application. Webpack is slow to minify one, which is left to bundle-forms.mjs.
 await withEsbuild("bundled.mjs", "app/esbuild.cjs");
 await withEsbuild("bundled.mjs", "app/esbuild.mjs", { format: "esm", minify: true });
-await withWebpack("./bundled.mjs", "app/webpack.cjs");
+await withWebpack("./bundled.mjs", "app/webpack.cjs", { minimize: false });
 await withRollup("bundled.mjs", "app/rollup.mjs", [nodeResolve(), commonjs()]);
 
 // Programs that use one name. Rollup has no minifier, and gets no plugin for CommonJS.
