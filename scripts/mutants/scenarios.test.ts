@@ -72,9 +72,9 @@ const simulator = new Simulator();
 
 longTest.each(sampled(defects, 1))(
   "%s ends in %s with its defect put back",
-  { timeout: 120_000 },
   async (path, failure, defect) => {
-    expect(await simulator.play(patchesOf(defect), join(folder, path))).toBe(failure);
+    const level = path.startsWith("whole") ? "whole" : "core";
+    expect(await simulator.play(patchesOf(defect), level, join(folder, path))).toBe(failure);
   },
 );
 

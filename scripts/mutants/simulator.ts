@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bundle } from "../bundle/bundler.ts";
-import { run } from "../child.ts";
+import { runScript } from "../child.ts";
 import { at, parseJson, textAt } from "../json.ts";
-import { v8Flags } from "../suite/v8-flags.ts";
 import type { Patch } from "./mutant.ts";
 import { readSource, sourcePathOf } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
-import type { ScenarioOutcome } from "./scenario-process.ts";
 import type { SeedFailure } from "./seeds-process.ts";
 import { transpile } from "./transpile.ts";
+
+const seedsProcess = "scripts/mutants/seeds-process.ts";
 
 /** For each level: the file to bundle, the function in it that runs a seed, and the service. */
 const levels = {
@@ -36,8 +36,11 @@ export class Simulator {
     seeds: readonly number[],
   ): Promise<SeedFailure | undefined> {
     const [entry, ...args] = levels[level];
-    const code = await this.#bundle(entry, patches);
-    const report = parseJson(await runBeside(code, "seeds-process", [seeds.join(), ...args]));
+    const files = {
+      "main.mjs": transpile(seedsProcess, readSource(seedsProcess)),
+      "simulator.mjs": await this.#bundle(`packages/sim/src/${entry}`, patches),
+    };
+    const report = parseJson(await runMain(files, [seeds.join(), ...args]));
     const failure = at(report, "failure");
     if (failure === undefined) return undefined;
     return {
@@ -48,9 +51,10 @@ export class Simulator {
     };
   }
 
-  /** Plays the scenario in the file at `path`. */
-  async play(patches: readonly Patch[], path: string): Promise<ScenarioOutcome> {
-    return await runBeside(await this.#bundle("internal.ts", patches), "scenario-process", [path]);
+  /** Plays the scenario in the file at `path`. Resolves with `holds`, or the name of the failure. */
+  async play(patches: readonly Patch[], level: "core" | "whole", path: string): Promise<string> {
+    const player = await this.#bundle(`scripts/mutants/players/${level}.mjs`, patches);
+    return await runMain({ "main.mjs": player }, [path]);
   }
 
   #bundle(entry: string, patches: readonly Patch[]): Promise<string> {
@@ -69,23 +73,21 @@ async function bundleOf(entry: string, patches: readonly Patch[]): Promise<strin
     handler: (id: string) => texts.get(sourcePathOf(id)),
   };
   const [chunk] = await bundle({
-    input: `packages/sim/src/${entry}`,
+    input: entry,
     plugins: [{ name: "patches", load }],
     output: { codeSplitting: false, minify: false },
   });
   return chunk.code;
 }
 
-/** Runs a `program` of this folder beside the bundled simulator, and resolves with its output. */
-async function runBeside(code: string, program: string, args: readonly string[]): Promise<string> {
+/** Saves `files` by their names, runs the one called main.mjs, and resolves with its output. */
+async function runMain(files: Record<string, string>, args: readonly string[]): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
   try {
-    const source = `scripts/mutants/${program}.ts`;
-    writeFileSync(join(folder, "simulator.mjs"), code);
-    writeFileSync(join(folder, "main.mjs"), transpile(source, readSource(source)));
+    for (const [name, code] of Object.entries(files)) writeFileSync(join(folder, name), code);
     // Reading the machine's certificates would double the time in which Node.js starts.
     const options = { folder, env: { NODE_EXTRA_CA_CERTS: "" } };
-    const ended = await run(process.execPath, [...v8Flags, "main.mjs", ...args], options);
+    const ended = await runScript("main.mjs", args, options);
     const output = ended.output.trim();
     if (!ended.ok) throw new Error(`the simulator ${ended.how}: ${output.slice(0, 400)}`);
     return output;
