@@ -81,7 +81,7 @@ class Shop {
   }
 }
 
-describe.concurrent("the tutorial", { timeout: 180_000 }, () => {
+describe.concurrent("the tutorial", () => {
   test("shares a rate limit, a lock and a job, also after a kill", async (context) => {
     const { expect } = context;
     const shop = new Shop(context);

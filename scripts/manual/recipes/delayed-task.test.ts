@@ -45,7 +45,7 @@ longTest("a task that was added twice runs once and on time, after a deploy", as
     await group.restart(instance);
     start(store, instance);
   }
-  await group.advance("7m");
+  await group.advance("90s");
   expect(runs).toMatchObject([
     { id: "early", second: 60 },
     { id: "late", second: 65 },
@@ -71,7 +71,7 @@ longTest(
     await Promise.all([add("hangs", 9), add("next", 10)]);
     await group.advance("11s");
     await group.crash(runs[0]?.instance ?? -1);
-    await group.advance("6m");
+    await group.advance("320s");
     expect(runs).toMatchObject([{ id: "hangs" }, { id: "next" }, { id: "hangs", second: 310 }]);
   },
 );
@@ -81,7 +81,7 @@ longTest(
   async () => {
     const { group, runs, add } = await running();
     await Promise.all([add("throws", 8), add("hangs", 9), add("next", 10)]);
-    await group.advance("6m");
+    await group.advance("320s");
     expect(runs.slice(0, 3)).toMatchObject([
       { id: "throws", second: 10 },
       { id: "hangs", second: 10 },
@@ -100,7 +100,7 @@ longTest(
     onTestFinished(() => now.mockRestore());
     const ids = Array.from({ length: 12 }, (_, number) => `slow/${number + 10}`);
     await Promise.all(ids.map((id) => add(id, 9)));
-    await group.advance("8m");
+    await group.advance("150s");
     expect(runs.map(({ id }) => id)).toEqual(ids);
     expect(await group.stores[0].count("tasks/")).toBe(0);
   },
