@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { checkDeadCode, checkOnlyTested } from "./dead-code.ts";
+import { checkDeadCode } from "./dead-code.ts";
 import { root } from "./tree.ts";
 
 const alive = {
@@ -12,7 +12,6 @@ const alive = {
   "packages/core/src/index.ts": 'import "./used.ts";',
   "packages/core/src/used.ts": "",
   "packages/core/src/used.test.ts": 'import "vitest"; import "../test/cluster.ts";',
-  "packages/core/src/only-tested.test.ts": 'import "./only-tested.ts";',
   "packages/core/test/cluster.ts": "",
 };
 
@@ -21,18 +20,16 @@ const dead = {
   "packages/core/test/unused.ts": "",
   "packages/core/src/ping.ts": 'import "./pong.ts";',
   "packages/core/src/pong.ts": 'import "./ping.ts";',
-  "packages/core/src/only-tested.ts": "",
 };
 
-test("the checks refuse files that nothing reaches, and source that only tests reach", async () => {
+test("the check refuses files that nothing reaches", async () => {
   const folder = mkdtempSync(join(tmpdir(), "quorate-dead-code-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   for (const [path, text] of Object.entries({ ...alive, ...dead })) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
   }
-  const verdicts = [await checkDeadCode(folder), await checkOnlyTested(folder)];
-  const details = verdicts.map((verdict) => verdict.details).join("\n");
+  const { ok, details } = await checkDeadCode(folder);
   expect(new Set(details.match(/^packages\/\S+\.ts/gm))).toEqual(new Set(Object.keys(dead)));
-  expect(verdicts.map(({ ok }) => ok)).toEqual([false, false]);
+  expect(ok).toBe(false);
 });

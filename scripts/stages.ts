@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runScript, runTool } from "./child.ts";
-import { checkDeadCode, checkOnlyTested } from "./dead-code.ts";
+import { checkDeadCode } from "./dead-code.ts";
 import { checkExamples } from "./examples.ts";
 import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
@@ -70,10 +70,6 @@ export const longChecks: readonly Stage[] = [
       const tests = await runPlatforms(platforms, (line) => lines.push(line));
       return { ok: tests.failures.length === 0, details: lines.join("\n"), tests };
     },
-  },
-  {
-    name: "only-tested",
-    run: () => checkOnlyTested(root),
   },
   {
     name: "docs",

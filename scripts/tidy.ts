@@ -6,6 +6,7 @@ import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
+import { noneOnlyTested } from "./tidy/only-tested.ts";
 import {
   coreNeverWaits,
   errorsOfAnyRealm,
@@ -57,6 +58,7 @@ const treeRules: readonly TreeRule[] = [
   (files) => roomsShown(files),
   folderSize,
   noCircles,
+  noneOnlyTested,
   noDeprecatedImports,
 ];
 
