@@ -62,7 +62,7 @@ function scriptOf(tool: string): string {
   return join(path, "..", script);
 }
 
-/** Runs the JavaScript file at `path` with this Node.js. Never throws or rejects. */
+/** Runs the JavaScript file at `path` with this Node.js, tuned as for a tool. Never throws or rejects. */
 export function runScript(
   path: string,
   args: readonly string[],

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { transformSync } from "rolldown/utils";
 import { test } from "vitest";
 import { sampled } from "../suite/effort.ts";
-import { runScript } from "../child.ts";
+import { run } from "../child.ts";
 import { root } from "../tree.ts";
 
 const programs = join(root, "scripts/api/programs");
@@ -21,5 +21,8 @@ test.concurrent.for(names)("the program %s runs", async (name, { expect, onTestF
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const { code } = transformSync(name, readFileSync(join(programs, name), "utf8"));
   writeFileSync(join(folder, "main.mjs"), code);
-  expect(await runScript("main.mjs", [], { folder })).toMatchObject({ ok: true, output: "" });
+  expect(await run(process.execPath, ["main.mjs"], { folder })).toMatchObject({
+    ok: true,
+    output: "",
+  });
 });
