@@ -1,8 +1,8 @@
 import { basename } from "node:path";
 
 /**
- * How tests run. `pure` ones compute: they touch no sockets, and no real clock decides about them. `real` ones
- * use real files, sockets and processes, and often wait for them.
+ * How tests run. `pure` ones compute: they touch no sockets, and no real clock decides about them. `real`
+ * ones use real files, sockets and processes, and often wait for them.
  */
 export type Project = "pure" | "real";
 

@@ -1,11 +1,12 @@
 import ts from "typescript";
 import { type Finding, isShipped, lineAt, parse, type SourceText, walk } from "./source.ts";
 
-/** The files whose quotation marks belong to a format: JSON, metrics, entity tags and traces. */
+/** The files whose quotation marks belong to a format: JSON, metrics, shells, entity tags and traces. */
 const formats: ReadonlySet<string> = new Set([
   "packages/core/src/describe.ts",
   "packages/etcd/src/gateway/json.ts",
   "packages/etcd/src/gateway/metrics.ts",
+  "packages/node/src/system/shell-word.ts",
   "packages/server/src/http/conditions.ts",
   "packages/server/src/http/page.ts",
 ]);
