@@ -1,17 +1,22 @@
 // A host with shards, whose clients write until they are told to stop. It does what its parent asks by IPC.
+import { setTimeout as delay } from "node:timers/promises";
+
 const { run, count, library = "quorate", ...options } = JSON.parse(process.argv[2]);
 const { RaftError, replicated, startHost } = await import(library);
-const tally = replicated({
+const definition = {
   initial: () => ({ times: new Map() }),
   commands: { add: ({ times }, key) => void times.set(key, (times.get(key) ?? 0) + 1) },
   queries: { all: ({ times }) => times },
-});
+};
+const roomTally = replicated(definition);
+// A rehearsal adds a read and two runs to each command. It is enough that the room has those.
+const tally = replicated({ ...definition, rehearse: false });
 // Small logs, so that a new copy gets a snapshot.
 const limits = { snapshotEveryCount: 20, snapshotTailCount: 5, digestEveryCount: 16 };
 const host = await startHost({
   ...options,
   limits,
-  groups: (name) => (name === "room" ? { stateMachine: tally } : undefined),
+  groups: (name) => (name === "room" ? { stateMachine: roomTally } : undefined),
   onError: (error) => process.send({ error: String(error) }),
 });
 const shards = await host.shards("tallies", { count, stateMachine: tally });
@@ -24,6 +29,7 @@ let burstEnd = burstCount;
 const clients = Array.from({ length: 4 }, async () => {
   while (isWriting) {
     const key = `${run} ${++number}`;
+    const startMs = performance.now();
     try {
       await tally.on(shards.of(key)).add(key);
       process.send({ acknowledged: key });
@@ -31,7 +37,10 @@ const clients = Array.from({ length: 4 }, async () => {
       if (!(error instanceof RaftError)) throw error;
       if (error.outcome === "not-applied") process.send({ refused: key });
     }
-    await new Promise((resolve) => setTimeout(resolve, number < burstEnd ? 20 : 800));
+    // The slower the machine, the longer the rest.
+    const restedAt = performance.now() + 800 + Math.min(4000, 8 * (performance.now() - startMs));
+    do await delay(50);
+    while (isWriting && number >= burstEnd && performance.now() < restedAt);
   }
 });
 
@@ -47,18 +56,18 @@ const calls = {
     leaders: shards.all.filter((shard) => shard.status().role === "leader").length,
   }),
   async openRoom(hosts) {
-    room = await host.replica("room", { stateMachine: tally, hosts, ...long });
+    room = await host.replica("room", { stateMachine: roomTally, hosts, ...long });
     return host.status().groups.find(({ name }) => name === "room").id;
   },
   addToRoom: (key) =>
-    tally
+    roomTally
       .on(room, long)
       .add(key)
       .then(
         () => "acknowledged",
         (error) => error.code,
       ),
-  readRoom: async () => [...(await tally.on(room, long).all()).keys()],
+  readRoom: async () => [...(await roomTally.on(room, long).all()).keys()],
   removeRoom: () => host.remove("room", long),
   async stop() {
     isWriting = false;
