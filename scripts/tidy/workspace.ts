@@ -33,7 +33,11 @@ export const packageRules: readonly PackageRule[] = [
   impure("client", [...raft, "store", "coordinate", "node"], []),
   impure("etcd", [...raft, "store", "node"]),
   impure("server", [...raft, "host", "store", "coordinate", "node", "client", "etcd"]),
-  impure("app", [...raft, "typed", "host", "store", "coordinate", "node", "client", "server"], []),
+  impure(
+    "app",
+    [...raft, "typed", "host", "forming", "store", "coordinate", "node", "client", "server"],
+    [],
+  ),
   impure("cli", [
     ...raft,
     "forming",

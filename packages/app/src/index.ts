@@ -95,7 +95,8 @@ export type { ConnectStoreOptions } from "@quorate/client";
 export type { HistoryLimits, RawStore, StoreStatus } from "@quorate/store";
 
 // Groups that form themselves.
-export type { BackupTarget, DiscoverOptions, InstanceStartOptions } from "@quorate/node";
+export type { BackupTarget } from "@quorate/forming";
+export type { DiscoverOptions, InstanceStartOptions } from "@quorate/node";
 export type { FormingEvent, FormingStatus } from "@quorate/runtime";
 
 // Keys, transactions, watches and leases.

@@ -1,9 +1,9 @@
 // Warnings about the options and variables that `defaultStore` ignores.
 import { shown } from "@quorate/core";
+import { isBackupTarget } from "@quorate/forming";
 import {
   fixedMemberVariables,
   givenIn,
-  isBackupTarget,
   variablesFor,
   variableUse,
   warnOfSetting,

@@ -5,7 +5,6 @@ export { freePorts, freeRange } from "./addresses/free-ports.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
 export { machineAnswers } from "./addresses/reachability.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
-export { type BackupTarget, isBackupTarget } from "@quorate/forming";
 export { parseS3Place } from "./backup/s3.ts";
 export { defaultDataDir, numberedFoldersIn } from "./disk/data-directory.ts";
 export {

@@ -2,7 +2,7 @@
 // calls it through the link, and hands over a file one chunk at a time, when the target asks for that.
 import type { Link } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import type { BackupTarget } from "@quorate/node";
+import type { BackupTarget } from "@quorate/forming";
 
 type ListedFile = Awaited<ReturnType<BackupTarget["list"]>>[number];
 

@@ -1,6 +1,7 @@
 import type { Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
-import { isBackupTarget, type Warn } from "@quorate/node";
+import { isBackupTarget } from "@quorate/forming";
+import type { Warn } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { serveTarget } from "./backup.ts";

@@ -1,7 +1,8 @@
 import { buffer } from "node:stream/consumers";
 import { connectStore } from "@quorate/client";
 import type { QuorateStore } from "@quorate/coordinate";
-import { type BackupTarget, freePorts, newSecret } from "@quorate/node";
+import type { BackupTarget } from "@quorate/forming";
+import { freePorts, newSecret } from "@quorate/node";
 import { ProcessGroup } from "../../../../scripts/processes/group.ts";
 import { type InstanceStoreOptions, type OpenedStore, openStore } from "../../src/open-store.ts";
 
