@@ -50,7 +50,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "key-commands": /cli\/src\/keys\//,
   "oversight-commands": /cli\/src\/oversight\//,
   // `--help` loads what describes these commands, but not the simulator.
-  "sim-options": /cli\/src\/(sim|flight)\/(commands|check-settings|record-command)\./,
+  "sim-options": /cli\/src\/(sim|flight)\/(commands|check-settings)\./,
   "node-commands": /cli\/src\/(storage\/|dashboard\/|serve\/secret-command)/,
   server: /packages\/server\/src\/index\./,
 });

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import type { EtcdNode } from "../src/api/node.ts";
 import { keepAlive } from "../src/lease/keep-alive.ts";
 import { KV, Watch } from "../src/proto/rpc_pb.ts";
-import { WatchStream } from "../src/watch/stream.ts";
+import { WatchStream } from "../src/watch/service.ts";
 import { framed } from "./client.ts";
 import { gate, openStage, polling, type Stage } from "./stub-server.ts";
 

@@ -33,7 +33,7 @@ export const watchMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: "packages/store/src/watches/queue.ts",
+        file: watcher,
         find: "isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision",
         replace: "isFull",
       },

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { endpointIn } from "@quorate/client/internal";
 import {
   type Departing,
   runMember,
@@ -10,8 +11,10 @@ import {
 import { assert } from "@quorate/core";
 import {
   type ClaimedDirectory,
+  defaultDataDir,
   discovers,
   machineUptime,
+  shellWord,
   startGuest,
   startInstance,
   storeObjectBytesMax,
@@ -20,7 +23,6 @@ import {
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
-import { statusCommand } from "./status-command.ts";
 
 /** What the member of an application needs from the thread on which it runs. */
 export interface ApplicationPorts {
@@ -108,4 +110,11 @@ async function start(
     : startGuest({ ...settings, cluster, dataDir }, claimed));
   const currentDirectory = async (): Promise<string | undefined> => claimed?.path ?? absolute;
   return { replica, ownDirectory: dataDir, currentDirectory, isAlone: cluster === undefined };
+}
+
+/** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */
+function statusCommand(dataDir: string): string {
+  const path = resolve(dataDir);
+  if (path === resolve(defaultDataDir)) return "npx quorate status";
+  return `npx quorate status --endpoints ${shellWord(endpointIn(path))}`;
 }

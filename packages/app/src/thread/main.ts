@@ -1,12 +1,24 @@
 // The program of the store's thread. The bundle holds it as a text: see program.ts.
-import { type Link, MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
+import { MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
 import { GuestClock, linkToParent, storePlatform } from "@quorate/node";
+import type { ReplicaObserver, Timer } from "@quorate/runtime";
 import { runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { remoteTarget } from "./backup.ts";
-import { forwardingObserver } from "./observations.ts";
 import { serveOverview } from "./overview.ts";
-import type { FilesProtocol, HooksProtocol, SentOption, ThreadRequest } from "./protocol.ts";
+import type {
+  FilesProtocol,
+  HooksProtocol,
+  Observation,
+  SentOption,
+  ThreadRequest,
+} from "./protocol.ts";
+
+/** How long observations wait for a batch that is sent anyway, in milliseconds. */
+const waitMs = 250;
+
+/** How many observations the application may have left unread. Further ones are dropped. */
+const unreadCountMax = 100_000;
 
 const clock = new GuestClock();
 const link = linkToParent();
@@ -18,8 +30,8 @@ async function start(
 ): Promise<RunningMember> {
   const { applicationId, claimedPath, options, observed, programPath } = request;
   const given = {
-    ...Object.fromEntries(options.map((option) => [option[0], valueOf(link, option)])),
-    observer: forwardingObserver(link, clock, observed),
+    ...Object.fromEntries(options.map((option) => [option[0], valueOf(option)])),
+    observer: forwardingObserver(observed),
     onError: warn,
     signal,
   };
@@ -42,8 +54,8 @@ async function start(
 }
 
 /** Returns what stands for an option on this thread. */
-function valueOf(to: Link, [name, way, value]: SentOption): unknown {
-  const remote = to.remote<HooksProtocol>();
+function valueOf([name, way, value]: SentOption): unknown {
+  const remote = link.remote<HooksProtocol>();
   const makers: Record<typeof way, () => unknown> = {
     copied: () => value,
     asked:
@@ -54,7 +66,37 @@ function valueOf(to: Link, [name, way, value]: SentOption): unknown {
       () =>
       (...args: unknown[]) =>
         remote.notify("callHook", [name, args]),
-    target: () => remoteTarget(to),
+    target: () => remoteTarget(link),
   };
   return makers[way]();
+}
+
+/**
+ * Returns an observer with the methods `names`, which passes its calls on to the application. They travel
+ * with other messages, so that they seldom wake an application that is idle.
+ */
+function forwardingObserver(names: readonly (keyof ReplicaObserver)[]): ReplicaObserver {
+  const remote = link.remote<HooksProtocol>();
+  const waiting: Observation[] = [];
+  let unreadCount = 0;
+  let timer: Timer | undefined;
+  const send = (): void => {
+    if (waiting.length === 0) return;
+    const count = waiting.length;
+    const onRead = (): void => void (unreadCount -= count);
+    remote.waitFor("observe", [waiting.splice(0)]).then(onRead, onRead);
+  };
+  const note = (observation: Observation): void => {
+    if (unreadCount >= unreadCountMax) return;
+    unreadCount += 1;
+    waiting.push(observation);
+    timer ??= clock.setTimer(waitMs, () => {
+      timer = undefined;
+      send();
+    });
+  };
+  link.beforeSend(send);
+  return Object.fromEntries(
+    names.map((name) => [name, (measurement: object) => note([name, measurement])]),
+  );
 }

@@ -1,8 +1,10 @@
+import { open, rm } from "node:fs/promises";
 import { type Command, Option } from "commander";
-import type { Done } from "../shell/exit-status.ts";
-import { flightRecordCommand } from "./record-command.ts";
+import { withClient } from "../shell/client.ts";
+import { dataDirError } from "../shell/data-dir-error.ts";
+import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { replayHelp } from "../shell/help.ts";
-import { addClientOfOneOptions, integer, type ClientOfOneSettings } from "../shell/options.ts";
+import { addClientOfOneOptions, type ClientOfOneSettings, integer } from "../shell/options.ts";
 import type { ReplaySettings } from "./replay-command.ts";
 
 const callTimeoutMs = { usual: 10_000, most: 3_600_000 };
@@ -39,4 +41,24 @@ export function addFlight(program: Command, done: Done): void {
       const { replayCommand } = await import("./replay-command.ts");
       done(await replayCommand(file, settings));
     });
+}
+
+/** Copies the recent inputs of one node's core to the new file `path`. */
+async function flightRecordCommand(path: string, given: ClientOfOneSettings): Promise<number> {
+  const file = await open(path, "wx").catch((error: unknown) => {
+    throw error instanceof Error ? new CommandError(error.message) : error;
+  });
+  try {
+    const endpoint = given.endpoints;
+    const bytes = await withClient({ ...given, endpoints: [endpoint] }, (client) =>
+      client.copyFlightRecord(endpoint, (chunk) => file.writeFile(chunk)),
+    );
+    process.stdout.write(`saved to ${path}: ${bytes} bytes\n`);
+    return exitStatus.ok;
+  } catch (error) {
+    await rm(path, { force: true });
+    throw dataDirError(error);
+  } finally {
+    await file.close();
+  }
 }

@@ -1,19 +1,25 @@
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
-import { SilenceError } from "@quorate/client/internal";
+import { directoryOf, endpointIn, parseEndpoint, SilenceError } from "@quorate/client/internal";
+import { type NodeId, pointerTo, RaftError } from "@quorate/core";
+import { askInDirectory, NodeClock } from "@quorate/node";
+import {
+  explainGroup,
+  type Finding,
+  Scope,
+  sectionOfFinding,
+  type Severity,
+} from "@quorate/runtime";
 import Table from "cli-table3";
-import { NodeClock } from "@quorate/node";
-import { Scope } from "@quorate/runtime";
 import type { Command } from "commander";
 import colors from "picocolors";
+import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { readCredentials } from "../shell/credentials.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
+import { nearbyDirectory } from "../shell/nearby.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
-import { findingLines } from "./finding-lines.ts";
 import { formingLines, waitLines } from "./forming-lines.ts";
-import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
-import { withOwnWaits } from "./own-waits.ts";
 import { storeLines, typedStateLines } from "./store-lines.ts";
 
 /** The settings of `status`. */
@@ -200,4 +206,85 @@ function onceInterrupted(): (ms: number) => Promise<boolean> {
   const scope = new Scope(new NodeClock());
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => scope.stop());
   return (ms) => scope.sleep(ms).then(() => !scope.isRunning);
+}
+
+/**
+ * Completes the reports of data directories that have given no status. With `looksNearby`, an instance in the
+ * usual data directory stands in for endpoints of which none has answered.
+ *
+ * An instance that is not ready has no status, and one of `startReplica` has no HTTP interface at all. But
+ * each says at its control socket what it waits for.
+ */
+async function withOwnWaits(
+  reports: readonly NodeReport[],
+  { looksNearby, timeoutMs }: { readonly looksNearby: boolean; readonly timeoutMs: number },
+): Promise<readonly NodeReport[]> {
+  if (
+    looksNearby &&
+    reports.every((one) => one.kind === "unreachable" && one.waitsFor === undefined)
+  ) {
+    const own = await reportIn(await nearbyDirectory(), timeoutMs);
+    if (own !== undefined) return [own];
+  }
+  return Promise.all(
+    reports.map(async (report) => {
+      const directory = directoryOf(parseEndpoint(report.endpoint));
+      if (report.kind === "reached" || directory === undefined) return report;
+      return (await reportIn(directory, timeoutMs)) ?? report;
+    }),
+  );
+}
+
+/** Resolves with undefined unless an instance in `directory` says that it waits. */
+async function reportIn(directory: string, timeoutMs: number): Promise<NodeReport | undefined> {
+  try {
+    const { waitsFor } = await askInDirectory(directory, "plan", timeoutMs);
+    if (waitsFor === undefined) return undefined;
+    const reason = `this instance is not ready: ${waitsFor}`;
+    return { endpoint: endpointIn(directory), kind: "unreachable", reason, waitsFor };
+  } catch (error) {
+    if (error instanceof RaftError) return undefined;
+    throw error;
+  }
+}
+
+const paint: Record<Severity, (text: string) => string> = {
+  error: colors.red,
+  warning: colors.yellow,
+  info: colors.cyan,
+};
+
+/**
+ * Findings about the group, and about the entry that was asked about: for each finding, one line that says
+ * what is the case, one that says what to do and, if something is wrong, one that leads to the manual.
+ */
+function findingLines(reports: readonly NodeReport[]): string[] {
+  const about = indexFindings(reports).flatMap((finding) => linesOf(finding, []));
+  return [
+    ...about,
+    ...explainGroup(reports).flatMap((finding) => linesOf(finding, finding.saidBy)),
+  ];
+}
+
+/** What the leader knows about the entry or, if no leader answers, what each node knows. */
+function indexFindings(reports: readonly NodeReport[]): readonly Finding[] {
+  const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
+  const [leader] = statuses
+    .filter(({ role }) => role === "leader")
+    .toSorted((a, b) => b.term - a.term);
+  const asked = leader === undefined ? statuses : [leader];
+  // Any findings after the first explain why there is no leader, and the findings about the group do that,
+  // too.
+  return asked.flatMap(({ indexFindings: known = [] }) => known.slice(0, 1));
+}
+
+function linesOf(
+  { severity, code, message, remedy }: Finding,
+  saidBy: readonly NodeId[],
+): string[] {
+  const source = saidBy.length < 2 ? "" : ` (reported by nodes ${saidBy.join(", ")})`;
+  const lines = [`${paint[severity](severity)} ${code}: ${message}${source}`];
+  if (remedy !== "") lines.push(`  to do: ${remedy}`);
+  if (severity !== "info") lines.push(`  see: ${pointerTo(sectionOfFinding(code))}`);
+  return lines;
 }

@@ -1,3 +1,4 @@
+import type { LookupAddress } from "node:dns";
 import {
   Agent,
   type AgentOptions,
@@ -6,9 +7,8 @@ import {
   request as startRequest,
 } from "node:http";
 import { Agent as SecureAgent, request as startSecureRequest } from "node:https";
-import type { Socket } from "node:net";
+import type { LookupFunction, Socket } from "node:net";
 import { newLookup } from "@quorate/node";
-import { AddressOrder } from "./address-order.ts";
 import { checkToken, type ClientCredentials, loginHeader } from "./credentials.ts";
 import { directoryOf } from "./dir.ts";
 import { UsableTls } from "./tls.ts";
@@ -148,4 +148,48 @@ function newDirectoryAgent(options: AgentOptions): Agent {
     connectTo(socketPath).then((socket) => done(null, socket), done);
   };
   return Object.assign(new Agent(options), { createConnection });
+}
+
+/** How many addresses that have failed are remembered. */
+const failedCountMax = 256;
+
+/**
+ * Orders the addresses of a name that stands for several nodes. Connections go to the first that accepts
+ * them, even if its node has no group or is frozen. So one that has failed goes to the end.
+ */
+class AddressOrder {
+  readonly #lookup: LookupFunction;
+  /** What each name last stood for. A client has few names. */
+  readonly #found = new Map<string, readonly LookupAddress[]>();
+  /** The last to fail comes last. */
+  #failed: readonly string[] = [];
+
+  constructor(lookup: LookupFunction) {
+    this.#lookup = lookup;
+  }
+
+  /** The `lookup` for connections. */
+  readonly lookup: LookupFunction = (host, options, callback) => {
+    this.#lookup(host, { ...options, all: true }, (error, found) => {
+      if (error !== null || typeof found === "string") return callback(error, "");
+      this.#found.set(host, found);
+      const rank = ({ address }: LookupAddress): number => this.#failed.indexOf(address);
+      const ordered = found.toSorted((a, b) => rank(a) - rank(b));
+      if (options.all === true) callback(null, ordered);
+      else callback(null, ordered[0]?.address ?? "", ordered[0]?.family);
+    });
+  };
+
+  /**
+   * The node at `address`, which was reached as `host`, has not served a request. Returns whether that name
+   * stands for another node. An address of the other family is probably the same one's.
+   */
+  onFailure(host: string, address: string): boolean {
+    const isAlike = (other: string): boolean => other.includes(":") === address.includes(":");
+    const found = this.#found.get(host) ?? [];
+    if (!found.some((other) => other.address !== address && isAlike(other.address))) return false;
+    const others = this.#failed.filter((other) => other !== address);
+    this.#failed = [...others.slice(1 - failedCountMax), address];
+    return true;
+  }
 }

@@ -33,7 +33,7 @@ import {
 import { ApiError } from "../api/error.ts";
 import { sessionHeader } from "../api/idempotency.ts";
 import { jsonBytesMax } from "../api/limits.ts";
-import { setRelay } from "../api/relay.ts";
+import { type Relay, setRelay } from "../api/relay.ts";
 import { incrementJson } from "../api/store/increment-json.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
@@ -51,7 +51,6 @@ import {
 import { closedError, storeErrorOf } from "./errors.ts";
 import { checkConnectOptions, type ConnectStoreOptions } from "./options.ts";
 import { Pages, type Step } from "./pages.ts";
-import { relayThrough } from "./relayed.ts";
 import { ClientWatches } from "./watches.ts";
 
 /** What the requests of a store have in common. */
@@ -291,4 +290,16 @@ async function leaseIn(replying: Promise<Reply>): Promise<LeaseState | undefined
 function checked(id: LeaseId): LeaseId {
   checkLeaseId(id);
   return id;
+}
+
+/** Passes requests on to any node that runs, with the credentials of `requests`. */
+function relayThrough(requests: ClientRequests): Relay {
+  return async ({ timeoutMs, signal, ...request }) => {
+    const { status, headers, body, stream } = await requests.call(
+      { ...request, need: "alive", lane: "stream" },
+      { timeoutMs, signal },
+    );
+    const contentType = headers["content-type"] ?? "application/json";
+    return { status, contentType, body: stream ?? body, isRemote: true };
+  };
 }

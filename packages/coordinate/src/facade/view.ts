@@ -35,8 +35,11 @@ import {
 import type { Job } from "../jobs/job.ts";
 import { Scheduler } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
+import { Claims } from "../locks/claims.ts";
 import type { Coordination } from "../locks/coordination.ts";
-import { coordinationOn } from "../locks/coordinator.ts";
+import { Leaders } from "../locks/leaders.ts";
+import { Locks } from "../locks/locks.ts";
+import { Presences } from "../locks/presences.ts";
 import type { Mirror } from "../mirror/mirror.ts";
 import { type MirrorOptions, openMirror } from "../mirror/open.ts";
 import { Rounds } from "../mirror/rounds.ts";
@@ -211,4 +214,20 @@ class StoreView {
   close(): Promise<void> {
     return this.#connection.close();
   }
+}
+
+/** Returns the methods for locks, leaders and presence, which all views of a store share. */
+function coordinationOn(connection: Connection): Coordination {
+  const claims = new Claims(connection);
+  const locks = new Locks(claims);
+  const leaders = new Leaders(claims);
+  const presences = new Presences(claims);
+  return {
+    lock: (name, options = {}) => locks.lock(name, options),
+    tryLock: (name, options = {}) => locks.tryLock(name, options),
+    withLock: (name, work, options = {}) => locks.withLock(name, work, options),
+    lead: (name, work, options = {}) => leaders.lead(name, work, options),
+    join: (name, value = null, options = {}) => presences.join(name, value, options),
+    members: (name, options = {}) => presences.members(name, options),
+  };
 }

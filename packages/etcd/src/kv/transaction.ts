@@ -1,14 +1,17 @@
 import { RaftError } from "@quorate/core";
 import {
   checkOperation,
+  type Comparison,
+  type KeyRange,
   type Operation,
   operationTotalMax,
   overlapping,
   type TransactionOperation,
 } from "@quorate/store";
+import { leaseFromWire, noBytes, rangeFromWire } from "../api/bytes.ts";
 import { etcdError } from "../api/errors.ts";
-import type { RequestOp, TxnRequest } from "../proto/rpc_pb.ts";
-import { comparisonOf } from "./comparisons.ts";
+import type { Compare, RequestOp, TxnRequest } from "../proto/rpc_pb.ts";
+import { beyond, bounded, clipped } from "./bounds.ts";
 import { deleteOf, putOf, rangeOf } from "./requests.ts";
 
 /** A transaction as the store takes it, and what there is in all its branches. */
@@ -83,4 +86,40 @@ function isApart(operation: TransactionOperation): boolean {
     if (error instanceof RaftError && error.code === "invalid_argument") return false;
     throw error;
   }
+}
+
+// Both lists are in the order of the protocol's numbers.
+const relations = ["=", ">", "<", "!="] as const;
+const targets = ["version", "createRevision", "modRevision", "value", "lease"] as const;
+
+/**
+ * A condition as the store takes it. As in etcd, an operand of the wrong kind counts as 0 or empty, an
+ * unknown target is equal to anything, and an unknown relation holds.
+ */
+function comparisonOf(compare: Compare): Comparison {
+  if (compare.key.length === 0) throw etcdError("keyNotProvided");
+  const range = clipped(rangeFromWire(compare.key, compare.rangeEnd));
+  const { key, end } = range;
+  const is = relations[compare.result];
+  const target = targets[compare.target];
+  const given = compare.targetUnion;
+  if (target === "value") {
+    // No comparison of values holds for an absent key.
+    if (is === undefined) return { key, end, target: "version", is: ">", operand: 0 };
+    return { key, end, target, is, operand: given.case === "value" ? given.value : noBytes };
+  }
+  if (is === undefined) return constant(range, true);
+  if (target === undefined) return constant(range, is === "=");
+  const operand = given.case === target ? given.value : 0n;
+  if (target === "lease") return { key, end, target, is, operand: leaseFromWire(operand) };
+  if (operand < 0n) return constant(range, is === ">" || is === "!=");
+  return { key, end, target, is, operand: bounded(operand) };
+}
+
+/**
+ * Returns a comparison whose result is always `holds`. It still names the keys, because the caller
+ * must be allowed to read them.
+ */
+function constant(range: KeyRange, holds: boolean): Comparison {
+  return { ...range, target: "version", is: holds ? "!=" : "=", operand: beyond };
 }

@@ -8,9 +8,9 @@ import {
   type CopyRecord,
   type GroupRecord,
   hostsOf,
+  type NameRecord,
   stayingOf,
 } from "../catalog/state.ts";
-import { Load } from "./loads.ts";
 
 /** What the rules know beyond the catalog. */
 export interface Circumstances {
@@ -242,5 +242,41 @@ class Plan {
   #hasMajority(group: GroupRecord, leaving?: CopyRecord): boolean {
     const voters = group.copies.filter((copy) => copy !== leaving && copy.node !== group.move?.to);
     return voters.filter((copy) => this.#runs(group, copy)).length >= quorum(voters.length);
+  }
+}
+
+/** How many of something each host has: in all, and of each set of shards. */
+class Load {
+  readonly #all = new Map<NodeId, number>();
+  readonly #shards = new Map<NameRecord, Map<NodeId, number>>();
+
+  add({ named }: GroupRecord, host: NodeId, count: number): void {
+    this.#all.set(host, this.of(host) + count);
+    if (named.count === 0) return;
+    const shards = this.#shards.get(named) ?? new Map<NodeId, number>();
+    this.#shards.set(named, shards.set(host, (shards.get(host) ?? 0) + count));
+  }
+
+  /** Counts one of `group` for `to` instead of `from`. */
+  shift(group: GroupRecord, from: NodeId, to: NodeId): void {
+    this.add(group, from, -1);
+    this.add(group, to, 1);
+  }
+
+  of(host: NodeId): number {
+    return this.#all.get(host) ?? 0;
+  }
+
+  /** How many `host` has of the shards that `group` is one of. */
+  ofShards({ named }: GroupRecord, host: NodeId): number {
+    return this.#shards.get(named)?.get(host) ?? 0;
+  }
+
+  /** `hosts`, beginning with the one that should get another of `group`. Shards are busy together. */
+  sorted(group: GroupRecord, hosts: readonly NodeId[]): NodeId[] {
+    return hosts.toSorted(
+      (a, b) =>
+        this.ofShards(group, a) - this.ofShards(group, b) || this.of(a) - this.of(b) || a - b,
+    );
   }
 }

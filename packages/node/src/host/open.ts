@@ -26,8 +26,7 @@ import { warnOfWeakSync } from "../system/host.ts";
 import { openFileCountMax } from "../system/machine.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
-import { sectionOfWarning } from "../system/sections.ts";
-import { warnThrough } from "../system/warnings.ts";
+import { sectionOfWarning, warnThrough } from "../system/warnings.ts";
 import { openHostDisks } from "./disks.ts";
 import type { HostOptions } from "./options.ts";
 

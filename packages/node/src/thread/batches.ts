@@ -1,6 +1,32 @@
-import type { MessagePort } from "node:worker_threads";
+import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import type { Batch } from "@quorate/coordinate";
 import { isDeno } from "../system/host.ts";
+
+/** One end of the way for replies, which a thread can read while it blocks. */
+export interface ReplyWay {
+  readonly port: MessagePort;
+  /** Its only item counts the replies that were sent. Both threads share its memory. */
+  readonly count: Int32Array;
+}
+
+/** Sends a reply, and wakes the thread that waits for it. */
+export function sendReply({ port, count }: ReplyWay, batch: Batch): void {
+  port.postMessage(batch);
+  Atomics.add(count, 0, 1);
+  Atomics.notify(count, 0);
+}
+
+/** Blocks until the next reply has arrived. Returns undefined after `timeoutMs` milliseconds. */
+export function awaitReply({ port, count }: ReplyWay, timeoutMs: number): Batch | undefined {
+  for (;;) {
+    const sentCount = Atomics.load(count, 0);
+    const received: { message: Batch } | undefined = receiveMessageOnPort(port);
+    if (received !== undefined) return received.message;
+    if (timeoutMs === 0 || Atomics.wait(count, 0, sentCount, timeoutMs) === "timed-out") {
+      return undefined;
+    }
+  }
+}
 
 /** Passes each batch that arrives at `port` to `receive`. */
 export function onBatches(port: MessagePort, receive: (batch: Batch) => void): void {

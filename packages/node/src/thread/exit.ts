@@ -3,10 +3,9 @@ import { performance } from "node:perf_hooks";
 import { exitPollMs, type ExitStage, type MemberConnection, stageMsMax } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { departureMsMax } from "@quorate/forming";
-import { endIfHungUp } from "./signals.ts";
 import { isDeno } from "../system/host.ts";
 import { signalExitCount } from "../system/signal-exit.ts";
-import { watchDenoEnds } from "./deno-exit.ts";
+import { endIfHungUp } from "./signals.ts";
 
 /** The connection to a member on another thread. Copies of other versions call these methods too. */
 type Exiting = Pick<MemberConnection<never>, "beginExit" | "hasExited"> & {
@@ -52,7 +51,7 @@ function listen(member: Exiting): () => void {
     process.on("exit", shared.atLast);
     process.on("newListener", shared.onNewListener);
     shared.hasExitBegun = false;
-    if (isDeno()) shared.unwatchDeno = watchDenoEnds({ onFatal, onUnload });
+    if (isDeno()) shared.unwatchDeno = watchDenoEnds();
   }
   shared.members.add(member);
   return () => {
@@ -79,11 +78,13 @@ function beginExit(): void {
   runStage("work", [...shared.members]);
 }
 
+/** A process of Deno dies of an error as soon as this returns. */
 function onFatal(): void {
   onUnload();
   runStage("leases", [...shared.members]);
 }
 
+/** A process of Deno exits, but further listeners of the application may still run. */
 function onUnload(): void {
   if (!shared.hasExitBegun) beginExit();
 }
@@ -117,4 +118,46 @@ function runStage(stage: ExitStage, members: readonly Exiting[]): void {
       Atomics.wait(sleeper, 0, 0, exitPollMs);
     }
   }
+}
+
+/**
+ * Deno emits no `exit` event for an uncaught exception, an unhandled rejection or `Deno.exit`. This watches
+ * for those ends, until the returned function is called. It handles no error, so the process ends with the
+ * status and the message that it would have had.
+ */
+function watchDenoEnds(): () => void {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- in Deno, it is one
+  const target = globalThis as unknown as EventTarget;
+  // A rejection gets here only after all listeners for rejections have passed it on.
+  const onMonitored = (_: unknown, origin: string): void => {
+    const isHandled =
+      process.listenerCount("uncaughtException") > 0 ||
+      process.hasUncaughtExceptionCaptureCallback();
+    if (origin === "unhandledRejection" && !isHandled) onFatal();
+  };
+  target.addEventListener("unload", onUnload);
+  target.addEventListener("error", onError);
+  process.on("uncaughtExceptionMonitor", onMonitored);
+  return () => {
+    target.removeEventListener("unload", onUnload);
+    target.removeEventListener("error", onError);
+    process.off("uncaughtExceptionMonitor", onMonitored);
+  };
+}
+
+/**
+ * Calls `onFatal` if `event` stands for an uncaught exception that no listener handles. A later listener may
+ * still do so, and no listener can stay the last. But Deno reads `defaultPrevented` after all have run.
+ */
+function onError(event: Event): void {
+  // An event that a program dispatches by itself ends nothing, and differs in nothing else.
+  if (new Error("where").stack?.includes("reportException (ext:") !== true) return;
+  Object.defineProperty(event, "defaultPrevented", {
+    configurable: true,
+    get(): boolean {
+      const isHandled = Reflect.get(Event.prototype, "defaultPrevented", event);
+      if (!isHandled && event.eventPhase === 0) onFatal();
+      return isHandled;
+    },
+  });
 }

@@ -3,9 +3,8 @@ import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
 import { countOwnThread } from "../system/process-memory.ts";
-import { onBatches } from "./batches.ts";
+import { onBatches, type ReplyWay, sendReply } from "./batches.ts";
 import { shareMountCalls } from "./mount-watch.ts";
-import { type ReplyWay, sendReply } from "./replies.ts";
 
 /** What a `LinkedThread` gives its thread. */
 export interface ThreadPorts {

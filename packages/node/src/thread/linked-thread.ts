@@ -4,10 +4,9 @@ import { asError, inSection, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
-import { onBatches } from "./batches.ts";
+import { awaitReply, onBatches, type ReplyWay } from "./batches.ts";
 import type { ThreadPorts } from "./inside.ts";
 import { MountWatch } from "./mount-watch.ts";
-import { awaitReply, type ReplyWay } from "./replies.ts";
 import { lackOfRoom } from "./room.ts";
 import { threadSettings } from "./settings.ts";
 

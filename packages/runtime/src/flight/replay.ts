@@ -1,8 +1,10 @@
 import {
+  at,
   describeReady,
   describeStatus,
   type EntryId,
   isError,
+  type LogIndex,
   type Message,
   type NodeId,
   RaftError,
@@ -13,14 +15,13 @@ import {
   type Status,
   type Term,
 } from "@quorate/core";
-import { decodeFlight, failureText, type FlightFile } from "./file.ts";
-import { describeInput, type FlightInput } from "./input.ts";
-import { FlightSteps, type FlightTask } from "./steps.ts";
-import { encodeImage, fromOf, readImage } from "./image-code.ts";
 import { ReplayCheckpoints } from "./checkpoints.ts";
-import { termStartsOf } from "./term-starts.ts";
+import { decodeFlight, failureText, type FlightFile } from "./file.ts";
+import { encodeImage, fromOf, readImage } from "./image-code.ts";
+import { describeInput, type FlightInput } from "./input.ts";
 import { playInput } from "./play-input.ts";
 import { malformed, readerOf } from "./reader.ts";
+import { FlightSteps, type FlightTask } from "./steps.ts";
 
 /** The outcome of one step of a replay. */
 export interface FlightStep {
@@ -324,4 +325,21 @@ export class FlightReplay {
 
 function textOf(error: unknown): string {
   return isError(error) ? failureText(error) : String(error);
+}
+
+/** The first entry of each term in the log of `node`, oldest first. Terms never decrease, so it bisects. */
+function termStartsOf(node: RaftNode): EntryId[] {
+  const termAt = (index: LogIndex): Term => at(node.entries(index, index), 0).term;
+  const starts: EntryId[] = [];
+  for (let index = node.firstIndex; index <= node.lastIndex;) {
+    const term = termAt(index);
+    starts.push({ term, index });
+    let later = node.lastIndex + 1;
+    for (index += 1; index < later;) {
+      const middle = index + Math.floor((later - index) / 2);
+      if (termAt(middle) === term) index = middle + 1;
+      else later = middle;
+    }
+  }
+  return starts;
 }

@@ -1,15 +1,15 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, eventStreamType, jsonBytesMax, splitTarget } from "@quorate/client/internal";
 import { RaftError, shown } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { bytesOf, errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { streamHead } from "../http/event-stream.ts";
-import { loadPageFiles } from "../page/files.ts";
 import { HttpPage } from "../http/page.ts";
 import { methodNotAllowed, refuseOtherThanJson } from "../http/refusal.ts";
-import { forAWhile } from "./lifetime.ts";
+import { loadPageFiles } from "../page/files.ts";
 import { type CallRoute, routeOf } from "./routes.ts";
-import { checkSameOrigin } from "./same-origin.ts";
 import type { MountedStore } from "./source.ts";
 import type { Visit, VisitAnswer } from "./visit.ts";
 
@@ -144,4 +144,60 @@ async function bodyOf(visit: Visit): Promise<Uint8Array> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
+}
+
+/**
+ * How long a stream of events lasts, in milliseconds. Then the page asks again, and so does the mount ask the
+ * application. Where it cannot be seen that the server closes, this is also how long a stream delays that.
+ */
+const lifeMs = { seen: 30_000, unseen: 5000 };
+/** How often to look whether the server closes, in milliseconds: it has no event for that. */
+const lookMs = 200;
+
+/** `events` until their time is over, or `isClosing`. What is cut off of the last one is never dispatched. */
+function forAWhile(events: Readable, isClosing: (() => boolean) | undefined): Readable {
+  const passed = new PassThrough();
+  const endMs = performance.now() + (isClosing === undefined ? lifeMs.unseen : lifeMs.seen);
+  const timer = setInterval(() => {
+    if (performance.now() < endMs && isClosing?.() !== true) return;
+    // A visitor who does not read would hold the connection.
+    if (passed.writableEnded) return void passed.destroy();
+    events.unpipe(passed);
+    passed.end();
+  }, lookMs).unref();
+  passed.once("close", () => {
+    clearInterval(timer);
+    events.destroy();
+  });
+  events.on("error", () => passed.destroy());
+  events.once("close", () => {
+    if (!events.readableEnded) passed.destroy();
+  });
+  return events.pipe(passed);
+}
+
+/**
+ * Throws `forbidden` if a browser makes the request for a page of another origin: it may add the cookies of
+ * the application's login. Browsers send `sec-fetch-site` only with HTTPS and to this machine, but `origin`
+ * with every `POST`, and whenever another origin is to read the answer. Other programs send neither.
+ */
+function checkSameOrigin(headers: IncomingHttpHeaders): void {
+  const { origin, "sec-fetch-site": site } = headers;
+  if (site === "same-origin" || site === "none") return;
+  if (site !== undefined) throw new ApiError("forbidden", "the request comes from another site");
+  if (origin === undefined) return;
+  const hosts = [headers.host, headers[":authority"], headers["x-forwarded-host"]];
+  const own = hosts.map((host) =>
+    String(host ?? "")
+      .split(",")[0]
+      ?.trim()
+      .toLowerCase(),
+  );
+  const [, host] = /^https?:\/\/(.+)$/.exec(origin.toLowerCase()) ?? [];
+  if (host !== undefined && own.includes(host)) return;
+  throw new ApiError(
+    "forbidden",
+    "the request comes from another origin; behind a proxy, pass on the header host with its port, " +
+      "or set x-forwarded-host",
+  );
 }

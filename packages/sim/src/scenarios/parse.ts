@@ -1,5 +1,5 @@
 import { type NodeId, none, RaftError, RaftNode, type RaftOptions } from "@quorate/core";
-import { parseChange } from "../stage/change-text.ts";
+import { parseChange, type Step } from "../stage/step.ts";
 import { type Flaw, flaws } from "../plan/flaw.ts";
 import { messageKinds } from "../engine/message-kind.ts";
 import type { Door, MachineKind } from "../plan/plan.ts";
@@ -11,7 +11,6 @@ import {
   usualDelayMax,
 } from "./scenario.ts";
 import type { Host } from "../stage/host.ts";
-import type { Step } from "../stage/step.ts";
 import { ScenarioError, LineParser } from "../engine/line-parser.ts";
 
 /** The maximum number of lines in a scenario, where each tick counts as one, and of nodes. */

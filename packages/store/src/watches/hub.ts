@@ -7,8 +7,7 @@ import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
 import type { BacklogBudget } from "./backlog.ts";
 import { RangeIndex } from "./range-index.ts";
-import { SharedChange } from "./shared-change.ts";
-import { Watcher, type WatcherDeps } from "./watcher.ts";
+import { SharedChange, Watcher, type WatcherDeps } from "./watcher.ts";
 
 /** How many watches a member serves. */
 const watchCountMax = 1_000_000;

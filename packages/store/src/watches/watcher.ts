@@ -1,12 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { endOf, type Revision } from "../model/keys.ts";
+import { endOf, type KeyValue, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
+import { type Change, previousOf, type Version } from "../state/version.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { Backlog, type BacklogBudget } from "./backlog.ts";
-import { Queue } from "./queue.ts";
 import type { Ranged } from "./range-index.ts";
-import { SharedChange } from "./shared-change.ts";
 
 /** What a watcher needs of its member. */
 export interface WatcherDeps {
@@ -258,4 +257,54 @@ export class Watcher implements RawWatch, Ranged {
 
 function kindOf({ after }: SharedChange): RawChange["kind"] {
   return after.version === 0 ? "delete" : "put";
+}
+
+/** The memory of a change beside its key and its values, in bytes. */
+const changeBytes = 160;
+
+/** With so many bytes, a batch takes no further revision. */
+const queueBytesMax = 4 * 1024 * 1024;
+
+/** Changes that wait for their reader. Their bytes may be shared with other watchers. */
+class Queue {
+  readonly changes: RawChange[] = [];
+  #bytes = 0;
+
+  get memoryBytes(): number {
+    return this.#bytes + changeBytes * this.changes.length;
+  }
+
+  /** Returns false if there is no room. There always is for the rest of a revision. */
+  add(change: RawChange, countMax: number): boolean {
+    const { entry, previous } = change;
+    const isFull = this.changes.length >= countMax || this.#bytes >= queueBytesMax;
+    if (isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision) return false;
+    this.changes.push(change);
+    this.#bytes += entry.key.length + entry.value.length + (previous?.value.length ?? 0);
+    return true;
+  }
+}
+
+/**
+ * A change in the form in which watchers report it. Its values are copied out of the state only
+ * once, however many watchers need them.
+ */
+export class SharedChange {
+  readonly after: Version;
+  readonly #change: Change;
+  #entry: KeyValue | undefined;
+  #previous: KeyValue | undefined;
+
+  constructor(change: Change) {
+    this.after = change.after;
+    this.#change = change;
+  }
+
+  get entry(): KeyValue {
+    return (this.#entry ??= this.after.toEntry());
+  }
+
+  get previous(): KeyValue | undefined {
+    return (this.#previous ??= previousOf(this.#change)?.toEntry());
+  }
 }

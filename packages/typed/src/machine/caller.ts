@@ -1,8 +1,10 @@
-import { RaftError } from "@quorate/core";
+import { messageOf, RaftError } from "@quorate/core";
 import {
+  type ArgumentSchema,
   type CallOptions,
   type Clock,
   type InstanceLife,
+  issuesText,
   lifeOf,
   type Proposer,
   type ReadOptions,
@@ -11,8 +13,7 @@ import {
   Scope,
   type Session,
 } from "@quorate/runtime";
-import { itemsOf } from "../values/plain.ts";
-import { ownArguments, validArguments } from "./arguments.ts";
+import { copyOf, itemsOf } from "../values/plain.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats } from "./format.ts";
@@ -189,4 +190,34 @@ export class Caller {
 function notApplied(error: unknown): never {
   if (!(error instanceof RaftError) || error.outcome === "not-applied") throw error;
   throw new RaftError(error.code, error.reason, { outcome: "not-applied", cause: error });
+}
+
+/** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
+export function ownArguments(name: string, args: readonly unknown[]): unknown[] {
+  try {
+    const copies = new Map<object, object>();
+    return args.map((value) => copyOf(value, copies));
+  } catch (cause) {
+    throw new RaftError("invalid_argument", `in the arguments of ${name}, ${messageOf(cause)}`, {
+      cause,
+    });
+  }
+}
+
+/** What `schemas` make of the arguments. Rejects with `invalid_argument`, caused by their issues. */
+async function validArguments(
+  name: string,
+  args: readonly unknown[],
+  schemas: readonly ArgumentSchema[],
+): Promise<unknown[]> {
+  const valid = [...args];
+  for (const [at, schema] of schemas.entries()) {
+    const validated = await schema["~standard"].validate(args[at]);
+    if (validated.issues !== undefined) {
+      const message = `argument ${at + 1} of ${name}: ${issuesText(validated.issues)}`;
+      throw new RaftError("invalid_argument", message, { cause: validated.issues });
+    }
+    valid[at] = validated.value;
+  }
+  return ownArguments(name, valid);
 }

@@ -6,8 +6,7 @@ import {
   withRegistry,
 } from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
-import { ownArguments } from "./arguments.ts";
-import { Caller, type ReplicatedReplica } from "./caller.ts";
+import { Caller, ownArguments, type ReplicatedReplica } from "./caller.ts";
 import { encodeTypedCommand } from "./command.ts";
 import {
   type ArgumentsOf,

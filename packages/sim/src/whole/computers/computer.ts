@@ -1,12 +1,11 @@
 import { type NodeId, SeededRandom } from "@quorate/core";
 import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
-import type { CrashKind } from "../decisions/decision.ts";
+import type { CrashKind, TrapKind, TrappedCall } from "../decisions/decision.ts";
 import { scatter } from "../ports/scatter.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
-import { type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
+import { changingCalls, type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { Running } from "./process.ts";
-import { takeSprung, type Trap } from "./trap.ts";
 import type { ComputerWorld } from "./world.ts";
 
 /** What a new process runs on. */
@@ -201,4 +200,26 @@ export abstract class Computer {
     this.crash(trap.startsWith("kill") ? "kill" : "power", 500);
     this.#world.timeline.add(downMs * usPerMs, "world", () => this.start());
   }
+}
+
+/** A trap that waits for a disk call. */
+interface Trap {
+  readonly call: TrappedCall;
+  skip: number;
+  readonly trap: TrapKind;
+  readonly downMs: number;
+}
+
+/** Removes the trap that `call` springs from `traps`, and returns it, if there is one. */
+function takeSprung(traps: Trap[], call: DiskCall): Trap | undefined {
+  if (traps.length === 0 || !changingCalls.has(call)) return undefined;
+  const place = traps.findIndex((trap) => trap.call === "any" || trap.call === call);
+  const trap = traps[place];
+  if (trap === undefined) return undefined;
+  if (trap.skip > 0) {
+    trap.skip -= 1;
+    return undefined;
+  }
+  traps.splice(place, 1);
+  return trap;
 }

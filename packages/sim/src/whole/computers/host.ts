@@ -3,18 +3,18 @@ import { openReplica, type Replica } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import type { CrashKind } from "../decisions/decision.ts";
-import { Computer } from "./computer.ts";
-import { DurableStore } from "./durable-store.ts";
-import { LogReads } from "./log-reads.ts";
-import type { HostWorld } from "./world.ts";
-import type { Process } from "./process.ts";
+import type { WholeCoverageKind } from "../plan/coverage.ts";
+import { replicaOptionsOf } from "../plan/options.ts";
+import { capacityOf, electionMsOf } from "../plan/plan.ts";
 import { type Rot, turnBits } from "../ports/rot.ts";
-import { RotCase } from "./rot-case.ts";
 import { scatter } from "../ports/scatter.ts";
 import { TimedDisk } from "../ports/timed-disk.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import { replicaOptionsOf } from "../plan/options.ts";
-import { capacityOf, electionMsOf } from "../plan/plan.ts";
+import { Computer } from "./computer.ts";
+import { DurableStore } from "./durable-store.ts";
+import { LogReads } from "./log-reads.ts";
+import type { Process } from "./process.ts";
+import type { HostWorld } from "./world.ts";
 
 /** What is wrong with a disk: damage, the mark of a replica that diverged, or the log of another group. */
 export type Damage = "none" | "rotten" | "wiped" | "marked" | "apart";
@@ -284,5 +284,32 @@ export class Host<Query, Answer> extends Computer {
       this.crash("kill", 0);
       again();
     });
+  }
+}
+
+/** The history of a damaged disk, until a replica runs on it again. */
+class RotCase {
+  /** Whether the last process that was started refused the disk. */
+  isRefused = false;
+  #isRepaired = false;
+  #isFetched = false;
+  #wasRefused = false;
+
+  /** Damage was repaired: with entries that another member provided, or without any. */
+  repaired(isFetched: boolean): void {
+    this.#isRepaired = true;
+    this.#isFetched ||= isFetched;
+  }
+
+  /** A process refused the disk in its current state. */
+  refused(): void {
+    this.isRefused = true;
+    this.#wasRefused = true;
+  }
+
+  /** The outcome, once a replica is running. */
+  get outcome(): WholeCoverageKind {
+    if (this.#isFetched) return this.#wasRefused ? "rot-mended-later" : "rot-mended-by-others";
+    return this.#isRepaired ? "rot-mended-alone" : "rot-harmless";
   }
 }

@@ -1,17 +1,22 @@
 import type { NodeId } from "@quorate/core";
-import type { OneLog } from "../checkers/one-log.ts";
-import type { WholeCoverage } from "../plan/coverage.ts";
-import { type ApartWorld, beginAlone } from "./apart.ts";
-import type { WorldEvent } from "../decisions/decision.ts";
+import { type App, callOf } from "../apps/app.ts";
 import { type GroupShadow, isQuorum } from "../checkers/group-shadow.ts";
+import type { OneLog } from "../checkers/one-log.ts";
 import type { Host } from "../computers/host.ts";
+import type { WorldEvent } from "../decisions/decision.ts";
+import type { WholeCoverage } from "../plan/coverage.ts";
+import { electionMsOf, type WholePlan } from "../plan/plan.ts";
 import type { Rot } from "../ports/rot.ts";
 import type { Callers } from "./callers.ts";
 import type { Operators } from "./operators.ts";
 import { type FaultWorld, performFault, takeDown } from "./perform-fault.ts";
+import { probeNumberOf } from "./probe-call.ts";
 
 /** What an event can affect in its world. */
-export interface PerformWorld<Query, Answer> extends ApartWorld<Query, Answer>, FaultWorld {
+export interface PerformWorld<Query, Answer> extends FaultWorld {
+  readonly app: App<Query, Answer>;
+  readonly plan: WholePlan;
+  readonly seed: number;
   readonly coverage: WholeCoverage;
   readonly group: GroupShadow;
   readonly log: OneLog<Query, Answer>;
@@ -83,4 +88,22 @@ function leaveStray<Query, Answer>(
   { id, replica }: Host<Query, Answer>,
 ): void {
   if (replica !== undefined && world.log.leaveStray(id)) world.coverage.count("stray");
+}
+
+/** Lets a node begin a group of its own, under the same name as the others, and write to it. */
+function beginAlone<Query, Answer>(
+  world: PerformWorld<Query, Answer>,
+  host: Host<Query, Answer>,
+): void {
+  host.crash("power", 500);
+  host.wipe("apart");
+  host.start();
+  const number = probeNumberOf(world, true);
+  const call = number === undefined ? undefined : callOf(world.app, world.seed, number);
+  if (call?.kind !== "write") return;
+  const write = (): void => {
+    host.replica?.propose(call.command).catch(() => {});
+    world.later(electionMsOf(world.plan), write);
+  };
+  write();
 }
