@@ -167,17 +167,22 @@ test("a write that waits for a read does not carry its session into another grou
   await world.done(store.write(put("old")));
   for (const isHeldBack of [true, false]) lifeOf(replica)?.setHeldBack(isHeldBack);
   let resume = (): void => {};
-  vi.spyOn(replica, "read").mockImplementationOnce(async (query) => {
-    await new Promise<void>((resolve) => (resume = resolve));
-    return replica.read(query);
-  });
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const lateRead: typeof replica.read = (query) => resumed.then(() => replica.read(query));
+  vi.spyOn(replica, "read").mockImplementationOnce(lateRead).mockImplementationOnce(lateRead);
   const writing = store.write(put("new"), longCall);
+  await world.run(1);
+  const idempotency = { kind: "command", session: 1, sequence: 1, floor: 1 } as const;
+  const ownSession = store
+    .write(put("own"), { ...longCall, idempotency })
+    .catch((error: unknown) => error);
   await world.run(1);
   world.split([]);
   await world.untilJoined(younger, 2);
   await world.done(store.range(all));
   resume();
   await world.done(writing);
+  expect(await world.done(ownSession)).toMatchObject({ code: "session_expired" });
   const [former, ...later] = propose.mock.calls
     .map(([bytes]) => decodeSessionCommand(Buffer.from(bytes)))
     .flatMap((command) => (command.kind === "command" ? [command.session] : []));

@@ -134,6 +134,8 @@ export class ReplicaSession implements Submitter {
   readonly #flyingCountMax: number;
   /** The commands that wait for a session, or for a place among those in flight. */
   readonly #waiters = new WaitQueue();
+  /** The commands that have found the session expired. They keep their places, and go before later ones. */
+  readonly #returned = new WaitQueue();
   #identity: Identity = { id: none, originCount: 0, window: new SequenceWindow(), isExpired: true };
   #isOpening = false;
   #flyingCount = 0;
@@ -158,54 +160,31 @@ export class ReplicaSession implements Submitter {
 
   /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
   async open(): Promise<Session> {
-    await this.#register();
-    return {
-      propose: async (command: unknown, options: CallOptions = {}) => {
-        const bytes = bytesOf("a command", command);
-        if (bytes instanceof RaftError) throw bytes;
-        const scope = Scope.ofCall(this.clock, options, this.#timeoutMs);
-        return this.propose(new Envelope(bytes), scope);
-      },
-      close: (options) => this.close(options),
+    await this.#register(new Scope(this.clock, undefined, this.#timeoutMs));
+    const propose = async (command: unknown, options: CallOptions = {}): Promise<AppliedOnce> => {
+      const bytes = bytesOf("a command", command);
+      if (bytes instanceof RaftError) throw bytes;
+      const scope = Scope.ofCall(this.clock, options, this.#timeoutMs);
+      return this.propose(new Envelope(bytes), scope);
     };
+    return { propose, close: (options) => this.close(options) };
   }
 
   /** Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. */
   async propose(envelope: Envelope, scope: Scope): Promise<AppliedOnce> {
-    for (;;) {
-      if (this.#end !== undefined) throw this.#end;
-      const what = "a leader: is a majority of the group running?";
-      const identity =
-        this.#enter() ?? (await scope.until(what, this.#waiters, () => this.#enter()));
-      const sequence = identity.window.begin();
-      try {
-        if (sequence === undefined) {
-          const reason = "too many commands are waiting for the oldest one of the session";
-          throw new RaftError("busy", reason);
-        }
-        scope.checkInTime();
-        const encode = (): Uint8Array =>
-          envelope.seal({
-            kind: "command",
-            stamp: this.stamp(),
-            session: this.#idOf(identity),
-            sequence,
-            floor: identity.window.floor,
-          });
-        const { applied, result, isRepeated } = await submit(this, encode, scope);
-        this.#usedAt = this.clock.now();
-        if (result.kind !== "expired") return appliedOnce(applied.index, result) ?? numberReused();
-        identity.isExpired = true;
-        // Only after a single attempt is the command known not to be applied, and may take a new number.
-        if (isRepeated) {
-          const reason = "the session has expired, and with it the outcome of the command";
-          throw new RaftError("session_expired", reason);
-        }
-      } finally {
-        if (sequence !== undefined) identity.window.end(sequence);
-        this.#flyingCount -= 1;
-        this.#waiters.notify(1);
+    const what = "a leader: is a majority of the group running?";
+    const enter = (): Identity | undefined => this.#enter(scope);
+    let identity = enter() ?? (await scope.until(what, this.#waiters, enter));
+    try {
+      for (;;) {
+        const applied = await this.#proposeAs(identity, envelope, scope);
+        if (applied !== undefined) return applied;
+        const current = (): Identity | undefined => this.#current(scope);
+        identity = current() ?? (await scope.until(what, this.#returned, current));
       }
+    } finally {
+      this.#flyingCount -= 1;
+      this.#waiters.notify(1);
     }
   }
 
@@ -219,7 +198,7 @@ export class ReplicaSession implements Submitter {
   /** Fails waiting and later commands with `error`, and leaves no timer. Call this when the replica ends. */
   stop(error: RaftError): void {
     this.#end = error;
-    this.#waiters.fail(error);
+    this.#fail(error);
     this.closing.abort();
   }
 
@@ -229,54 +208,98 @@ export class ReplicaSession implements Submitter {
   }
 
   /** The time of day, within the range that a command can hold. */
-  protected stamp(): number {
+  stamp(): number {
     return Math.min(uint48Max, Math.max(0, Math.floor(this.clock.wall())));
   }
 
-  /** Takes a place among the commands in flight. Returns undefined if the command has to wait. */
-  #enter(): Identity | undefined {
-    const identity = this.#identity;
-    // A session that is about to expire could take the outcome of the command with it.
-    const isIdle = this.#isBrief && this.clock.now() - this.#usedAt > this.#ttlMs / 2;
-    if (identity.isExpired || isIdle) {
-      if (!this.#isOpening) void this.#openForWaiters();
-      return undefined;
+  /** Resolves with undefined if `identity` has expired, and the command is known not to be applied. */
+  async #proposeAs(
+    identity: Identity,
+    envelope: Envelope,
+    scope: Scope,
+  ): Promise<AppliedOnce | undefined> {
+    scope.checkInTime();
+    const sequence = identity.window.begin();
+    if (sequence === undefined) {
+      throw new RaftError(
+        "busy",
+        "too many commands are waiting for the oldest one of the session",
+      );
     }
-    if (this.#flyingCount >= this.#flyingCountMax) return undefined;
+    const encode = (): Uint8Array =>
+      envelope.seal({
+        kind: "command",
+        stamp: this.stamp(),
+        session: this.#idOf(identity),
+        sequence,
+        floor: identity.window.floor,
+      });
+    try {
+      const { applied, result, isRepeated } = await submit(this, encode, scope);
+      this.#usedAt = this.clock.now();
+      if (result.kind !== "expired") return appliedOnce(applied.index, result) ?? numberReused();
+      identity.isExpired = true;
+      if (isRepeated) {
+        const reason = "the session has expired, and with it the outcome of the command";
+        throw new RaftError("session_expired", reason);
+      }
+      return undefined;
+    } finally {
+      identity.window.end(sequence);
+    }
+  }
+
+  /** Takes a place among the commands in flight. Returns undefined if the command has to wait. */
+  #enter(scope: Scope): Identity | undefined {
+    const identity = this.#current(scope);
+    if (identity === undefined || this.#flyingCount >= this.#flyingCountMax) return undefined;
     this.#flyingCount += 1;
     return identity;
   }
 
+  /** Returns the session for the call of `scope`, or undefined while one is being opened. */
+  #current(scope: Scope): Identity | undefined {
+    if (this.#end !== undefined) throw this.#end;
+    // A session that is about to expire could take the outcome of the command with it.
+    const isIdle = this.#isBrief && this.clock.now() - this.#usedAt > this.#ttlMs / 2;
+    if (!this.#identity.isExpired && !isIdle) return this.#identity;
+    if (!this.#isOpening) void this.#openFor(scope);
+    return undefined;
+  }
+
   /**
-   * Tries to open a session for as long as commands wait for one. None of them has been applied, so an
-   * error whose outcome is unknown is never passed on to them.
+   * Tries to open a session for all waiting commands, in the time of one of them. If that one gives up, the
+   * next takes over. None of them has been applied, so they never get an error whose outcome is unknown.
    */
-  async #openForWaiters(): Promise<void> {
-    const former = this.#identity;
+  async #openFor(scope: Scope): Promise<void> {
     this.#isOpening = true;
-    do {
-      try {
-        await this.#register();
-      } catch (cause) {
-        if (!(cause instanceof RaftError)) {
-          this.#waiters.fail(new RaftError("unavailable", "no session was opened", { cause }));
-        } else if (cause.outcome === "unknown" || cause.code === "unavailable") {
-          await new Scope(this.clock, this.closing).sleep(this.retryMs);
-        } else this.#waiters.fail(cause);
-      }
-    } while (this.#identity === former && this.#waiters.count > 0);
+    try {
+      await this.#register(scope);
+    } catch (cause) {
+      const error = cause instanceof RaftError ? cause : undefined;
+      if (!scope.isRunning || error?.outcome === "unknown" || error?.code === "unavailable") {
+        await new Scope(this.clock, this.closing).sleep(this.retryMs);
+      } else if (error !== undefined && (error.code === "closed" || this.#identity.id === none)) {
+        this.#fail(error);
+      } else this.#fail(new RaftError("unavailable", "no session could be opened", { cause }));
+    }
     this.#isOpening = false;
+    this.#returned.notify();
     this.#waiters.notify(this.#flyingCountMax);
   }
 
+  #fail(error: RaftError): void {
+    this.#returned.fail(error);
+    this.#waiters.fail(error);
+  }
+
   /** Has the group open a session, which takes the place of the current one. */
-  async #register(): Promise<void> {
+  async #register(scope: Scope): Promise<void> {
     let originCount: number | undefined;
     const encode = (): Uint8Array => {
       originCount = this.#life?.originCount;
       return encodeSessionCommand({ kind: "open", stamp: this.stamp(), ttlMs: this.#ttlMs });
     };
-    const scope = new Scope(this.clock, undefined, this.#timeoutMs);
     const { index: id } = (await submit(this, encode, scope)).applied;
     if (this.#isBrief && this.#identity.id === none) this.#life?.sessions.add(this);
     this.#identity = { id, originCount, window: new SequenceWindow(), isExpired: false };

@@ -1,6 +1,12 @@
 import { ApiError } from "@quorate/client";
 import { type LogIndex, none } from "@quorate/core";
-import { type CallOptions, Envelope, type ReadOptions, type Replica } from "@quorate/runtime";
+import {
+  type CallOptions,
+  decodeSessionResult,
+  Envelope,
+  type ReadOptions,
+  type Replica,
+} from "@quorate/runtime";
 import {
   CompactedError,
   decodePlainResult,
@@ -114,7 +120,10 @@ export async function propose(
     return writeOf(index, result, false);
   }
   const named = sealNamed(new Envelope(bytes), idempotency, stampNow());
-  const { index, result, isReplay } = outcomeOfNamed(await replica.propose(named, options));
+  const applied = await replica.propose(named, options);
+  const kind = decodeSessionResult(applied.result)?.kind;
+  if (kind === undefined || kind === "malformed") throw otherVersion(applied.index);
+  const { index, result, isReplay } = outcomeOfNamed(applied);
   return writeOf(index, result, isReplay);
 }
 

@@ -49,10 +49,15 @@ export class MemberSession extends ReplicaSession {
   async proposeNamed(envelope: Envelope, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
     const command = sealNamed(envelope, name, this.stamp());
     scope.checkInTime();
-    // A caller with a session of its own also repeats its commands itself, perhaps at another
-    // member.
-    if (name.kind !== "once") return outcomeOfNamed(await this.handOver(command, scope));
-    return outcomeOfNamed((await submit(this, () => command, scope)).applied);
+    if (name.kind === "once")
+      return outcomeOfNamed((await submit(this, () => command, scope)).applied);
+    // A caller with a session of its own also repeats its commands itself, perhaps at another member.
+    const { originCount } = this.#views;
+    return this.handOver(command, scope).then(outcomeOfNamed, (error: unknown) => {
+      throw isTransient(error) && originCount !== this.#views.originCount
+        ? foreignSession()
+        : error;
+    });
   }
 
   override handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
@@ -76,6 +81,11 @@ export class MemberSession extends ReplicaSession {
     const options: ProposalOptions = { isInternal: true, ...scope.left };
     return refusal === undefined ? this.replica.propose(command, options) : Promise.reject(refusal);
   }
+}
+
+/** The error for a caller's own session after a change of group, in which its id may be somebody else's. */
+export function foreignSession(): RaftError {
+  return new RaftError("session_expired", "the session is one of another group: open another");
 }
 
 /** Encodes a command so that it is applied only once under `name`. `stamp` is the time of day. */

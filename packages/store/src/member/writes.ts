@@ -18,7 +18,7 @@ import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
 import type { CompleteMemberOptions } from "./options.ts";
-import type { MemberSession } from "./proposer.ts";
+import { foreignSession, type MemberSession } from "./proposer.ts";
 import type { Views } from "./views.ts";
 
 /**
@@ -273,7 +273,7 @@ export class Writes {
     const { originCount } = this.#views;
     await this.#views.untilWritable(scope);
     if (options.idempotency?.kind !== "command" || originCount === this.#views.originCount) return;
-    throw new RaftError("session_expired", "the session is one of another group: open another");
+    throw foreignSession();
   }
 
   /**
