@@ -59,13 +59,13 @@ export class Growth {
 
   #put({ key, value, lease = noLease, ttlMs, keepValue, keepLease }: PutOperation): number {
     const old = currentOf(this.#view, key);
-    // Such a put fails, and its caller is to learn that the key is missing.
-    if (keepValue === true && old === undefined) return 0;
     const valueBytes = keepValue === true ? (old?.valueBytes ?? 0) : value.length;
     const leaseBytes =
       ttlMs === undefined
         ? this.#leaseBytesOf(keepLease === true && old !== undefined ? old : { key, lease })
         : overhead.implicitLease;
+    // Unless an earlier write creates the key, such a put fails, and its caller is to learn why.
+    if (keepValue === true && old === undefined) return this.#isWritten(key) ? leaseBytes : 0;
     return this.#resize(key, keyBytesOf(key, valueBytes) + leaseBytes);
   }
 
@@ -86,6 +86,10 @@ export class Growth {
     const before = this.#sizeOf(key);
     this.#sizes.set(key, bytes);
     return bytes - before;
+  }
+
+  #isWritten(key: ByteString): boolean {
+    return this.#sizes.has(key) || (this.#outer !== undefined && this.#outer.#isWritten(key));
   }
 
   #sizeOf(key: ByteString): number {
