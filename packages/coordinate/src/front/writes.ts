@@ -1,5 +1,6 @@
 import { assert, hasCode, RaftError, withUnknownOutcome } from "@quorate/core";
 import {
+  AccessError,
   type ByteString,
   checkWhole,
   type DeleteOperation,
@@ -60,6 +61,7 @@ export interface StoreDeleted<Value = Untyped> {
 
 interface Done {
   readonly revision: Revision;
+  readonly isReplay: boolean;
   readonly result: OperationResult | undefined;
 }
 
@@ -174,10 +176,10 @@ export class KeyWriter {
     if (expected === undefined) return connection.write(operation, options);
     return connection
       .write(ifUnchanged(operation, expected, true), options)
-      .then(({ revision, result }) => {
+      .then(({ revision, isReplay, result }) => {
         assert(result.kind === "transaction", "a transaction has the result of one");
         const [inner] = result.results;
-        if (inner?.kind !== "range") return { revision, result: inner };
+        if (inner?.kind !== "range") return { revision, isReplay, result: inner };
         const state = (at = 0): string => (at === 0 ? "absent" : `at revision ${at}`);
         const found = `${this.#entries.shown(operation.key)} is ${state(inner.entries[0]?.modRevision)}`;
         throw new RaftError("precondition_failed", `${found}, not ${state(expected)}`);
@@ -225,25 +227,53 @@ export class KeyWriter {
     const lease = isNamed
       ? leaseIdFor(JSON.stringify([idempotency.key, put.key, ttlMs]))
       : leaseIds.next();
-    await raw
+    const state = await raw
       .grant(lease, ttlMs, { isHeld: false, ...scope.next })
-      .catch((error: unknown) => {
-        if (!isNamed || !hasCode(error, "lease_exists")) throw error;
-        return raw.renew(lease, scope.next);
-      })
+      .then(
+        () => "new" as const,
+        (error: unknown) => {
+          if (!isNamed || !hasCode(error, "lease_exists")) throw error;
+          return this.#renewIfEmpty(lease, scope);
+        },
+      )
       .catch(withoutLease);
     try {
-      return await this.#write({ ...put, lease, ttlMs: undefined }, expected, {
+      const done = await this.#write({ ...put, lease, ttlMs: undefined }, expected, {
         idempotencyKey,
         ...scope.nextWrite(),
       });
+      // The group has forgotten the first attempt, so the time starts again.
+      if (state === "used" && !done.isReplay) {
+        await raw.renew(lease, scope.next).catch((error: unknown) => {
+          throw withUnknownOutcome(error);
+        });
+      }
+      return done;
     } catch (error) {
       // Somebody who polls with `ifAbsent` or `expire` must not pile up leases.
-      if (!isNamed && (hasCode(error, "precondition_failed") || hasCode(error, "key_not_found"))) {
-        await raw.revoke(lease, scope.next).catch(() => {});
-      }
+      const isEmpty =
+        hasCode(error, "key_not_found") || (!isNamed && hasCode(error, "precondition_failed"));
+      if (state === "new" && isEmpty) await raw.revoke(lease, scope.next).catch(() => {});
       throw error;
     }
+  }
+
+  /**
+   * Renews the lease of an earlier attempt, unless that attempt has put its key. A renewal after the put
+   * could come too late for a lease that is about to end.
+   */
+  async #renewIfEmpty(lease: LeaseId, scope: CallScope): Promise<"renewed" | "used"> {
+    const { raw } = this.#connection;
+    try {
+      const found = await raw.lease(lease, { keys: true, ...scope.next });
+      if (found !== undefined && found.keys.length > 0) return "used";
+    } catch (error) {
+      // The lease has a key that the caller may not read.
+      if (error instanceof AccessError) return "used";
+      throw error;
+    }
+    await raw.renew(lease, scope.next);
+    return "renewed";
   }
 }
 
