@@ -1,4 +1,6 @@
-import { describe, expect, test } from "vitest";
+import { RaftError } from "@quorate/core";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { OverdueKeys } from "../../store/src/leases/overdue-keys.ts";
 import { Members } from "../../store/test/members.ts";
 import { ann, rulesFor } from "../../store/test/users.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -62,6 +64,65 @@ describe.for([3, 4])("expire in format %i", (formatMax) => {
     expect(await members.done(second.expire("a", 5000))).toBe(false);
   });
 
+  test.for([
+    [1, 2, 3],
+    [2, 3],
+  ])("revives no key at any member after a majority was down (%#)", async (ids) => {
+    const { members, store, keysAfter } = await group();
+    for (const member of members.all) {
+      await members.done(store.put(`${member.id}`, 1));
+      await members.done(storeOfMember(members, member).expire(`${member.id}`, 20_000));
+    }
+    expect(await keysAfter(3000)).toHaveLength(3);
+    const stopping = members.all.filter(({ id }) => ids.includes(id));
+    await members.done(Promise.all(stopping.map(({ replica }) => replica.close())));
+    await members.run(30_000);
+    for (const id of ids) await members.start(id, { formatMax });
+    const calls = members.all.map(async (member) => {
+      const { id, replica } = member;
+      await new Promise((resolve) =>
+        replica.subscribe(() => replica.status().leader && resolve(id)),
+      );
+      return storeOfMember(members, member).expire(`${id}`, 60_000);
+    });
+    expect(await members.done(Promise.all(calls))).toEqual([false, false, false]);
+  });
+
+  test("does not prolong the key when it is repeated with its idempotency key", async () => {
+    const { members, store, keysAfter } = await group();
+    await members.done(store.put("a", 1));
+    for (const left of [["a"], []]) {
+      await members.done(store.expire("a", 3000, { idempotencyKey: "once" }));
+      expect(await keysAfter(2000)).toEqual(left);
+    }
+  });
+
+  test("leaves no lease for a missing key, even with an idempotency key", async () => {
+    const { members, store } = await group();
+    expect(await members.done(store.expire("a", 3000, { idempotencyKey: "once" }))).toBe(false);
+    expect(members.leader.store.status().leaseCount).toBe(0);
+  });
+
+  test.for(["lost", "forgotten"])(
+    "gives the whole time if its first attempt was %s",
+    async (fate) => {
+      const { members, store, keysAfter } = await group();
+      await members.done(store.put("a", 1));
+      const write = store.raw.write.bind(store.raw);
+      const spy = vi.spyOn(store.raw, "write").mockImplementation((put) => {
+        const isLost =
+          fate === "lost" && put.kind === "put" && (put.ttlMs === undefined || formatMax > 3);
+        return isLost ? Promise.reject(new RaftError("unavailable", "")) : write(put);
+      });
+      const expire = (): Promise<boolean> => store.expire("a", 3000, { idempotencyKey: "once" });
+      await members.done(Promise.allSettled([expire()]));
+      spy.mockRestore();
+      await members.run(2500);
+      await members.done(expire());
+      expect([await keysAfter(2500), await keysAfter(1500)]).toEqual([["a"], []]);
+    },
+  );
+
   test("needs the right to write the key, and no other", async () => {
     const { members, store } = await group();
     const { id, store: raw } = members.leader;
@@ -70,7 +131,42 @@ describe.for([3, 4])("expire in format %i", (formatMax) => {
       Promise.all([store.put("a", 1), ...rules.map((rule) => raw.administer(rule))]),
     );
     const guarded = storeOfMember(members, { id, store: raw.as(ann) });
-    expect(await members.done(guarded.expire("a", 1000))).toBe(true);
+    const expire = (): Promise<boolean> =>
+      members.done(guarded.expire("a", 1000, { idempotencyKey: "once" }));
+    expect([await expire(), await expire()]).toEqual([true, true]);
     await expect(members.done(guarded.expire("b", 1000))).rejects.toMatchObject({ flaw: "denied" });
   });
+});
+
+test.for(["expire", "increment"])(
+  "no later write overtakes the first %s of a member",
+  async (call) => {
+    const members = await Members.ready();
+    for (const member of members.all) {
+      const store = storeOfMember(members, member);
+      await members.done(store.put("a", 1));
+      const first =
+        call === "expire" ? store.expire("a", 1000) : store.increment("a", 1, { ttlMs: 1000 });
+      // Other options give the puts entries of their own. The first of them gives up while it waits.
+      const stop = new AbortController();
+      const aborted = store.put("a", 3, { signal: stop.signal }).catch(() => {});
+      const last = store.put("a", 7, { timeoutMs: 60_000 });
+      stop.abort();
+      await members.done(Promise.all([first, aborted, last]));
+      await members.run(2000);
+      expect(await members.done(store.get("a"))).toMatchObject({ value: 7 });
+    }
+  },
+);
+
+test("expire works under a leader that is too old to be asked about overdue keys", async () => {
+  const members = await Members.ready();
+  const store = storeOfMember(members, members.followers[0]);
+  await members.done(store.put("a", 1));
+  const answer = vi
+    .spyOn(OverdueKeys.prototype, "answer")
+    .mockRejectedValue(new RaftError("malformed", ""));
+  onTestFinished(() => answer.mockRestore());
+  for (const ttlMs of [5000, 6000]) expect(await members.done(store.expire("a", ttlMs))).toBe(true);
+  expect(answer).toHaveBeenCalledOnce();
 });

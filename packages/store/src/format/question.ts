@@ -2,7 +2,17 @@ import type { LeaseId } from "../model/keys.ts";
 import { leaseIdFrom, readerOf } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
-const kinds = ["format", "renew", "look", "note", "age", "clocks", "activity", "time"] as const;
+const kinds = [
+  "format",
+  "renew",
+  "look",
+  "note",
+  "age",
+  "clocks",
+  "activity",
+  "time",
+  "overdue",
+] as const;
 
 /**
  * A question that one member asks another directly, not through the log. The answer is a list of

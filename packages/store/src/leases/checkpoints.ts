@@ -28,8 +28,8 @@ const markAttemptCount = 3;
 const batchCount = 256;
 /** How many new leases may wait for a checkpoint. Further leases wait for the next sweep. */
 const newCountMax = 65_536;
-/** How long the first reads of a process wait for overdue leases to be ended, in milliseconds. */
-const overdueMs = 1000;
+/** How long a call waits for overdue leases to be ended, in milliseconds. */
+export const overdueMs = 1000;
 
 /** The dependencies of `Checkpoints`. */
 export interface CheckpointParts {

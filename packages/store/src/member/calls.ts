@@ -1,4 +1,4 @@
-import { none, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import type { CallOptions, Scope } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import type { Action } from "../format/steps.ts";
@@ -39,7 +39,6 @@ import { findKey, findRange } from "../state/range.ts";
 import { keysOfLease, oldestRevisionOf, type View } from "../state/view.ts";
 import type { Work } from "../tree/work.ts";
 import { type MemberContext, unstarted } from "./context.ts";
-import type { MemberParts } from "./parts.ts";
 import type { Written } from "./writes.ts";
 
 /** The approximate size at which a page of a scan is full, in bytes. */
@@ -164,16 +163,7 @@ export class StoreCalls implements GuardedStore {
     const step = { kind: "write", operation, caller: this.#caller } as const;
     const { parts } = this.#context;
     if (parts === undefined) return Promise.reject(unstarted());
-    if (!onlySetsTtl(operation) || !mayBeOverdue(parts)) return parts.writes.submit(step, options);
-    return this.#afterOverdue(options).then((left) => parts.writes.submit(step, left));
-  }
-
-  /** Waits until the keys that are overdue have been deleted, and returns what is left of `options`. */
-  async #afterOverdue(options: RawWriteOptions): Promise<RawWriteOptions> {
-    const { views } = this.#context.running;
-    const scope = views.deadlineOf(options);
-    await views.fresh(scope.left);
-    return { ...options, ...scope.leftToWrite() };
+    return parts.writes.submit(step, options);
   }
 
   /** @internal */
@@ -185,7 +175,7 @@ export class StoreCalls implements GuardedStore {
     if (parts === undefined) return Promise.reject(unstarted());
     const caller = this.#caller;
     const step = { kind: "increment", key, by, ttlMs, max, min, restarts, caller } as const;
-    const isPlain = ttlMs === undefined || (machine.format > 3 && !mayBeOverdue(parts));
+    const isPlain = ttlMs === undefined || machine.format > 3;
     return isPlain ? parts.writes.submit(step, options) : this.#incrementWithTtl(step, options);
   }
 
@@ -196,8 +186,7 @@ export class StoreCalls implements GuardedStore {
     const { running, machine } = this.#context;
     const { writes, checkpoints, views } = running;
     const scope = views.deadlineOf(options);
-    const left = mayBeOverdue(running) ? await this.#afterOverdue(options) : options;
-    const written = await writes.submit(step, left);
+    const written = await writes.submit(step, options);
     const { isNewLease, lease } = written.result;
     if (isNewLease && machine.hasGranted(lease)) await checkpoints.untilFirst(lease, scope);
     return written;
@@ -381,13 +370,4 @@ export class StoreCalls implements GuardedStore {
     const caller = { user: this.#caller.user, since: 0 };
     return () => guardRead(this.#context.admin.access, caller, { key, end });
   }
-}
-
-function onlySetsTtl(operation: Operation): boolean {
-  return operation?.kind === "put" && operation.keepValue === true && operation.ttlMs !== undefined;
-}
-
-/** A process that has just started must not increment or prolong a key whose lease ran out before. */
-function mayBeOverdue({ checkpoints, group }: MemberParts): boolean {
-  return checkpoints.mayBeOverdue || group.node.leader === none;
 }

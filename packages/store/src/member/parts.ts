@@ -9,6 +9,7 @@ import { Expiry } from "../leases/expiry.ts";
 import { GroupClock } from "../leases/group-clock.ts";
 import { KeyExpiry } from "../leases/key-expiry.ts";
 import type { KeyTimes } from "../leases/key-times.ts";
+import { OverdueKeys } from "../leases/overdue-keys.ts";
 import { SkippedRenewals } from "../leases/skipped-renewals.ts";
 import { Renewals } from "../leases/renewals.ts";
 import type { LeaseTimes } from "../leases/times.ts";
@@ -56,6 +57,7 @@ export class MemberParts {
   readonly expiry: Expiry;
   readonly groupClock: GroupClock;
   readonly keyExpiry: KeyExpiry;
+  readonly overdueKeys: OverdueKeys;
   readonly pruner: Pruner;
   readonly renewals: Renewals;
   readonly checkpoints: Checkpoints;
@@ -99,6 +101,7 @@ export class MemberParts {
       onDated: () => this.expiry.observe(),
       hasOverdueKeys: (time) => this.keyExpiry.hasOverdue(time),
     });
+    this.overdueKeys = new OverdueKeys(this.group, this.checkpoints);
     this.views = new Views(this.group, machine, this.formats, this.bumper, this.checkpoints);
     this.#session = new MemberSession(this.group, this.views);
     this.writes = new Writes(this, machine, this.#session, options);
@@ -121,6 +124,7 @@ export class MemberParts {
     if (question.kind === "clocks") return encodeNumbers(this.#clocks.own());
     if (question.kind === "time") return encodeNumbers(this.groupClock.answer());
     if (question.kind === "activity") return encodeNumbers(this.departure.answer());
+    if (question.kind === "overdue") return encodeNumbers(await this.overdueKeys.answer());
     const isOfFormat = question.kind === "format";
     return encodeNumbers(
       isOfFormat ? [this.#formatMax, storeFormat] : await this.renewals.answer(question),
@@ -131,6 +135,7 @@ export class MemberParts {
   onReplacing(): void {
     this.group.isRejoining = true;
     this.groupClock.reset();
+    this.overdueKeys.reset();
     this.renewals.onLeaderChanged();
     this.#observe();
   }

@@ -13,6 +13,7 @@ import { Writer } from "../format/writer.ts";
 import type { Group } from "../group/group.ts";
 import type { GroupClock } from "../leases/group-clock.ts";
 import type { KeyExpiry } from "../leases/key-expiry.ts";
+import type { OverdueKeys } from "../leases/overdue-keys.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Incremented } from "../model/counter.ts";
 import type { Operation, OperationResult } from "../model/operations.ts";
@@ -55,6 +56,7 @@ export interface WriteParts {
   readonly views: Views;
   readonly groupClock: GroupClock;
   readonly keyExpiry: KeyExpiry;
+  readonly overdueKeys: OverdueKeys;
 }
 
 /** The steps that share one entry. If the entry cannot be committed, they all fail. */
@@ -71,6 +73,8 @@ interface Batch {
   mayEndEarly: boolean;
   /** Whether a step may begin an implicit lease. */
   hasTtl: boolean;
+  /** Whether a step may prolong a key, or go on counting in it, although its time is over. */
+  mayRevive: boolean;
   /** Whether the callers are answered only once this member has applied the entry too. */
   isAwaitedHere: boolean;
   readonly callers: Waiter[];
@@ -100,6 +104,8 @@ export class Writes {
   #batch: Batch | undefined;
   /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
   #wasRefused = false;
+  /** While batches wait for their turn, resolves when the last of them has gone on or given up. */
+  #queue: Promise<void> | undefined;
 
   constructor(
     parts: WriteParts,
@@ -135,6 +141,7 @@ export class Writes {
       batch.mayEndEarly ||= mayBeLarge;
       const ttlMs = step.kind === "increment" ? step.ttlMs : undefined;
       batch.hasTtl ||= ttlMs !== undefined || (step.kind === "write" && format > 3);
+      batch.mayRevive ||= ttlMs !== undefined || keepsValue(step);
       const end = this.#writer.length;
       const count = batch.callers.push({ end, mayGrow: mayGrow(step), ttlMs, resolve, reject });
       if (count === batchCountMax || isAlone) this.#flush();
@@ -173,6 +180,7 @@ export class Writes {
       isOfClients: step.caller !== undefined,
       mayEndEarly: false,
       hasTtl: false,
+      mayRevive: false,
       isAwaitedHere: false,
       callers: [],
     };
@@ -224,8 +232,15 @@ export class Writes {
   async #send(envelope: Envelope, batch: Batch): Promise<void> {
     const { options, scope, callers } = batch;
     const { idempotency } = options;
-    const { group, groupClock, keyExpiry } = this.#parts;
-    if (!this.#views.isOpen) await this.#untilWritable(batch);
+    const { group, groupClock, keyExpiry, overdueKeys } = this.#parts;
+    const { originCount } = this.#views;
+    if (this.#queue !== undefined || (batch.mayRevive && overdueKeys.mayExist)) {
+      await this.#enqueue(batch);
+    }
+    if (!this.#views.isOpen) await this.#views.untilWritable(scope);
+    if (idempotency?.kind === "command" && originCount !== this.#views.originCount) {
+      throw foreignSession();
+    }
     if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
     // A write that its caller may repeat must have the same bytes each time.
     const reading = batch.hasTtl && idempotency === undefined ? groupClock.reading() : undefined;
@@ -264,16 +279,20 @@ export class Writes {
     return { succeeded, value, lease, isNewLease, leftMs };
   }
 
-  /**
-   * Waits until the store takes writes. Rejects with `session_expired` if the write belongs to the
-   * caller's own session and this member has changed groups meanwhile, because a session is valid
-   * in one group only.
-   */
-  async #untilWritable({ scope, options }: Batch): Promise<void> {
-    const { originCount } = this.#views;
-    await this.#views.untilWritable(scope);
-    if (options.idempotency?.kind !== "command" || originCount === this.#views.originCount) return;
-    throw foreignSession();
+  /** Waits for the turn of `batch`, and lets no later batch overtake it meanwhile. */
+  #enqueue(batch: Batch): Promise<void> {
+    const turn = this.#untilTurn(batch);
+    const queue = Promise.allSettled([this.#queue, turn]).then(() => {
+      if (this.#queue === queue) this.#queue = undefined;
+    });
+    this.#queue = queue;
+    return turn;
+  }
+
+  async #untilTurn({ scope, mayRevive }: Batch): Promise<void> {
+    const what = "a leader: is a majority of the group running?";
+    if (this.#queue !== undefined) await scope.wait(what, this.#queue);
+    if (mayRevive) await this.#parts.overdueKeys.untilGone(scope);
   }
 
   /**
@@ -285,6 +304,12 @@ export class Writes {
     const refusal = this.#views.refusalOf(format);
     if (refusal !== undefined) throw refusal;
   }
+}
+
+function keepsValue(step: Step): boolean {
+  return (
+    step.kind === "write" && step.operation.kind === "put" && step.operation.keepValue === true
+  );
 }
 
 function isMemoryRefusal(error: unknown): boolean {
