@@ -44,7 +44,7 @@ async function continueGroup({ dataDir, yes, dryRun, json }: ContinueSettings): 
   const { plan, waitsFor } = await reportIn(directory);
   print(json ? printableJson({ ...plan, waitsFor }) : renderPlan(plan));
   if (plan.action === "impossible") {
-    const wait = waitsFor === undefined ? "" : `. This instance waits: ${shown(waitsFor)}`;
+    const wait = waitsFor === undefined ? "" : `. This instance waits: ${printable(waitsFor)}`;
     throw new CommandError(`the group cannot be continued now${wait}`, exitStatus.refused);
   }
   if (plan.action === "none" || dryRun) return exitStatus.ok;
@@ -64,16 +64,19 @@ async function reportIn(directory: string): Promise<ControlReport> {
       ? ". Run this command inside a running instance of version 0.5.0 or later, and name its data " +
         "directory with --data-dir. For fixed members, use quorate recover"
       : "";
-    throw new CommandError(`${shown(directory)}: ${error.reason}${remedy}`, exitStatus.unavailable);
+    throw new CommandError(
+      `${printable(directory)}: ${error.reason}${remedy}`,
+      exitStatus.unavailable,
+    );
   }
 }
 
 function renderPlan({ action, summary, missing, risks }: ContinuationPlan): string {
   const listed = (title: string, items: readonly string[]): string[] =>
-    items.length === 0 ? [] : ["", title, ...items.map((item) => `  - ${shown(item)}`)];
+    items.length === 0 ? [] : ["", title, ...items.map((item) => `  - ${printable(item)}`)];
   const voters = missing.map(({ id, address }) => `node ${id}${address && ` at ${address}`}`);
   return [
-    shown(action === "none" ? `${summary} Nothing was done.` : summary),
+    printable(action === "none" ? `${summary} Nothing was done.` : summary),
     ...listed("These voters do not answer:", voters),
     ...listed("What may be lost or go wrong:", risks),
   ].join("\n");
@@ -100,15 +103,11 @@ async function order(directory: string): Promise<void> {
     await askInDirectory(directory, "continue", orderMs);
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
-    const reason = shown(error.reason);
+    const reason = printable(error.reason);
     if (hasCode(error, "unavailable")) throw new CommandError(reason, exitStatus.unavailable);
     throw new CommandError(
       `${reason}\nThe order may or may not take effect. To see whether it has, run: quorate status`,
       exitStatus.unknown,
     );
   }
-}
-
-function shown(text: string): string {
-  return printable(Buffer.from(text));
 }

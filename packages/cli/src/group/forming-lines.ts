@@ -41,7 +41,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
   });
   for (const { id, isVoter, isLeaving, health, zone, host } of instancesOf(best)) {
     const role = id === best.leader ? "leader" : isVoter ? "voter" : "learner";
-    const places = [zone, host].map((name) => shown(name) || "-");
+    const places = [zone, host].map((name) => printable(name) || "-");
     table.push([id, isLeaving ? `${role}, leaving` : role, healthText[health](), ...places]);
   }
   return [
@@ -55,7 +55,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
 /** The arbiter, according to the first of `statuses` whose version reports it. */
 function arbiterLines(statuses: readonly Said[]): string[] {
   const [words] = statuses.flatMap(({ forming }) => (forming && arbiterInWords(forming)) ?? []);
-  return words === undefined ? [] : [`arbiter: ${shown(words)}.`];
+  return words === undefined ? [] : [`arbiter: ${printable(words)}.`];
 }
 
 /** A lack of backups is pointed out only where the data directories may vanish with their instances. */
@@ -73,11 +73,7 @@ export function waitLines(reports: readonly NodeReport[]): string[] {
       report.kind === "reached"
         ? [`node ${report.status.id}`, report.status.forming?.waitsFor]
         : [report.endpoint, report.waitsFor];
-    return waitsFor === undefined ? [] : [`${who} waits: ${shown(waitsFor)}`];
+    return waitsFor === undefined ? [] : [`${who} waits: ${printable(waitsFor)}`];
   });
   return [...new Set(lines)];
-}
-
-function shown(text: string): string {
-  return printable(Buffer.from(text));
 }

@@ -79,7 +79,7 @@ function checkSyntax(text: string): void {
       return ` at line ${text.slice(0, Number(offset)).split(/\r\n?|\n/).length}`;
     });
     throw new CommandError(
-      `${printable(Buffer.from(reason.replaceAll(/\s+/g, " ")))}. ` +
+      `${printable(reason.replaceAll(/\s+/g, " "))}. ` +
         "JSON has straight double quotes, no comments, and no comma before ] or }",
     );
   }

@@ -9,8 +9,8 @@ import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { writeOutput } from "../shell/output.ts";
-import { printableJson } from "../shell/printable.ts";
-import { safe, timeText } from "./text.ts";
+import { printable, printableJson } from "../shell/printable.ts";
+import { timeText } from "./text.ts";
 
 interface Settings extends StoreSettings {
   readonly waitMs?: number;
@@ -53,7 +53,9 @@ export function addJobs(program: Command, done: Done): void {
     .action(async (first: string | undefined, second: string | undefined, settings: Settings) => {
       const action = second === undefined ? show : actions.get(first ?? "");
       if (action === undefined) {
-        throw new CommandError(`${safe(first ?? "")} is none of ${[...actions.keys()].join(", ")}`);
+        throw new CommandError(
+          `${printable(first ?? "")} is none of ${[...actions.keys()].join(", ")}`,
+        );
       }
       if (settings.waitMs !== undefined && action !== run) {
         throw new CommandError("--wait-ms is only for: quorate jobs run NAME");
@@ -81,7 +83,7 @@ async function show(store: Store<Uint8Array>, name: string, settings: Settings):
     const remedy = actions.has(name)
       ? `give a name: quorate jobs ${name} NAME`
       : "see quorate jobs";
-    throw new CommandError(`there is no job ${safe(name)}: ${remedy}`, exitStatus.notFound);
+    throw new CommandError(`there is no job ${printable(name)}: ${remedy}`, exitStatus.notFound);
   }
   const earlier = job.recent.slice(1).map((attempt) => `  earlier    ${attemptText(attempt)}`);
   await report(settings, linesOf(job, earlier).join("\n"), job);
@@ -91,7 +93,7 @@ async function show(store: Store<Uint8Array>, name: string, settings: Settings):
 async function run(store: Store<Uint8Array>, name: string, settings: Settings): Promise<number> {
   const slot = await store.runJob(name);
   if (settings.waitMs === undefined) {
-    const text = `asked for a run of ${safe(name)}, with the slot ${timeText(slot)}`;
+    const text = `asked for a run of ${printable(name)}, with the slot ${timeText(slot)}`;
     await report(settings, text, { name, slot });
     return exitStatus.ok;
   }
@@ -115,28 +117,28 @@ async function run(store: Store<Uint8Array>, name: string, settings: Settings): 
 async function pause(store: Store<Uint8Array>, name: string, settings: Settings): Promise<number> {
   const job = await store.pauseJob(name);
   const rest = job.running.length > 0 ? "; the current run continues" : "";
-  await report(settings, `${safe(name)} is paused${rest}`, job);
+  await report(settings, `${printable(name)} is paused${rest}`, job);
   return exitStatus.ok;
 }
 
 async function resume(store: Store<Uint8Array>, name: string, settings: Settings): Promise<number> {
   const job = await store.resumeJob(name);
   const rest = job.processes.length === 0 ? ", but no process schedules it" : "";
-  await report(settings, `${safe(name)} is resumed; next slot: ${nextText(job)}${rest}`, job);
+  await report(settings, `${printable(name)} is resumed; next slot: ${nextText(job)}${rest}`, job);
   return exitStatus.ok;
 }
 
 async function forget(store: Store<Uint8Array>, name: string, settings: Settings): Promise<number> {
   await store.forgetJob(name);
-  await report(settings, `${safe(name)} is forgotten`, { name });
+  await report(settings, `${printable(name)} is forgotten`, { name });
   return exitStatus.ok;
 }
 
 function linesOf(job: JobStatus, earlier: readonly string[] = []): string[] {
   const { name, cron, timezone, running, requested, last, processes, findings } = job;
   return [
-    `${safe(name)}: ${safe(cron)} (${safe(timezone)})`,
-    `  processes  ${processes.map(safe).join(", ") || "none, so it does not run"}`,
+    `${printable(name)}: ${printable(cron)} (${printable(timezone)})`,
+    `  processes  ${processes.map(printable).join(", ") || "none, so it does not run"}`,
     `  last       ${last === undefined ? "none" : attemptText(last)}`,
     ...earlier,
     ...running.map((attempt) => `  now        ${attemptText(attempt)}`),
@@ -156,10 +158,10 @@ function nextText({ nextSlot, pausedAt }: JobStatus): string {
 function attemptText(attempt: JobAttempt): string {
   const detail = attempt.result === undefined ? attempt.error : JSON.stringify(attempt.result);
   return [
-    `${timeText(attempt.slot)} ${attempt.outcome} on ${safe(attempt.process)}`,
+    `${timeText(attempt.slot)} ${attempt.outcome} on ${printable(attempt.process)}`,
     attempt.isManual === true ? " on request" : "",
     attempt.attempt > 1 ? ` in attempt ${attempt.attempt}` : "",
     attempt.durationMs === undefined ? "" : ` after ${attempt.durationMs} ms`,
-    detail === undefined ? "" : `: ${safe(detail)}`,
+    detail === undefined ? "" : `: ${printable(detail)}`,
   ].join("");
 }

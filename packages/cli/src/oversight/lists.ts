@@ -13,8 +13,8 @@ import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
 import { Output } from "../shell/output.ts";
-import { printableJson } from "../shell/printable.ts";
-import { safe, timeText } from "./text.ts";
+import { printable, printableJson } from "../shell/printable.ts";
+import { timeText } from "./text.ts";
 
 interface Settings extends StoreSettings {
   readonly prefix?: string;
@@ -120,7 +120,7 @@ function queueLines(status: LockStatus, verb: string): string[] {
     ...(count > places.length ? [`  ${word}  and ${count - places.length} more`] : []),
   ];
   return [
-    safe(name),
+    printable(name),
     ...lines(verb, holders, holderCount),
     ...lines("waits", waiters, waiterCount),
   ];
@@ -128,11 +128,11 @@ function queueLines(status: LockStatus, verb: string): string[] {
 
 function presenceLines({ name, members, memberCount }: PresenceStatus): string[] {
   return [
-    safe(name),
+    printable(name),
     ...members.map((member) => {
       const value: unknown = member.value;
       const shown = value === undefined || value === null ? "" : `: ${printableJson(value)}`;
-      return `  ${safe(member.id)}  ${whoText(member)}${shown}`;
+      return `  ${printable(member.id)}  ${whoText(member)}${shown}`;
     }),
     ...(memberCount > members.length ? [`  and ${memberCount - members.length} more`] : []),
   ];
@@ -144,6 +144,6 @@ function whoText({
   lease,
 }: Pick<LockPlace, "process" | "since" | "lease">): string {
   const unnamed = lease === "" ? "a key without a lease" : `the holder of lease ${lease}`;
-  const who = process === undefined ? unnamed : safe(process);
+  const who = process === undefined ? unnamed : printable(process);
   return since === undefined ? who : `${who} since ${timeText(since)}`;
 }

@@ -4,8 +4,9 @@ import { isUtf8 } from "node:buffer";
 const controls = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 const escapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
-/** `bytes` as a field of one line: text as it is, and anything else as `$'…'`, which a shell can read. */
-export function printable(bytes: Buffer): string {
+/** `given` as a field of one line: text as it is, and anything else as `$'…'`, which a shell can read. */
+export function printable(given: Buffer | string): string {
+  const bytes = typeof given === "string" ? Buffer.from(given) : given;
   const encoding = isUtf8(bytes) ? "utf8" : "latin1";
   const text = bytes.toString(encoding);
   const hidden = encoding === "utf8" ? controls : /[^ -~]/g;

@@ -82,6 +82,7 @@ async function moveFiles(from: string, to: string): Promise<void> {
   await rmdir(from);
 }
 
-function refusal(message: string): RaftError {
+/** The error for options from which no data directory can be made. */
+export function refusal(message: string): RaftError {
   return new RaftError("invalid_options", message);
 }

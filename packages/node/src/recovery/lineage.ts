@@ -1,8 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import type { LogIndex, NodeId, Term } from "@quorate/core";
 import { clusterIdFlaw, decodeJson, integer, objectWith, text as anyText } from "@quorate/wire";
 import type { NodeDisk } from "../disk/disk.ts";
+import { refusal } from "../disk/new-directory.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 
@@ -135,8 +136,4 @@ const stepShape = objectWith<LineageStep>({
 
 function parseStep(line: string): LineageStep | undefined {
   return decodeJson(line, "the step", stepShape, () => undefined);
-}
-
-function refusal(message: string): RaftError {
-  return new RaftError("invalid_options", message);
 }

@@ -18,7 +18,7 @@ import type { StoredSnapshot } from "@quorate/wal";
 import { type InspectedDataDir, inspectDataDir } from "./inspect-data-dir.ts";
 import { checkClusterId, newClusterId } from "./lineage.ts";
 import { furthest, holds, knownCommitted, lastOf, type LogTrail } from "./log-trail.ts";
-import { isEmptyDirectory } from "../disk/new-directory.ts";
+import { isEmptyDirectory, refusal } from "../disk/new-directory.ts";
 import { parsePeerAddress } from "../network/options.ts";
 
 /** What is left of a group, and how to recover it. */
@@ -378,8 +378,4 @@ function checkOutside({ into, dataDirs }: RecoverOptions): void {
 
 function describe({ term, index }: EntryId): string {
   return `index ${index} of term ${term}`;
-}
-
-function refusal(message: string): RaftError {
-  return new RaftError("invalid_options", message);
 }

@@ -1,16 +1,9 @@
 import { createHash } from "node:crypto";
-import {
-  confStateOf,
-  type LogIndex,
-  type NodeId,
-  RaftError,
-  shownForNumber,
-  type Term,
-} from "@quorate/core";
+import { confStateOf, type LogIndex, type NodeId, shownForNumber, type Term } from "@quorate/core";
 import { newIncarnation, writeLog } from "@quorate/runtime";
 import { clusterIdFlaw, encodeMembersDelta, type Origin, originIdBytes } from "@quorate/wire";
 import { openNodeDisk } from "../disk/disk.ts";
-import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
+import { isEmptyDirectory, makeInPlace, refusal } from "../disk/new-directory.ts";
 import { ownAddressIn, validateCluster } from "../replica/validate.ts";
 import { NodeRandom } from "../system/random.ts";
 
@@ -100,8 +93,4 @@ export function writeDataDir(place: SeedTarget, beginning: BaseSnapshot): Promis
     const incarnation = newIncarnation(new NodeRandom(), confState.voters);
     await writeLog(disk, { identity, incarnation }, { metadata, content });
   });
-}
-
-function refusal(message: string): RaftError {
-  return new RaftError("invalid_options", message);
 }

@@ -6,8 +6,9 @@ import {
   RaftError,
   type Ready,
 } from "@quorate/core";
+import type { Append } from "@quorate/wal";
 import { expect, test } from "vitest";
-import { type Append, DiskQueue, heldMessageCountMax } from "./queue.ts";
+import { DiskQueue, heldMessageCountMax } from "./queue.ts";
 import { ManualClock } from "../testing.ts";
 
 const retryMs = 100;

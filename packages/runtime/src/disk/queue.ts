@@ -9,17 +9,8 @@ import {
   RaftError,
   type Ready,
 } from "@quorate/core";
+import type { Append } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
-
-/** What one write makes durable. */
-export interface Append {
-  readonly entries: readonly Entry[];
-  readonly hardState: HardState | undefined;
-  /** The log starts again after this entry, which a stored snapshot covers. */
-  readonly reset?: EntryId | undefined;
-  /** The records of `entries`, if they are at hand. */
-  readonly records?: readonly Uint8Array[] | undefined;
-}
 
 /** What the disk queue works with. */
 export interface DiskQueueDeps {

@@ -8,7 +8,7 @@ import {
 } from "@quorate/core";
 import type { Clock, Random, Timer } from "../api/ports.ts";
 
-/** The options that a fast failover needs. */
+/** The options that a fast failover and a leader monitor need. */
 export interface FastFailoverOptions {
   readonly earlyElections: boolean;
   readonly leaseReads: boolean;

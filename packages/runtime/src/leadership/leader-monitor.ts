@@ -1,13 +1,6 @@
 import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
 import type { Network } from "../api/ports.ts";
-
-/** The options that a leader monitor needs. */
-export interface LeaderMonitorOptions {
-  readonly earlyElections: boolean;
-  readonly leaseReads: boolean;
-  readonly tickMs: number;
-  readonly electionTimeoutTicks: Ticks;
-}
+import type { FastFailoverOptions } from "./fast-failover.ts";
 
 /** What a leader monitor works with. */
 export interface LeaderMonitorDeps {
@@ -41,7 +34,7 @@ export class LeaderMonitor {
   #silentTicks: Ticks = 0;
   #isAsking = false;
 
-  constructor(options: LeaderMonitorOptions, deps: LeaderMonitorDeps) {
+  constructor(options: FastFailoverOptions, deps: LeaderMonitorDeps) {
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
     const extraTicks = (deps.leaderStride ?? 1) - 1;

@@ -1,6 +1,6 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
+import type { Append } from "@quorate/wal";
 import { CommitMonitor } from "./commit-monitor.ts";
-import type { Append } from "../disk/queue.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Proposal } from "../calls/proposal.ts";

@@ -5,12 +5,12 @@ import {
   type EntryId,
   type HardState,
   isSafe,
-  RaftError,
   viewOf,
 } from "@quorate/core";
 import {
   crc32c,
   encodedEntryBytes,
+  malformed,
   prefixedBytes,
   ProtoReader,
   readEntry,
@@ -263,8 +263,4 @@ export function decodeBatch(header: BatchHeader, payload: Uint8Array): Batch {
 /** Whether the log starts afresh with the batch of `header`. */
 export function beginsAnew(header: BatchHeader): boolean {
   return (header.flags & resetFlag) !== 0;
-}
-
-function malformed(detail: string): RaftError {
-  return new RaftError("malformed", detail);
 }
