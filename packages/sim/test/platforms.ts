@@ -26,7 +26,13 @@ export const poll: JobPlan = {
 
 /** A calm platform without instances, for a service that only writes and has no handler for signals. */
 export function newPlatform(plan: Partial<PlatformPlan> = {}): Platform {
-  const usual = { writesKeys: true, drains: false, skewMs: 100, tickMs: 200 } as const;
+  const usual = {
+    hasThread: true,
+    writesKeys: true,
+    drains: false,
+    skewMs: 100,
+    tickMs: 200,
+  } as const;
   return new Platform({ ...calmPlatformPlan("forming"), ...usual, ...plan }, traceWriter);
 }
 
