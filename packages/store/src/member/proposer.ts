@@ -49,8 +49,9 @@ export class MemberSession extends ReplicaSession {
   async proposeNamed(envelope: Envelope, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
     const command = sealNamed(envelope, name, this.stamp());
     scope.checkInTime();
-    if (name.kind === "once")
+    if (name.kind === "once") {
       return outcomeOfNamed((await submit(this, () => command, scope)).applied);
+    }
     // A caller with a session of its own also repeats its commands itself, perhaps at another member.
     const { originCount } = this.#views;
     return this.handOver(command, scope).then(outcomeOfNamed, (error: unknown) => {
