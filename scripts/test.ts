@@ -54,7 +54,10 @@ async function runInTwoLanes({ stages, paths, isLong }: Choice): Promise<Tally> 
     const part = partOf(paths, name);
     return part.length === 0 ? [] : [{ name, run: () => runVitest(part, env, progress) }];
   };
-  const left = [...testsOf("real"), ...testsOf("pure"), ...counted(stages, progress)].values();
+  const [pure, others] = [testsOf("pure"), counted(stages, progress)];
+  // At their long size the pure tests fill all processors, which makes them the best stage to end with.
+  const rest = isLong ? [...others, ...pure] : [...pure, ...others];
+  const left = [...testsOf("real"), ...rest].values();
   const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line));
   const tallies = await Promise.all([lane(), lane()]);
   progress.end();
