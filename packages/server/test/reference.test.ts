@@ -40,7 +40,7 @@ test("the reference has every kind of resource, and every fixed path", () => {
 
   // A second path to a known kind of resource shows only in the router's text.
   const router = textOf("packages/client/src/api/request.ts");
-  const cases = [...router.matchAll(/case "(\/.*)":/g)].map(([, path = ""]) => path);
+  const cases = [...router.matchAll(/\["(\/.*)", \{ kind/g)].map(([, path = ""]) => path);
   expect(cases).toContain("/v1/kv");
   const fixed = [
     ...cases,
