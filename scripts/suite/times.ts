@@ -9,15 +9,20 @@ import { afterAll, beforeAll, beforeEach, TestRunner } from "vitest";
 export function recordTimes(path: string): void {
   const { file } = TestRunner.getCurrentSuite();
   const stopwatch = (part: string): (() => void) => {
-    const [processorStartMs, wallStartMs] = [processorMs(), performance.now()];
+    const [processorStartMs, wallStartMs] = [processorMs(), wallMs()];
     return () => {
-      const times = [processorMs() - processorStartMs, performance.now() - wallStartMs];
+      const times = [processorMs() - processorStartMs, wallMs() - wallStartMs];
       appendFileSync(path, `${[...times.map(Math.round), file.name, part].join("\t")}\n`);
     };
   };
   beforeAll(stopwatch("(imports)"));
-  beforeEach(({ task }) => stopwatch(JSON.stringify(task.name)));
+  beforeEach(({ task, onTestFinished }) => onTestFinished(stopwatch(JSON.stringify(task.name))));
   afterAll(stopwatch("(file)"));
+}
+
+/** Fake timers leave this clock alone. */
+function wallMs(): number {
+  return 1000 * process.uptime();
 }
 
 /** The processor time of this process so far. On Linux it includes that of the children that have ended. */
