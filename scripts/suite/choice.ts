@@ -21,8 +21,9 @@ export function choiceOf(stages: readonly Stage[], args: readonly string[]): Cho
   const isLong = args[0] === "--all";
   const words = args.slice(isLong ? 1 : 0);
   const compilers = stages.filter(({ name }) => name === "build" || name === "types");
-  if (words.length === 0)
+  if (words.length === 0) {
     return { stages: isLong ? stages : compilers, paths: testFolders, isLong };
+  }
   if (words.join(" ") === "--only tests") return { stages: [], paths: testFolders, isLong };
   if (words[0] === "--only") return { stages: chosenStages(stages, words), paths: [], isLong };
   return { stages: compilers, paths: words.map(existingPath), isLong };

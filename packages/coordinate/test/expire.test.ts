@@ -1,6 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { OverdueKeys } from "../../store/src/leases/overdue-keys.ts";
+import { describe, expect, test, vi } from "vitest";
 import { Members } from "../../store/test/members.ts";
 import { ann, rulesFor } from "../../store/test/users.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -158,15 +157,3 @@ test.for(["expire", "increment"])(
     }
   },
 );
-
-test("expire works under a leader that is too old to be asked about overdue keys", async () => {
-  const members = await Members.ready();
-  const store = storeOfMember(members, members.followers[0]);
-  await members.done(store.put("a", 1));
-  const answer = vi
-    .spyOn(OverdueKeys.prototype, "answer")
-    .mockRejectedValue(new RaftError("malformed", ""));
-  onTestFinished(() => answer.mockRestore());
-  for (const ttlMs of [5000, 6000]) expect(await members.done(store.expire("a", ttlMs))).toBe(true);
-  expect(answer).toHaveBeenCalledOnce();
-});

@@ -16,8 +16,9 @@ async function forgotten(onOpen: () => unknown = () => {}, flyingCountMax = Infi
       if (command.kind === "open" && lastIndex > 0) await onOpen();
       await new Scope(clock).sleep(50);
       const index = ++lastIndex;
-      if (command.kind !== "command")
+      if (command.kind !== "command") {
         return { index, result: encodeSessionResult({ kind: "done" }) };
+      }
       if (command.session === 1) return { index, result: encodeSessionResult({ kind: "expired" }) };
       applied.push(Buffer.from(command.command).toString());
       return { index, result: encodeSessionResult({ kind: "applied", result: new Uint8Array() }) };

@@ -5,7 +5,8 @@ import { type Checkpoints, overdueMs } from "./checkpoints.ts";
 
 /**
  * Keys whose time ran out while the group had no leader exist until the next leader has ended them. A write
- * that came first could revive one. So a member asks the leader, once in each term, to say when they are gone.
+ * that came first could revive one. So a member asks the leader, once in each term, to say when they are
+ * gone.
  */
 export class OverdueKeys {
   readonly #group: Group;
