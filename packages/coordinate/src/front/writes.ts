@@ -244,9 +244,13 @@ export class KeyWriter {
       });
       // The group has forgotten the first attempt, so the time starts again.
       if (state === "used" && !done.isReplay) {
-        await raw.renew(lease, scope.next).catch((error: unknown) => {
+        const leftMs = await raw.renew(lease, scope.next).catch((error: unknown) => {
           throw withUnknownOutcome(error);
         });
+        if (leftMs === 0) {
+          const reason = "the key has ended with the lease of an earlier attempt: put it again";
+          throw withUnknownOutcome(new RaftError("lease_not_found", reason));
+        }
       }
       return done;
     } catch (error) {
