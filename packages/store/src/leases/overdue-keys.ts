@@ -1,4 +1,4 @@
-import { expected, none, RaftError, type Term } from "@quorate/core";
+import { expected, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
 import { type Checkpoints, overdueMs } from "./checkpoints.ts";
@@ -11,7 +11,8 @@ import { type Checkpoints, overdueMs } from "./checkpoints.ts";
 export class OverdueKeys {
   readonly #group: Group;
   readonly #checkpoints: Checkpoints;
-  #askedIn: Term = none;
+  /** The last term whose leader was asked, and until when writes wait for its answer. */
+  #wait: { readonly term: Term; endAt: number } | undefined;
 
   constructor(group: Group, checkpoints: Checkpoints) {
     this.#group = group;
@@ -20,28 +21,42 @@ export class OverdueKeys {
 
   get mayExist(): boolean {
     const { leader, term } = this.#group.node;
-    return leader === none || term !== this.#askedIn;
+    return (
+      leader === none || term !== this.#wait?.term || this.#group.clock.now() < this.#wait.endAt
+    );
   }
 
   /** Call this when the replica is replaced, since its terms may occur again. */
   reset(): void {
-    this.#askedIn = none;
+    this.#wait = undefined;
   }
 
-  /** Waits for the leader's answer. A leader that is too old or too slow to give one is not asked again. */
+  /** Waits for a leader, and for its answer: in half of the time left, and for `overdueMs` in each term. */
   async untilGone(scope: Scope): Promise<void> {
     const group = this.#group;
     while (this.mayExist) {
-      await group.catchUp(scope.left);
+      const refusal = group.diskRefusal();
+      if (refusal !== undefined) throw refusal;
       const { leader, term } = group.node;
-      if (leader === none) continue;
-      const timeoutMs = Math.min(overdueMs, Math.ceil(scope.left.timeoutMs / 2));
-      const asking = group.ask(leader, { kind: "overdue", ids: [] }, timeoutMs).catch(expected);
-      const answer = await scope.wait("the leader", asking);
-      this.#askedIn = term;
+      if (leader !== none && (await this.#ask(leader, term, scope))) continue;
       // If the leader has been lost, this read ends in the next term.
-      if (answer instanceof RaftError || answer[0] !== term) await group.catchUp(scope.left);
+      await group.catchUp(scope.left);
+      if (leader !== none && group.node.term === term) return;
     }
+  }
+
+  /** Resolves with whether `leader` has confirmed that the keys are gone, or is too old for the question. */
+  async #ask(leader: NodeId, term: Term, scope: Scope): Promise<boolean> {
+    const group = this.#group;
+    const now = group.clock.now();
+    if (this.#wait?.term !== term) this.#wait = { term, endAt: now + overdueMs };
+    const wait = this.#wait;
+    const timeoutMs = Math.max(1, Math.ceil(Math.min(wait.endAt - now, scope.left.timeoutMs / 2)));
+    const asking = group.ask(leader, { kind: "overdue", ids: [] }, timeoutMs).catch(expected);
+    const answer = await scope.wait("the leader", asking);
+    const isFinal = answer instanceof RaftError ? answer.code === "malformed" : answer[0] === term;
+    if (isFinal) wait.endAt = -Infinity;
+    return isFinal;
   }
 
   /** Resolves with this member's answer to the question `overdue`. */

@@ -82,6 +82,8 @@ interface Batch {
 
 /** The most steps in an entry. */
 const batchCountMax = 256;
+/** How many batches may wait for their turn. */
+const queuedCountMax = 65_536;
 const nothing: OperationResult = { kind: "transaction", succeeded: true, results: [] };
 
 /**
@@ -106,6 +108,7 @@ export class Writes {
   #wasRefused = false;
   /** While batches wait for their turn, resolves when the last of them has gone on or given up. */
   #queue: Promise<void> | undefined;
+  #queuedCount = 0;
 
   constructor(
     parts: WriteParts,
@@ -281,11 +284,15 @@ export class Writes {
 
   /** Waits for the turn of `batch`, and lets no later batch overtake it meanwhile. */
   #enqueue(batch: Batch): Promise<void> {
+    if (this.#queuedCount >= queuedCountMax) {
+      throw new RaftError("busy", `${queuedCountMax} writes wait for a leader`);
+    }
+    this.#queuedCount += 1;
     const turn = this.#untilTurn(batch);
-    const queue = Promise.allSettled([this.#queue, turn]).then(() => {
-      if (this.#queue === queue) this.#queue = undefined;
+    this.#queue = Promise.allSettled([this.#queue, turn]).then(() => {
+      this.#queuedCount -= 1;
+      if (this.#queuedCount === 0) this.#queue = undefined;
     });
-    this.#queue = queue;
     return turn;
   }
 
