@@ -34,8 +34,9 @@ test("a hasty write that gives up on the answer does not spare a later one the w
 test("a leader that never answers holds up writes for one second of its term", async () => {
   const { members, store, answer } = await groupWithKey();
   answer.mockReturnValue(new Promise(() => {}));
-  for (let count = 0; count < 5; count++)
+  for (let count = 0; count < 5; count++) {
     await members.done(store.write(expire, { timeoutMs: 800 }));
+  }
   expect(answer).toHaveBeenCalledTimes(3);
 });
 
