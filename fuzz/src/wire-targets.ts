@@ -5,7 +5,7 @@ import {
   encodeConfState,
 } from "@quorate/core";
 import * as wire from "@quorate/wire";
-import { decodeJson, limit, listOf } from "@quorate/wire";
+import { decodeJson, decodeRecord, limit, listOf } from "@quorate/wire";
 import { type DecoderOf, join, type Target, target } from "./target.ts";
 import {
   command,
@@ -42,6 +42,10 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
     [wire.encodeHardState({ term: 300, vote: 2, commitIndex: 70_000 })],
     { encode: wire.encodeHardState },
   ),
+  decodeRecord: target((bytes) => decodeRecord(bytes, ["number", "bytes"]), payloads.hello, {
+    name: "decodeRecord",
+    share: 0.2,
+  }),
   decodeHello: target(wire.decodeHello, payloads.hello, { encode: wire.encodeHello }),
   decodeWelcome: target(wire.decodeWelcome, payloads.welcome, { encode: wire.encodeWelcome }),
   decodeProbe: target(wire.decodeProbe, payloads.probe, { encode: wire.encodeProbe }),

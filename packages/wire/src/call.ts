@@ -1,8 +1,8 @@
 import { RaftError } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
 import { checkTimeout, wholeTimeout } from "./forward.ts";
-import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
-import { encodeRecord } from "./record.ts";
+import { malformed } from "./protobuf.ts";
+import { decodeRecord, encodeRecord } from "./record.ts";
 
 /** The highest number of a method. */
 export const callMethodMax = 0xffff;
@@ -55,30 +55,8 @@ function isMethod(method: number): boolean {
  * Throws `malformed` if they are invalid.
  */
 export function decodeCall(frame: Uint8Array): Call {
-  const reader = new ProtoReader(frame);
-  let requestId = 0;
-  let payload = viewOf(frame, 0, 0);
-  let timeoutMs = 0;
-  let method = 0;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        requestId = reader.number();
-        break;
-      case 0x12:
-        payload = reader.bytes();
-        break;
-      case 0x18:
-        timeoutMs = reader.number();
-        break;
-      case 0x20:
-        method = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, 4);
-    }
-  }
+  const fields = decodeRecord(frame, ["number", "bytes", "number", "number"]);
+  const [requestId = 0, payload = new Uint8Array(0), timeoutMs = 0, method = 0] = fields;
   checkTimeout(timeoutMs);
   if (!isMethod(method)) throw malformed(`no method has number ${method}`);
   return { requestId, method, payload, timeoutMs };

@@ -1,7 +1,7 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { encodeOrigin, type Origin, originProblem, readOrigin } from "./origin.ts";
-import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
-import { encodeRecord, readText } from "./record.ts";
+import { malformed } from "./protobuf.ts";
+import { decodeRecord, encodeRecord, textField } from "./record.ts";
 import { addressBytesMax, addressFlaw, encodeUtf8, nameProblem } from "./utf8.ts";
 
 /**
@@ -112,48 +112,24 @@ export function encodeHello(hello: Hello): Uint8Array[] {
  * `malformed` if the bytes are invalid.
  */
 export function decodeHello(payload: Uint8Array): Hello {
-  const reader = new ProtoReader(payload);
-  let version = 0;
-  let clusterId = "";
-  let from: NodeId = none;
-  let to: NodeId = none;
-  let incarnation = viewOf(payload, 0, 0);
-  let address: string | undefined;
-  let origin: Origin | undefined;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        version = reader.number();
-        break;
-      case 0x12:
-        clusterId = readText(reader, clusterIdBytesMax);
-        break;
-      case 0x18:
-        from = reader.number();
-        break;
-      case 0x20:
-        to = reader.number();
-        break;
-      case 0x2a:
-        incarnation = reader.bytes();
-        break;
-      case 0x32:
-        address = readText(reader, addressBytesMax);
-        break;
-      case 0x3a:
-        origin = readOrigin(reader);
-        break;
-      default:
-        reader.skipUnknown(tag, 8);
-    }
-  }
+  const fields = decodeRecord(payload, [
+    "number",
+    textField(clusterIdBytesMax),
+    "number",
+    "number",
+    "bytes",
+    textField(addressBytesMax),
+    readOrigin,
+    "forbidden",
+  ]);
+  const [version = 0, clusterId = "", from = none, to = none, incarnation, address, origin] =
+    fields;
   const hello = {
     protocolVersion: version,
     clusterId,
     from,
     to,
-    incarnation,
+    incarnation: incarnation ?? new Uint8Array(0),
     address,
     ...(origin && { origin }),
   };
@@ -189,30 +165,8 @@ export function encodeWelcome(welcome: Welcome): Uint8Array[] {
  * Throws `malformed` if the bytes are invalid.
  */
 export function decodeWelcome(payload: Uint8Array): Welcome {
-  const reader = new ProtoReader(payload);
-  let version = 0;
-  let incarnation: Uint8Array | undefined;
-  let origin: Origin | undefined;
-  let received: number | undefined;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        version = reader.number();
-        break;
-      case 0x12:
-        incarnation = reader.bytes();
-        break;
-      case 0x1a:
-        origin = readOrigin(reader);
-        break;
-      case 0x20:
-        received = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, 4);
-    }
-  }
+  const fields = decodeRecord(payload, ["number", "bytes", readOrigin, "number"]);
+  const [version = 0, incarnation, origin, received] = fields;
   const welcome = {
     protocolVersion: version,
     ...(incarnation && { incarnation }),
@@ -245,18 +199,9 @@ export function encodeProbe({ prompt, padding, spare }: Probe): Uint8Array[] {
  * `malformed` if the bytes are invalid.
  */
 export function decodeProbe(payload: Uint8Array): Probe {
-  const reader = new ProtoReader(payload);
-  let prompt = false;
-  let spare = false;
-  let padding = viewOf(payload, 0, 0);
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 0x08) prompt = reader.number() !== 0;
-    else if (tag === 0x12) padding = reader.bytes();
-    else if (tag === 0x18) spare = reader.number() !== 0;
-    else reader.skipUnknown(tag, 3);
-  }
-  return spare ? { prompt, padding, spare } : { prompt, padding };
+  const fields = decodeRecord(payload, ["number", "bytes", "number"]);
+  const [promptFlag = 0, padding = new Uint8Array(0), spareFlag = 0] = fields;
+  return { prompt: promptFlag !== 0, padding, ...(spareFlag !== 0 && { spare: true }) };
 }
 
 /**
@@ -280,30 +225,13 @@ export function encodeRefusal(refusal: Refusal): Uint8Array[] {
  * Throws `malformed` if the bytes are invalid.
  */
 export function decodeRefusal(payload: Uint8Array): Refusal {
-  const reader = new ProtoReader(payload);
-  let code = "";
-  let message = "";
-  let incarnation: Uint8Array | undefined;
-  let origin: Origin | undefined;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x0a:
-        code = readText(reader, errorCodeBytesMax);
-        break;
-      case 0x12:
-        message = readText(reader, errorMessageBytesMax);
-        break;
-      case 0x1a:
-        incarnation = reader.bytes();
-        break;
-      case 0x22:
-        origin = readOrigin(reader);
-        break;
-      default:
-        reader.skipUnknown(tag, 4);
-    }
-  }
+  const fields = decodeRecord(payload, [
+    textField(errorCodeBytesMax),
+    textField(errorMessageBytesMax),
+    "bytes",
+    readOrigin,
+  ]);
+  const [code = "", message = "", incarnation, origin] = fields;
   const refusal = { code, message, ...(incarnation && { incarnation }), ...(origin && { origin }) };
   const problem = speakerProblem(refusal);
   if (problem !== undefined) throw malformed(problem);

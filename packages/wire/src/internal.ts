@@ -8,7 +8,7 @@ export { referenceBytesMin } from "./chunk-writer.ts";
 export { encodedEntryBytes, readEntry, writeEntry } from "./entry.ts";
 export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
-export { encodeRecord, type FieldValue } from "./record.ts";
+export { decodeRecord, encodeRecord, type FieldValue, readText } from "./record.ts";
 export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cDifferenceAfter } from "./crc32c.ts";
 export { payloadChecksumOf, sealFrame } from "./frame.ts";
@@ -17,7 +17,6 @@ export { readBatch } from "./batch.ts";
 export { Runs, RunWriter } from "./runs.ts";
 export { encodeOrigin, originProblem, readOrigin } from "./origin.ts";
 export { malformed, varintBytes, viewOf, writeField, writeRaw } from "./protobuf.ts";
-export { readText } from "./record.ts";
 export {
   anyObject,
   anything,

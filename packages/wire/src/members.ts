@@ -11,7 +11,7 @@ import {
   wireBytes,
   wireVarint,
 } from "./protobuf.ts";
-import { encodeRecord, readText } from "./record.ts";
+import { decodeRecord, encodeRecord, textField } from "./record.ts";
 import { addressBytesMax, addressFlaw, encodeUtf8 } from "./utf8.ts";
 
 /** The highest priority of a member. */
@@ -82,7 +82,6 @@ const tagOrigin = tagOf(4, wireBytes);
 const tagRestored = tagOf(5, wireVarint);
 const tagLease = tagOf(6, wireBytes);
 const tableFieldMax = 6;
-const memberFieldMax = 4;
 
 /**
  * Encodes `table`. An empty table has no bytes. Throws `invalid_argument` if the table breaks the
@@ -138,9 +137,7 @@ export function decodeMembers(bytes: Uint8Array): MemberTable {
   while (reader.more) {
     const tag = reader.tag();
     if (tag === tagMember || tag === tagLeaving) {
-      const outer = reader.enter();
       (tag === tagMember ? members : leaving).push(readMember(reader));
-      reader.leave(outer);
     } else if (tag === tagRemoved) {
       removed.push(reader.number());
     } else if (tag === tagOrigin) {
@@ -196,30 +193,14 @@ function encodeMember({ id, address, incarnation, priority }: Member): Uint8Arra
 
 /** Reads the fields of the open member, up to its end. */
 function readMember(reader: ProtoReader): Member {
-  let id: NodeId = none;
-  let address = "";
-  let incarnation: Uint8Array | undefined;
-  let priority = 0;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        id = reader.number();
-        break;
-      case 0x12:
-        address = readText(reader, addressBytesMax);
-        break;
-      case 0x1a:
-        incarnation = Uint8Array.from(reader.bytes());
-        break;
-      case 0x20:
-        priority = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, memberFieldMax);
-    }
-  }
-  return { id, address, incarnation, priority };
+  const fields = decodeRecord(reader.bytes(), [
+    "number",
+    textField(addressBytesMax),
+    "bytes",
+    "number",
+  ]);
+  const [id = none, address = "", incarnation, priority = 0] = fields;
+  return { id, address, incarnation: incarnation?.slice(), priority };
 }
 
 function tableProblem(table: MemberTable): string | undefined {

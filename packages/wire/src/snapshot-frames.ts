@@ -11,8 +11,8 @@ import {
   termMax,
 } from "@quorate/core";
 import { errorCodeBytesMax, errorMessageBytesMax } from "./handshake.ts";
-import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
-import { encodeRecord, readText } from "./record.ts";
+import { malformed } from "./protobuf.ts";
+import { decodeRecord, encodeRecord, textField } from "./record.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
@@ -117,38 +117,10 @@ export function encodeSnapshotOffer(offer: SnapshotOffer): Uint8Array[] {
  * Throws `malformed` if the bytes are invalid.
  */
 export function decodeSnapshotOffer(payload: Uint8Array): SnapshotOffer {
-  const reader = new ProtoReader(payload);
-  let streamId = 0;
-  let snapshotId = viewOf(payload, 0, 0);
-  let term = 0;
-  let snapshot = snapshotId;
-  let members = snapshotId;
-  let bytes = 0;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        streamId = reader.number();
-        break;
-      case 0x12:
-        snapshotId = reader.bytes();
-        break;
-      case 0x18:
-        term = reader.number();
-        break;
-      case 0x22:
-        snapshot = reader.bytes();
-        break;
-      case 0x2a:
-        members = reader.bytes();
-        break;
-      case 0x30:
-        bytes = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, 6);
-    }
-  }
+  const fields = decodeRecord(payload, ["number", "bytes", "number", "bytes", "bytes", "number"]);
+  const empty = new Uint8Array(0);
+  const [streamId = 0, snapshotId = empty, term = 0, snapshot = empty, members = empty, bytes = 0] =
+    fields;
   const decoded = decodeSnapshot(snapshot);
   const offer = { streamId, snapshotId, term, snapshot: decoded, members, bytes };
   const problem = offerProblem(offer);
@@ -191,30 +163,8 @@ export function encodeSnapshotChunk(chunk: SnapshotChunk): Uint8Array[] {
  * Throws `malformed` if the bytes are invalid.
  */
 export function decodeSnapshotChunk(payload: Uint8Array): SnapshotChunk {
-  const reader = new ProtoReader(payload);
-  let streamId = 0;
-  let offset = 0;
-  let data = viewOf(payload, 0, 0);
-  let checksum: number | undefined;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        streamId = reader.number();
-        break;
-      case 0x10:
-        offset = reader.number();
-        break;
-      case 0x1a:
-        data = reader.bytes();
-        break;
-      case 0x20:
-        checksum = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, 4);
-    }
-  }
+  const fields = decodeRecord(payload, ["number", "number", "bytes", "number"]);
+  const [streamId = 0, offset = 0, data = new Uint8Array(0), checksum] = fields;
   const chunk: SnapshotChunk =
     checksum === undefined
       ? { streamId, offset, data, last: false }
@@ -256,34 +206,14 @@ export function encodeSnapshotReceipt(receipt: SnapshotReceipt): Uint8Array[] {
  * code that this version knows, and for a code without a refusal.
  */
 export function decodeSnapshotReceipt(payload: Uint8Array): SnapshotReceipt {
-  const reader = new ProtoReader(payload);
-  let streamId = 0;
-  let received = 0;
-  let stateNumber = 0;
-  let code: string | undefined;
-  let message = "";
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        streamId = reader.number();
-        break;
-      case 0x10:
-        received = reader.number();
-        break;
-      case 0x18:
-        stateNumber = reader.number();
-        break;
-      case 0x22:
-        code = readText(reader, errorCodeBytesMax);
-        break;
-      case 0x2a:
-        message = readText(reader, errorMessageBytesMax);
-        break;
-      default:
-        reader.skipUnknown(tag, 5);
-    }
-  }
+  const fields = decodeRecord(payload, [
+    "number",
+    "number",
+    "number",
+    textField(errorCodeBytesMax),
+    textField(errorMessageBytesMax),
+  ]);
+  const [streamId = 0, received = 0, stateNumber = 0, code, message = ""] = fields;
   const problem = streamProblem(streamId);
   if (problem !== undefined) throw malformed(problem);
   const state = receiptStates[stateNumber];

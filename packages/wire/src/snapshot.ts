@@ -1,6 +1,5 @@
 import {
   assert,
-  type ConfState,
   decodeConfState,
   emptyConfState,
   encodeConfState,
@@ -8,26 +7,17 @@ import {
   type Snapshot,
   snapshotFlaw,
 } from "@quorate/core";
-import {
-  malformed,
-  prefixedBytes,
-  ProtoReader,
-  varintBytes,
-  viewOf,
-  writeBytes,
-  writeField,
-} from "./protobuf.ts";
+import { malformed, prefixedBytes, varintBytes, writeBytes, writeField } from "./protobuf.ts";
+import { decodeRecord } from "./record.ts";
 
 /** Tags of `raftpb.Snapshot`. */
 const tagData = 0x0a;
 const tagMetadata = 0x12;
-const snapshotFieldMax = 2;
 
 /** Tags of `raftpb.SnapshotMetadata`. */
 const tagConfState = 0x0a;
 const tagIndex = 0x10;
 const tagTerm = 0x18;
-const metadataFieldMax = 3;
 
 /**
  * The bytes of `snapshot` as `raftpb.Snapshot`: which state is meant, and the state itself only if
@@ -60,15 +50,7 @@ export function decodeSnapshot(bytes: Uint8Array): Snapshot {
 export function decodeSnapshotMessage(
   bytes: Uint8Array,
 ): Pick<InstallSnapshot, "snapshot" | "data"> {
-  const reader = new ProtoReader(bytes);
-  let metadata = viewOf(bytes, 0, 0);
-  let data: Uint8Array | undefined;
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === tagMetadata) metadata = reader.bytes();
-    else if (tag === tagData) data = reader.bytes();
-    else reader.skipUnknown(tag, snapshotFieldMax);
-  }
+  const [data, metadata = new Uint8Array(0)] = decodeRecord(bytes, ["bytes", "bytes"]);
   const snapshot = decodeMetadata(metadata);
   const problem = snapshotFlaw(snapshot);
   if (problem !== undefined) throw malformed(`a snapshot is impossible: ${problem}`);
@@ -76,25 +58,11 @@ export function decodeSnapshotMessage(
 }
 
 function decodeMetadata(bytes: Uint8Array): Snapshot {
-  const reader = new ProtoReader(bytes);
-  let confState: ConfState = emptyConfState;
-  let index = 0;
-  let term = 0;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case tagConfState:
-        confState = decodeConfState(reader.bytes());
-        break;
-      case tagIndex:
-        index = reader.number();
-        break;
-      case tagTerm:
-        term = reader.number();
-        break;
-      default:
-        reader.skipUnknown(tag, metadataFieldMax);
-    }
-  }
+  const fields = decodeRecord(bytes, [
+    (reader) => decodeConfState(reader.bytes()),
+    "number",
+    "number",
+  ]);
+  const [confState = emptyConfState, index = 0, term = 0] = fields;
   return { index, term, confState };
 }

@@ -1,7 +1,7 @@
 import { isSafe, type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { ChunkWriter } from "./chunk-writer.ts";
-import { malformed, prefixedBytes, ProtoReader, tagOf, wireBytes } from "./protobuf.ts";
-import { encodeRecord } from "./record.ts";
+import { malformed, prefixedBytes, type ProtoReader, tagOf, wireBytes } from "./protobuf.ts";
+import { decodeRecord, encodeRecord } from "./record.ts";
 
 /** The maximum length of the digest of a state, in bytes. The minimum is one byte. */
 export const digestBytesMax = 64;
@@ -20,8 +20,6 @@ export interface StateDigest {
 }
 
 const tagDigest = tagOf(1, wireBytes);
-const listFieldMax = 1;
-const digestFieldMax = 3;
 
 /**
  * The bytes of `digests`, which must be in ascending order of index, and at most `digestCountMax`.
@@ -45,18 +43,8 @@ export function encodeDigests(digests: readonly StateDigest[]): Uint8Array {
  * Throws `malformed` if they are invalid.
  */
 export function decodeDigests(bytes: Uint8Array): readonly StateDigest[] {
-  const reader = new ProtoReader(bytes);
   const digests: StateDigest[] = [];
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === tagDigest) {
-      const outer = reader.enter();
-      digests.push(readDigest(reader));
-      reader.leave(outer);
-    } else {
-      reader.skipUnknown(tag, listFieldMax);
-    }
-  }
+  decodeRecord(bytes, [(reader) => digests.push(readDigest(reader))]);
   const problem = problemOf(digests);
   if (problem !== undefined) throw malformed(problem);
   return digests;
@@ -68,26 +56,9 @@ function encodeDigest({ index, term, digest }: StateDigest): Uint8Array {
 
 /** Reads the fields of the open digest, up to its end. */
 function readDigest(reader: ProtoReader): StateDigest {
-  let index: LogIndex = none;
-  let term: Term = none;
-  let digest = new Uint8Array(0);
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        index = reader.number();
-        break;
-      case 0x10:
-        term = reader.number();
-        break;
-      case 0x1a:
-        digest = Uint8Array.from(reader.bytes());
-        break;
-      default:
-        reader.skipUnknown(tag, digestFieldMax);
-    }
-  }
-  return { index, term, digest };
+  const fields = decodeRecord(reader.bytes(), ["number", "number", "bytes"]);
+  const [index = none, term = none, digest = new Uint8Array(0)] = fields;
+  return { index, term, digest: digest.slice() };
 }
 
 function problemOf(digests: readonly StateDigest[]): string | undefined {

@@ -2,6 +2,7 @@
 import { type NodeId, none, sameBytes } from "@quorate/core";
 import type { IdlePoint } from "@quorate/runtime";
 import {
+  decodeRecord,
   encodeOrigin,
   encodeRecord,
   encodeUtf8,
@@ -11,7 +12,7 @@ import {
   malformed,
   type Origin,
   originProblem,
-  ProtoReader,
+  type ProtoReader,
   readOrigin,
   readText,
   varintBytes,
@@ -76,13 +77,8 @@ export function encodeCard([group, card]: CardChange): Uint8Array {
 
 /** The changes in a batch, which they do not alias. Throws `malformed`. */
 export function decodeCards(batch: Uint8Array): CardChange[] {
-  const reader = new ProtoReader(batch);
   const changes: CardChange[] = [];
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 0x0a) changes.push(readCard(reader));
-    else reader.skipUnknown(tag, 1);
-  }
+  decodeRecord(batch, [(reader) => changes.push(readCard(reader))]);
   return changes;
 }
 

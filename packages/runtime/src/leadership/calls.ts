@@ -1,5 +1,5 @@
 import { isSafe, type NodeId, none, RaftError, shownForNumber } from "@quorate/core";
-import { encodeRecord, ProtoReader } from "@quorate/wire";
+import { decodeRecord, encodeRecord } from "@quorate/wire";
 import type { Method } from "../calls/call.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import type { Leadership } from "./leadership.ts";
@@ -47,12 +47,6 @@ export function encodeNode(id: NodeId): Uint8Array {
 
 /** Decodes the node id in a call to transfer leadership, or in its answer. Throws `malformed`. */
 export function decodeNode(bytes: Uint8Array): NodeId {
-  const reader = new ProtoReader(bytes);
-  let id: NodeId = none;
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 0x08) id = reader.number();
-    else reader.skipUnknown(tag, 1);
-  }
+  const [id = none] = decodeRecord(bytes, ["number"]);
   return id;
 }

@@ -10,12 +10,12 @@ import {
 } from "@quorate/core";
 import {
   decodeMembers,
+  decodeRecord,
   encodeMembers,
   encodeMembersDelta,
   encodeRecord,
   type Member,
   type MemberTable,
-  ProtoReader,
 } from "@quorate/wire";
 import { emptyMemberTable, type Membership, memberOf, newMember } from "./table.ts";
 import { idOf, type MemberOrNew, type MemberWish, type NewMember } from "../api/member-wish.ts";
@@ -114,38 +114,22 @@ export function encodeChangeMembers({ wish, ifIndex }: ChangeMembers): Uint8Arra
 
 /** Decodes a `ChangeMembers`, whose wish still has to be validated. Throws `malformed`. */
 export function decodeChangeMembers(bytes: Uint8Array): ChangeMembers {
-  const reader = new ProtoReader(bytes);
-  let kind = 0;
-  let id: NodeId = none;
-  let flags = 0;
-  let table = emptyMemberTable;
-  let ifIndex: LogIndex | undefined;
-  let roles = emptyConfState;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        kind = reader.number();
-        break;
-      case 0x10:
-        id = reader.number();
-        break;
-      case 0x18:
-        flags = reader.number();
-        break;
-      case 0x22:
-        table = decodeMembers(reader.bytes());
-        break;
-      case 0x28:
-        ifIndex = reader.number();
-        break;
-      case 0x32:
-        roles = decodeConfState(reader.bytes());
-        break;
-      default:
-        reader.skipUnknown(tag, 6);
-    }
-  }
+  const fields = decodeRecord(bytes, [
+    "number",
+    "number",
+    "number",
+    (reader) => decodeMembers(reader.bytes()),
+    "number",
+    (reader) => decodeConfState(reader.bytes()),
+  ]);
+  const [
+    kind = 0,
+    id = none,
+    flags = 0,
+    table = emptyMemberTable,
+    ifIndex,
+    roles = emptyConfState,
+  ] = fields;
   return { wish: wishOf({ kind: kinds[kind - 1], id, flags, table, roles }), ifIndex };
 }
 
@@ -217,25 +201,11 @@ export function encodeChanged({ membership, index }: Changed): Uint8Array {
 
 /** Decodes a `Changed`. Throws `malformed`. */
 export function decodeChanged(bytes: Uint8Array): Changed {
-  const reader = new ProtoReader(bytes);
-  let index: LogIndex = none;
-  let confState = emptyConfState;
-  let table = emptyMemberTable;
-  while (reader.more) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        index = reader.number();
-        break;
-      case 0x12:
-        confState = decodeConfState(reader.bytes());
-        break;
-      case 0x1a:
-        table = decodeMembers(reader.bytes());
-        break;
-      default:
-        reader.skipUnknown(tag, 3);
-    }
-  }
+  const fields = decodeRecord(bytes, [
+    "number",
+    (reader) => decodeConfState(reader.bytes()),
+    (reader) => decodeMembers(reader.bytes()),
+  ]);
+  const [index = none, confState = emptyConfState, table = emptyMemberTable] = fields;
   return { membership: { confState, table }, index };
 }

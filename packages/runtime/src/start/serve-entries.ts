@@ -11,10 +11,10 @@ import {
 import type { MissingEntries } from "@quorate/wal";
 import {
   decodeEntry,
+  decodeRecord,
   encodedEntryBytes,
   encodeEntry,
   encodeRecord,
-  ProtoReader,
 } from "@quorate/wire";
 import type { Method } from "../calls/call.ts";
 import type { LogReader } from "../disk/log-reader.ts";
@@ -46,14 +46,7 @@ export function encodeEntriesRequest({ first, last, lastTerm }: MissingEntries):
 
 /** Decodes what a call asks for. Throws `malformed`. */
 export function decodeEntriesRequest(payload: Uint8Array): MissingEntries {
-  const reader = new ProtoReader(payload);
-  const fields = [0, 0, 0];
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 0x08 || tag === 0x10 || tag === 0x18) fields[(tag >> 3) - 1] = reader.number();
-    else reader.skipUnknown(tag, 3);
-  }
-  const [first = 0, last = 0, lastTerm = 0] = fields;
+  const [first = 0, last = 0, lastTerm = 0] = decodeRecord(payload, ["number", "number", "number"]);
   if (isSafe(first) && isSafe(last) && first > none && first <= last) {
     return { first, last, lastTerm };
   }
@@ -133,12 +126,7 @@ export function encodeEntriesResponse(entries: readonly Entry[]): Uint8Array {
 
 /** Decodes the entries of an answer, which are views of its bytes. Throws `malformed`. */
 export function decodeEntriesResponse(bytes: Uint8Array): Entry[] {
-  const reader = new ProtoReader(bytes);
   const entries: Entry[] = [];
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 0x0a) entries.push(decodeEntry(reader.bytes()));
-    else reader.skipUnknown(tag, 1);
-  }
+  decodeRecord(bytes, [(reader) => entries.push(decodeEntry(reader.bytes()))]);
   return entries;
 }
