@@ -24,3 +24,17 @@ test.for<[string, RangeRequest[], number]>([
   expect(new Set(written.map(({ index }) => index)).size).toBe(entryCount);
   expect(written.map(({ revision }) => revision)).toEqual([3, 4, 5]);
 });
+
+test("the rest of a command that ends early is proposed again, also with a time to live", async () => {
+  const group = new Members(undefined, [1]);
+  const client = (await group.start(1)).store.as({ user: "", since: 0 });
+  await group.run(4000);
+  const expiring = (key: string, bytes: number) =>
+    client.write({ kind: "put", key, value: new Uint8Array(bytes), ttlMs: 60_000, previous: true });
+  const keys = ["a", "b", "c", "d"];
+  for (const key of keys) await group.done(expiring(key, 600_000));
+  const written = await group.done(Promise.all(keys.map((key, place) => expiring(key, place))));
+  expect(new Set(written.map(({ index }) => index)).size).toBeGreaterThan(1);
+  const { entries } = await group.done(client.range(all));
+  expect(entries.map(({ value }) => value.length)).toEqual([0, 1, 2, 3]);
+});

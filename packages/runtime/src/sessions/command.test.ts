@@ -139,3 +139,15 @@ test("an envelope is first sealed without a copy, and what it has returned never
   expect(sealed).toEqual(heads.map((head) => encodeSessionCommand({ command, ...head })));
   expect(sealed[0]?.buffer).toBe(envelope.command.buffer);
 });
+
+test("the command in an envelope grows at its front without a copy, as far as there is room", () => {
+  const head = { kind: "command", stamp: 3, session: 4, sequence: 6, floor: 5 } as const;
+  const envelope = new Envelope(Uint8Array.of(1, 2, 3));
+  const { buffer } = envelope.command;
+  const front = new Uint8Array(54).fill(9);
+  envelope.replaceFirstByte(front);
+  const sealed = envelope.seal(head);
+  expect(sealed).toEqual(encodeSessionCommand({ command: Uint8Array.of(...front, 2, 3), ...head }));
+  expect(sealed.buffer).toBe(buffer);
+  expect(() => envelope.replaceFirstByte(front)).toThrow("never changes");
+});

@@ -1,4 +1,4 @@
-import { type LogIndex, RaftError, viewOf } from "@quorate/core";
+import { assert, type LogIndex, RaftError, viewOf } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
@@ -128,6 +128,8 @@ const roomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
 /** A copy of a command of the inner machine, with room before it for the fields of a session. */
 export class Envelope {
   readonly #bytes: Uint8Array;
+  /** The offset of the command in `#bytes`. */
+  #start = roomBytes;
   #isSealed = false;
 
   constructor(command: Uint8Array) {
@@ -136,7 +138,17 @@ export class Envelope {
   }
 
   get command(): Uint8Array {
-    return this.#bytes.subarray(roomBytes);
+    return this.#bytes.subarray(this.#start);
+  }
+
+  /**
+   * Puts `bytes` in the place of the command's first byte, without copying the rest. They take the room of
+   * an idempotency key, so a command of a session can grow by 53 bytes.
+   */
+  replaceFirstByte(bytes: Uint8Array): void {
+    assert(!this.#isSealed, "a sealed command never changes");
+    this.#start -= bytes.length - 1;
+    this.#bytes.set(bytes, this.#start);
   }
 
   /**
@@ -145,7 +157,8 @@ export class Envelope {
    */
   seal(fields: Omit<CommandOfSession, "command"> | Omit<CommandOnce, "command">): Uint8Array {
     const head = encodeSessionCommand({ command: nothing, ...fields });
-    const start = roomBytes - head.length;
+    const start = this.#start - head.length;
+    assert(start >= 0, "the fields fit before the command");
     const bytes = this.#isSealed ? this.#bytes.slice(start) : this.#bytes.subarray(start);
     this.#isSealed = true;
     bytes.set(head);

@@ -227,7 +227,9 @@ export class Writes {
   /** Proposes the step at `place` of a batch again, in an entry of its own. */
   #dispatchAlone({ command }: Envelope, batch: Batch, place: number): void {
     const caller = at(batch.callers, place);
-    const step = command.subarray(batch.callers[place - 1]?.end ?? 1, caller.end);
+    // The offsets do not count a reading of the clock, which may have been put before the steps since.
+    const original = command.subarray(-at(batch.callers, batch.callers.length - 1).end);
+    const step = original.subarray(batch.callers[place - 1]?.end ?? 1, caller.end);
     const alone = new Writer().number(batch.format).raw(step).lend();
     this.#dispatch(new Envelope(alone), { ...batch, callers: [{ ...caller, end: alone.length }] });
   }
@@ -247,12 +249,13 @@ export class Writes {
     if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
     // A write that its caller may repeat must have the same bytes each time.
     const reading = batch.hasTtl && idempotency === undefined ? groupClock.reading() : undefined;
+    if (reading !== undefined) prependReading(reading, envelope);
     const {
       index,
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#session.propose(reading ? withFirstStep(reading, envelope) : envelope, scope)
+      ? this.#session.propose(envelope, scope)
       : this.#session.proposeNamed(envelope, idempotency, scope));
     if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
@@ -323,11 +326,11 @@ function isMemoryRefusal(error: unknown): boolean {
   return error instanceof RaftError && error.code === "busy" && error.outcome === "not-applied";
 }
 
-/** Returns `command` with `step` before its own steps, in the format of `step`. */
-function withFirstStep(step: Step, { command }: Envelope): Envelope {
+/** Puts a reading of the clock, at most 49 bytes, before a command's steps, and gives it that format. */
+function prependReading(reading: Step, envelope: Envelope): void {
   const writer = new Writer();
-  writeStep(writer, step);
-  return new Envelope(writer.raw(command.subarray(1)).lend());
+  writeStep(writer, reading);
+  envelope.replaceFirstByte(writer.lend());
 }
 
 /**
