@@ -72,7 +72,7 @@ export {
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export { checkStateMachine, isMaker, type StateMachineMaker } from "./options/state-machine.ts";
-export { Envelope } from "./sessions/command.ts";
+export { Envelope, stampOf } from "./sessions/command.ts";
 export {
   InstanceLife,
   lifeOf,

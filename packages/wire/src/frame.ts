@@ -1,4 +1,4 @@
-import { assert, at, RaftError } from "@quorate/core";
+import { assert, at, joinChunks, RaftError } from "@quorate/core";
 import { crc32c, crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
 import { malformed, viewOf, writeRaw } from "./protobuf.ts";
 
@@ -193,7 +193,7 @@ export function verifyFrame(header: FrameHeader, payload: Uint8Array): Frame {
  * `unsupported_version`.
  */
 export function decodeFrame(frame: Uint8Array | readonly Uint8Array[]): Frame {
-  const bytes = frame instanceof Uint8Array ? frame : join(frame);
+  const bytes = frame instanceof Uint8Array ? frame : joinChunks(frame);
   if (bytes.length < frameHeaderBytes) throw malformed("a frame is cut short");
   const header = decodeHeader(bytes, 0);
   if (bytes.length - frameHeaderBytes !== header.payloadBytes) {
@@ -204,17 +204,8 @@ export function decodeFrame(frame: Uint8Array | readonly Uint8Array[]): Frame {
   return verifyFrame(header, viewOf(bytes, frameHeaderBytes, bytes.length));
 }
 
-function join(chunks: readonly Uint8Array[]): Uint8Array {
-  const joined = new Uint8Array(bytesOf(chunks));
-  let offset = 0;
-  for (const chunk of chunks) {
-    joined.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return joined;
-}
-
-function bytesOf(chunks: readonly Uint8Array[]): number {
+/** The total length of `chunks`. */
+export function bytesOf(chunks: readonly Uint8Array[]): number {
   let bytes = 0;
   for (let i = 0; i < chunks.length; i++) bytes += at(chunks, i).length;
   return bytes;

@@ -11,7 +11,7 @@ export { prefixedBytes, ProtoReader } from "./protobuf.ts";
 export { decodeRecord, encodeRecord, type FieldValue, readText } from "./record.ts";
 export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cDifferenceAfter } from "./crc32c.ts";
-export { payloadChecksumOf, sealFrame } from "./frame.ts";
+export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./chunk-writer.ts";
 export { readBatch } from "./batch.ts";
 export { Runs, RunWriter } from "./runs.ts";

@@ -22,14 +22,14 @@ export interface WorkerTask {
 
 /** What a worker has done since its last report. */
 export interface WorkerNews {
-  readonly runCount: number;
-  readonly eventCount: number;
-  readonly tickCount: number;
-  readonly coverage: ReadonlyMap<string, number>;
+  runCount: number;
+  eventCount: number;
+  tickCount: number;
+  readonly coverage: Map<string, number>;
   /** Seeds that failed, and why. */
-  readonly failures: readonly { readonly seed: number; readonly message: string }[];
+  readonly failures: { readonly seed: number; readonly message: string }[];
   /** The smallest scenarios of seeds that failed. */
-  readonly scenarios: readonly { readonly seed: number; readonly text: string }[];
+  readonly scenarios: { readonly seed: number; readonly text: string }[];
 }
 
 /** How often a worker reports, in milliseconds. */
@@ -84,16 +84,7 @@ async function runAlone(subject: Subject, seed: number): Promise<RunReport> {
   throw new Error(`seed ${seed}: unhandled rejection: ${what}`);
 }
 
-interface MutableNews extends WorkerNews {
-  runCount: number;
-  eventCount: number;
-  tickCount: number;
-  readonly coverage: Map<string, number>;
-  readonly failures: { readonly seed: number; readonly message: string }[];
-  readonly scenarios: { readonly seed: number; readonly text: string }[];
-}
-
-function noNews(): MutableNews {
+function noNews(): WorkerNews {
   const counts = { runCount: 0, eventCount: 0, tickCount: 0 };
   return { ...counts, coverage: new Map(), failures: [], scenarios: [] };
 }

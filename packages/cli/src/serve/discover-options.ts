@@ -8,6 +8,7 @@ import {
 } from "@quorate/node";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
+import { variable } from "../shell/nearby.ts";
 import { integer } from "../shell/options.ts";
 
 /** The flags that make sense only for a fixed member. */
@@ -159,10 +160,6 @@ function valueOf(command: Command, name: string): string | undefined {
   if (!isGiven(command, attribute)) return variable(name);
   const value: unknown = command.getOptionValue(attribute);
   return String(typeof value === "boolean" ? Number(value) : value);
-}
-
-function variable(name: string): string | undefined {
-  return process.env[`QUORATE_${name}`]?.trim() || undefined;
 }
 
 function isGiven(command: Command, attribute: string): boolean {

@@ -58,6 +58,7 @@ async function directoriesOfApplication(): Promise<string[]> {
   return [root, ...((await numberedFoldersIn(root)) ?? [])];
 }
 
-function variable(name: string): string | undefined {
+/** The value of the variable `QUORATE_<name>`; undefined if it is unset or blank. */
+export function variable(name: string): string | undefined {
   return process.env[`QUORATE_${name}`]?.trim() || undefined;
 }

@@ -1,5 +1,5 @@
 import { hasCode, messageOf, RaftError } from "@quorate/core";
-import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
+import { type AbortSignalLike, type Clock, refuse, Scope } from "@quorate/runtime";
 import type { DiskFile } from "@quorate/wal";
 import { checkShape, flag, listOf, objectOf, text, whole } from "@quorate/wire";
 import { backupTimes } from "./limits.ts";
@@ -63,7 +63,7 @@ export class GuardedTarget implements BackupTarget {
 
   list(): Promise<readonly ListedFile[]> {
     return this.#call("be listed", async () =>
-      checkShape(await this.#target.list(), "the result of list", listing, refuseResult),
+      checkShape(await this.#target.list(), "the result of list", listing, refuse),
     );
   }
 
@@ -71,7 +71,7 @@ export class GuardedTarget implements BackupTarget {
     return this.#call(`read ${name}`, async () => {
       const bytes: unknown = await this.#target.read(name, offset, length);
       if (!ArrayBuffer.isView(bytes) || bytes.byteLength !== length) {
-        refuseResult(`read must return the ${length} bytes that were asked for`);
+        refuse(`read must return the ${length} bytes that were asked for`);
       }
       // The readers of snapshots change what they get, and a target may have returned its own memory.
       return new Uint8Array(bytes.buffer, bytes.byteOffset, length).slice();
@@ -90,7 +90,7 @@ export class GuardedTarget implements BackupTarget {
     }
     const create = async (): Promise<boolean> => {
       const isNew = await this.#target.create(name, watched(), bytes);
-      return checkShape(isNew, "the result of create", flag, refuseResult);
+      return checkShape(isNew, "the result of create", flag, refuse);
     };
     // A target may take all chunks at once, and store them afterwards.
     const silenceMs = backupTimes.call + Math.floor(bytes / 2 ** 20) * backupTimes.mebibyte;
@@ -148,10 +148,6 @@ export class GuardedTarget implements BackupTarget {
     const seconds = Math.round((this.#clock.now() - beganAt) / 1000);
     throw failure(`it has not answered in ${seconds} s. See whether this instance can reach it`);
   }
-}
-
-function refuseResult(problem: string): never {
-  throw new RaftError("invalid_options", problem);
 }
 
 function closed(): RaftError {

@@ -1,10 +1,10 @@
-import { type ReplicaOptions, validateWithoutNetwork } from "@quorate/runtime";
+import { refuse, type ReplicaOptions, validateWithoutNetwork } from "@quorate/runtime";
 import type { GroupLimits, GroupMachine } from "../api/host.ts";
 import type { OpenHostOptions } from "../api/options.ts";
 import type { Definition } from "../copies/hosted-group.ts";
 import { checkGiven, type GivenMachine, isSingle } from "../copies/machines.ts";
 import { copyDefaults } from "../copies/memory.ts";
-import { checkObject, refuse } from "./wishes.ts";
+import { checkObject } from "./wishes.ts";
 
 /** The options of a call, or of a host, that are no limits of a replica. */
 const notLimits: ReadonlySet<string> = new Set([

@@ -2,6 +2,7 @@ import { assert, expected, membersOf, type NodeId, RaftError } from "@quorate/co
 import {
   type CallOptions,
   type Finding,
+  refuse,
   type Replica,
   type ReplicaEvent,
   type Scope,
@@ -21,7 +22,7 @@ import { type CallDeps, catchUp, runCall, submit, untilHolds } from "./call.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
-import { checkFits, checkName, checkObject, type PlaceOptions, refuse, wishOf } from "./wishes.ts";
+import { checkFits, checkName, checkObject, type PlaceOptions, wishOf } from "./wishes.ts";
 
 /** The parts of a host. */
 export interface HostParts extends WatchDeps {

@@ -2,6 +2,7 @@ import { hasCode, type NodeId, RaftError } from "@quorate/core";
 import {
   checkWanted,
   openReplica,
+  refuse,
   repairWarning,
   type Replica,
   validateWithoutNetwork,
@@ -21,7 +22,7 @@ import { Router } from "../routing/router.ts";
 import { Definitions } from "./definitions.ts";
 import { RunningHost } from "./host.ts";
 import { Removals } from "./removals.ts";
-import { checkObject, refuse, upTo } from "./wishes.ts";
+import { checkObject, upTo } from "./wishes.ts";
 
 /**
  * Starts a host from its disks, or as a new one if they are empty. It needs no other host for that. Each copy

@@ -1,5 +1,6 @@
 // Checks what a program asks of a host, which may come from JavaScript.
 import { isSafe, type NodeId, RaftError, shown, shownForNumber } from "@quorate/core";
+import { refuse } from "@quorate/runtime";
 import { nameProblem } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
 import { copyCountMax, type GroupWish, nameBytesMax, shardCountMax } from "../catalog/state.ts";
@@ -64,9 +65,4 @@ export function upTo(most: number, name: string, value: unknown): number {
 export function checkObject(options: unknown): void {
   if (typeof options === "object" && options !== null) return;
   refuse(`options must be an object: got ${shown(options)}`);
-}
-
-/** Throws `invalid_options` with `message`. */
-export function refuse(message: string): never {
-  throw new RaftError("invalid_options", message);
 }

@@ -13,6 +13,7 @@ import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { checkNotOfHost } from "../disk/host-directory.ts";
 import { recordFailure } from "../disk/flight-files.ts";
+import { refusal } from "../disk/new-directory.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
@@ -391,8 +392,4 @@ function tlsOf({
       'Run "npx quorate secret" once, and set QUORATE_SECRET (or the option secret) to its output on ' +
       "every instance",
   );
-}
-
-function refusal(message: string): RaftError {
-  return new RaftError("invalid_options", message);
 }

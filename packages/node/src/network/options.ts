@@ -1,5 +1,5 @@
-import { isSafe, type NodeId, RaftError, shown, shownForNumber } from "@quorate/core";
-import { guestCountDefault } from "@quorate/runtime";
+import { isSafe, type NodeId, shown, shownForNumber } from "@quorate/core";
+import { guestCountDefault, refuse } from "@quorate/runtime";
 import { clusterIdFlaw } from "@quorate/wire";
 import { type Address, isPeerAddress, parseAddress } from "../addresses/address.ts";
 import type { RefusedConnection } from "./handshake.ts";
@@ -233,8 +233,4 @@ function within(least: number, most: number, name: string, value: number): numbe
   return refuse(
     `${name} must be an integer from ${least} to ${most}: got ${shownForNumber(value)}`,
   );
-}
-
-function refuse(message: string): never {
-  throw new RaftError("invalid_options", message);
 }

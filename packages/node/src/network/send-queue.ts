@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { at } from "@quorate/core";
+import { bytesOf } from "@quorate/wire";
 
 /**
  * How much to hand to the kernel at a time, in bytes. Small enough that a slow link shows progress, and large
@@ -210,12 +210,6 @@ export class SendQueue {
     this.#writing.bulk = bulk;
     return batch;
   }
-}
-
-function bytesOf(chunks: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (let i = 0; i < chunks.length; i++) bytes += at(chunks, i).length;
-  return bytes;
 }
 
 /** Bytes in pieces, first in, first out. */

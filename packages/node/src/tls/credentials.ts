@@ -4,6 +4,7 @@ import { messageOf, RaftError } from "@quorate/core";
 import type { UsedCertificate } from "@quorate/runtime";
 import { certificatesOf, type Pem, privateKeyOf } from "./pem.ts";
 import { WatchedFiles } from "../system/watched-files.ts";
+import { isFile } from "./secret-text.ts";
 
 /** Certificates or a key in PEM format: the text itself, or the file that contains it, which is watched. */
 export type PemSource = string | Uint8Array | { readonly file: string };
@@ -137,10 +138,6 @@ export class TlsCredentials {
   close(): void {
     this.#files.close();
   }
-}
-
-function isFile(pem: PemSource | undefined): pem is { readonly file: string } {
-  return typeof pem === "object" && "file" in pem;
 }
 
 function materialOf(

@@ -27,7 +27,8 @@ export function secretsIn(source: SecretSource): readonly [string, ...string[]] 
   return [first, ...others];
 }
 
-function isFile(source: unknown): source is { readonly file: string } {
+/** Whether `source` names a file, instead of being the content itself. */
+export function isFile(source: unknown): source is { readonly file: string } {
   return typeof source === "object" && source !== null && "file" in source;
 }
 

@@ -41,6 +41,7 @@ export function checkNotAborted({ signal }: CallOptions): RaftError | undefined 
   return abortedUntouched("aborted before the call began", signal.reason);
 }
 
-function invalid(message: string): RaftError {
+/** The error for an invalid option of a call. */
+export function invalid(message: string): RaftError {
   return new RaftError("invalid_argument", message);
 }

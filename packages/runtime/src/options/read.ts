@@ -1,5 +1,13 @@
-import { isSafe, type LogIndex, none, RaftError, shortened, shownForNumber } from "@quorate/core";
+import {
+  isSafe,
+  type LogIndex,
+  none,
+  type RaftError,
+  shortened,
+  shownForNumber,
+} from "@quorate/core";
 import type { ReadOptions } from "../api/replica.ts";
+import { invalid } from "./call.ts";
 
 /** What the answer to a read is based on. */
 export type Consistency =
@@ -41,8 +49,4 @@ export function readDemandOf(options: ReadOptions, leaseReads: boolean): ReadDem
     default:
       return invalid(`unknown consistency: ${shortened(String(consistency satisfies never))}`);
   }
-}
-
-function invalid(message: string): RaftError {
-  return new RaftError("invalid_argument", message);
 }

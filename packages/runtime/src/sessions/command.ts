@@ -297,3 +297,8 @@ function decodeOnce(bytes: Uint8Array, stamp: number, ttlMs: number): DecodedSes
 function malformed(reason: string): DecodedSessionCommand {
   return { kind: "malformed", reason };
 }
+
+/** Returns the stamp for the time of day `wallMs`, within the range that a command can hold. */
+export function stampOf(wallMs: number): number {
+  return Math.min(uint48Max, Math.max(0, Math.floor(wallMs)));
+}

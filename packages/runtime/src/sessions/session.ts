@@ -8,7 +8,7 @@ import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { WaitQueue } from "../time/wait-queue.ts";
 import { SequenceWindow } from "./sequence-window.ts";
-import { encodeSessionCommand, Envelope } from "./command.ts";
+import { encodeSessionCommand, Envelope, stampOf } from "./command.ts";
 import { type InstanceLife, lifeOf } from "./life.ts";
 import type { SessionResult } from "./result.ts";
 import { type Proposer, submit, type Submitter } from "./submission.ts";
@@ -191,7 +191,11 @@ export class ReplicaSession implements Submitter {
   async close(options: CallOptions = {}): Promise<void> {
     const identity = this.#identity;
     const encode = (): Uint8Array =>
-      encodeSessionCommand({ kind: "close", stamp: this.stamp(), session: this.#idOf(identity) });
+      encodeSessionCommand({
+        kind: "close",
+        stamp: stampOf(this.clock.wall()),
+        session: this.#idOf(identity),
+      });
     await submit(this, encode, Scope.ofCall(this.clock, options, this.#timeoutMs));
   }
 
@@ -205,11 +209,6 @@ export class ReplicaSession implements Submitter {
   handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
     // The proposer may be a user's, which is free to change the bytes, or to move them to another thread.
     return this.replica.propose(command.slice(), scope.left);
-  }
-
-  /** The time of day, within the range that a command can hold. */
-  stamp(): number {
-    return Math.min(uint48Max, Math.max(0, Math.floor(this.clock.wall())));
   }
 
   /** Resolves with undefined if `identity` has expired, and the command is known not to be applied. */
@@ -229,7 +228,7 @@ export class ReplicaSession implements Submitter {
     const encode = (): Uint8Array =>
       envelope.seal({
         kind: "command",
-        stamp: this.stamp(),
+        stamp: stampOf(this.clock.wall()),
         session: this.#idOf(identity),
         sequence,
         floor: identity.window.floor,
@@ -298,7 +297,11 @@ export class ReplicaSession implements Submitter {
     let originCount: number | undefined;
     const encode = (): Uint8Array => {
       originCount = this.#life?.originCount;
-      return encodeSessionCommand({ kind: "open", stamp: this.stamp(), ttlMs: this.#ttlMs });
+      return encodeSessionCommand({
+        kind: "open",
+        stamp: stampOf(this.clock.wall()),
+        ttlMs: this.#ttlMs,
+      });
     };
     const { index: id } = (await submit(this, encode, scope)).applied;
     if (this.#isBrief && this.#identity.id === none) this.#life?.sessions.add(this);

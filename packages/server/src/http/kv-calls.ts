@@ -6,6 +6,7 @@ import {
   Envelope,
   type ReadOptions,
   type Replica,
+  stampOf,
 } from "@quorate/runtime";
 import {
   CompactedError,
@@ -25,7 +26,6 @@ import {
 } from "@quorate/store";
 import { errorAnswer, jsonAnswer, marked, type WholeAnswer } from "./answer.ts";
 import { type Conditions, entityTagOf, isMet } from "./conditions.ts";
-import { stampNow } from "./own-writes.ts";
 
 /** A replica of the key-value store. */
 export type KvReplica = Replica<KvQuery, KvAnswer>;
@@ -119,7 +119,7 @@ export async function propose(
     const { index, result } = await replica.propose(bytes, options);
     return writeOf(index, result, false);
   }
-  const named = sealNamed(new Envelope(bytes), idempotency, stampNow());
+  const named = sealNamed(new Envelope(bytes), idempotency, stampOf(Date.now()));
   const applied = await replica.propose(named, options);
   const kind = decodeSessionResult(applied.result)?.kind;
   if (kind === undefined || kind === "malformed") throw otherVersion(applied.index);

@@ -55,8 +55,3 @@ export function ownIdempotencyOf(
   const hash = createHash("sha256").update(JSON.stringify([caller.user, idempotency.key]));
   return { kind: "once", key: hash.digest().toString("latin1") };
 }
-
-/** The time of day for stamping session commands. */
-export function stampNow(): number {
-  return Math.max(0, Date.now());
-}

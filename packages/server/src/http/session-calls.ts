@@ -1,11 +1,16 @@
 import { ApiError } from "@quorate/client";
 import { JsonFields } from "@quorate/client/internal";
 import type { LogIndex } from "@quorate/core";
-import { type CallOptions, decodeSessionResult, encodeSessionCommand } from "@quorate/runtime";
+import {
+  type CallOptions,
+  decodeSessionResult,
+  encodeSessionCommand,
+  stampOf,
+} from "@quorate/runtime";
 import { checkCaller } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
-import { checkSeal, sealOf, stampNow } from "./own-writes.ts";
+import { checkSeal, sealOf } from "./own-writes.ts";
 import type { Requester } from "./users.ts";
 
 /** The default time for which a session is remembered after its last use, in milliseconds. */
@@ -31,7 +36,7 @@ export async function openSession(
   }
   const { caller, left } = await users.latest(request, options, checkCaller);
   const access = (await users.rulesToSeal(caller, left)) ?? users.access;
-  const command = encodeSessionCommand({ kind: "open", stamp: stampNow(), ttlMs });
+  const command = encodeSessionCommand({ kind: "open", stamp: stampOf(Date.now()), ttlMs });
   const index = await propose(replica, command, left);
   const seal = sealOf({ ...users.admin, access }, caller, index);
   return jsonAnswer(200, { session: index, ttlMs, seal }, index);
@@ -46,7 +51,7 @@ export async function closeSession(
 ): Promise<HttpAnswer> {
   const { caller, left } = await users.latest(request, options, checkCaller);
   checkSeal(users.admin, caller, session, request.headers);
-  const command = encodeSessionCommand({ kind: "close", stamp: stampNow(), session });
+  const command = encodeSessionCommand({ kind: "close", stamp: stampOf(Date.now()), session });
   return jsonAnswer(200, { session }, await propose(replica, command, left));
 }
 

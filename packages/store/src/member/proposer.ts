@@ -10,6 +10,7 @@ import {
   rejoiningRefusal,
   ReplicaSession,
   type Scope,
+  stampOf,
   submit,
 } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
@@ -47,7 +48,7 @@ export class MemberSession extends ReplicaSession {
    * caller can repeat it.
    */
   async proposeNamed(envelope: Envelope, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
-    const command = sealNamed(envelope, name, this.stamp());
+    const command = sealNamed(envelope, name, stampOf(this.clock.wall()));
     scope.checkInTime();
     if (name.kind === "once") {
       return outcomeOfNamed((await submit(this, () => command, scope)).applied);

@@ -1,5 +1,5 @@
-import { isOn, isSafe, messageOf, RaftError, shownForNumber } from "@quorate/core";
-import type { ArgumentSchema, Clock } from "@quorate/runtime";
+import { isOn, isSafe, messageOf, shownForNumber } from "@quorate/core";
+import { type ArgumentSchema, type Clock, refuse } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 
 /** Functions by name, each of which takes the state followed by its own arguments. */
@@ -243,8 +243,4 @@ function functionsOf(option: string, functions: unknown): ReadonlyMap<string, St
 
 function isSchema(value: unknown): value is ArgumentSchema {
   return (isObject(value) || typeof value === "function") && "~standard" in value;
-}
-
-function refuse(message: string): never {
-  throw new RaftError("invalid_options", message);
 }
