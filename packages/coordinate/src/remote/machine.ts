@@ -12,9 +12,26 @@ import type { Remote } from "../link/link.ts";
 import type { RemoteFacts } from "./facts.ts";
 import type { MachineFigures, MemberProtocol } from "./protocol.ts";
 
-/** The state machine of a member on another thread. It can be read, but only its replica changes it. */
-export class RemoteMachine extends StoreMachine {
-  override readonly snapshots: MemorySnapshots = {
+/** The methods that need no state of their own, and so work as they are. */
+type Stateless = "commandFlaw" | "frees" | "mayGoBack";
+/** What only the member's own thread uses. None of these is published. */
+type Admission = "budget" | "fitsWhenFull" | "mayUseReserve" | "needsRoom";
+type Upkeep = "needsPruning" | "prune" | "prunesAtOnce" | "rewind" | "verify";
+type InnerState = "hasGranted" | "implicit" | "isChanging" | "revision" | "windowBytes";
+
+/**
+ * The state machine of a member on another thread. It can be read, but only its replica changes it. Released
+ * types ask for a `StoreMachine`, so it is an instance of that class, but has none of its state.
+ */
+export class RemoteMachine implements Omit<
+  StoreMachine,
+  Stateless | Admission | Upkeep | InnerState
+> {
+  static {
+    Object.setPrototypeOf(this.prototype, StoreMachine.prototype);
+  }
+
+  readonly snapshots: MemorySnapshots = {
     kind: "memory",
     save: () => this.#remote.ask("machineSnapshot", []) ?? refuse(),
     restore: refuse,
@@ -24,67 +41,66 @@ export class RemoteMachine extends StoreMachine {
   readonly #admin: () => Admin;
 
   constructor(remote: Remote<MemberProtocol>, facts: RemoteFacts, admin: () => Admin) {
-    super();
     this.#remote = remote;
     this.#facts = facts;
     this.#admin = admin;
   }
 
   /** A copy of the whole state. */
-  override get view(): View | undefined {
+  get view(): View | undefined {
     const chunks = this.#remote.ask("machineSnapshot", []);
     return chunks && viewOfSnapshot(chunks);
   }
 
-  override get admin(): Admin {
+  get admin(): Admin {
     return this.#admin();
   }
 
-  override get format(): number {
+  get format(): number {
     return this.#figures.format;
   }
 
-  override get appliedIndex(): LogIndex {
+  get appliedIndex(): LogIndex {
     return this.#figures.appliedIndex;
   }
 
-  override get sizeBytes(): number {
+  get sizeBytes(): number {
     return this.#figures.sizeBytes;
   }
 
-  override get isBlank(): boolean {
+  get isBlank(): boolean {
     return this.#figures.isBlank;
   }
 
-  override get keyCount(): number {
+  get keyCount(): number {
     return this.#figures.keyCount;
   }
 
-  override get objectBytes(): number {
+  get objectBytes(): number {
     return this.#figures.objectBytes;
   }
 
-  override memoryBytes(): number {
+  memoryBytes(): number {
     return this.#figures.memoryBytes;
   }
 
-  override figures(): MachineFigures["figures"] {
+  figures(): MachineFigures["figures"] {
     return this.#figures.figures;
   }
 
-  override query(query: KvQuery): KvAnswer {
+  query(query: KvQuery): KvAnswer {
     return this.#remote.ask("query", [query]);
   }
 
-  override digest(): Uint8Array {
+  digest(): Uint8Array {
     return this.#remote.ask("digest", []);
   }
 
-  override apply(): never {
+  apply(): never {
     return refuse();
   }
 
-  override applyNow(): never {
+  applyNow(): never {
     return refuse();
   }
 

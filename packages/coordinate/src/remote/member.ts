@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import { type Clock, exactlyOnce, type StateMachine } from "@quorate/runtime";
 import {
   type Admin,
@@ -7,7 +8,7 @@ import {
   type KvQuery,
   type MemberElsewhere,
   type Revision,
-  type StoreMachine,
+  StoreMachine,
   StoreMember,
   type StoreReadOptions,
   type StoreStatus,
@@ -56,7 +57,9 @@ export class RemoteMember implements OwnMembers {
   constructor(deps: RemoteMemberDeps) {
     const { remote } = deps;
     this.#deps = deps;
-    this.machine = new RemoteMachine(remote, deps.facts, deps.admin);
+    const machine: object = new RemoteMachine(remote, deps.facts, deps.admin);
+    assert(machine instanceof StoreMachine, "the machine has the released class");
+    this.machine = machine;
     this.stateMachine = exactlyOnce(this.machine);
     this.elsewhere = {
       untilBumped: async (options) =>
