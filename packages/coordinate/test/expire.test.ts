@@ -157,3 +157,19 @@ test.for(["expire", "increment"])(
     }
   },
 );
+
+test("before format 4, a put fails if its key ends with the lease of a forgotten attempt", async () => {
+  const members = await Members.ready({ formatMax: 3 });
+  const store = storeOfMember(members, members.leader);
+  const { raw } = store;
+  const [write, renew] = [raw.write.bind(raw), raw.renew.bind(raw)];
+  // Without its options, a write has no idempotency key that the group could remember.
+  vi.spyOn(raw, "write").mockImplementation((operation) => write(operation));
+  const put = () => members.done(store.put("a", 1, { ttlMs: 3000, idempotencyKey: "once" }));
+  await put();
+  vi.spyOn(raw, "renew").mockImplementationOnce((lease) =>
+    raw.revoke(lease).then(() => renew(lease)),
+  );
+  await expect(put()).rejects.toMatchObject({ code: "lease_not_found", outcome: "unknown" });
+  expect(await members.done(store.get("a"))).toBeUndefined();
+});

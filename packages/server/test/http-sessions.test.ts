@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 
 let http: HttpFixture;
@@ -142,4 +142,11 @@ test("a node that stops opens and closes no session", async () => {
   const answers = await Promise.all([open(), http.send("DELETE", "/v1/sessions/1")]);
   for (const answer of answers) expect(await errorOf(answer)).toMatchObject({ code: "closed" });
   await draining;
+});
+
+test("a result that cannot be read is an internal error, and no expired session", async () => {
+  vi.spyOn(http.replica, "propose").mockResolvedValue({ index: 1, result: Uint8Array.of(0xfe) });
+  const response = await send("PUT", "a", "some-key", "1");
+  expect(response.status).toBe(500);
+  expect(await response.text()).toContain("unknown version");
 });

@@ -1,6 +1,8 @@
 import { at, RaftError } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Members } from "../../test/members.ts";
+import { Group } from "../group/group.ts";
 import { OverdueKeys } from "./overdue-keys.ts";
 
 const put = { kind: "put", key: "a", value: new Uint8Array() } as const;
@@ -46,3 +48,33 @@ test("a follower need not have caught up to ask", async () => {
   await members.done(store.write(expire));
   expect(read).not.toHaveBeenCalled();
 });
+
+test("a member whose disk is full says so, and does not wait for the leader", async () => {
+  const { members, store, answer } = await groupWithKey();
+  const full = new RaftError("disk_full", "the disk is full");
+  const refusal = vi.spyOn(Group.prototype, "diskRefusal").mockReturnValue(full);
+  onTestFinished(() => refusal.mockRestore());
+  await expect(members.done(store.write(expire))).rejects.toBe(full);
+  expect(answer).not.toHaveBeenCalled();
+});
+
+longTest(
+  "at most 65,536 entries wait for the answer, and those that give up make room",
+  async () => {
+    const { members, store } = await groupWithKey();
+    const gaveUp = new RaftError("unavailable", "there is no leader");
+    let giveUp = (): void => {};
+    const waiting = new Promise<void>((_, reject) => (giveUp = () => reject(gaveUp)));
+    const untilGone = vi.spyOn(OverdueKeys.prototype, "untilGone").mockReturnValue(waiting);
+    onTestFinished(() => untilGone.mockRestore());
+    // A write that returns a value has an entry to itself.
+    const write = () => store.write({ previous: true, ...expire }).catch((error: unknown) => error);
+    const queued = Array.from({ length: 65_536 }, write);
+    const excess = write();
+    giveUp();
+    expect(await excess).toMatchObject({ code: "busy", outcome: "not-applied" });
+    expect([...new Set(await Promise.all(queued))]).toEqual([gaveUp]);
+    untilGone.mockRestore();
+    expect(await members.done(write())).toMatchObject({ result: { kind: "put" } });
+  },
+);
