@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Campaign } from "./mutants/campaign.ts";
 import { catalogue } from "./mutants/catalogue.ts";
-import type { Mutant } from "./mutants/mutant.ts";
+import { type Mutant, rowsOf } from "./mutants/mutant.ts";
 import { type MutantOptions, parseOptions, usage } from "./mutants/options.ts";
 import { isAlarming, lineOf, type Outcomes, outcomeOf, summaryOf } from "./mutants/outcome.ts";
 import { pageOf, pagePath } from "./mutants/page.ts";
@@ -30,8 +30,8 @@ async function main(args: readonly string[]): Promise<number> {
   const chosen = catalogue.filter(options.isChosen);
   const outcomes = await run(chosen, options);
   const results = chosen.map((mutant) => {
-    const { id, rows, property, level } = mutant;
-    return { id, rows, property, level, ...outcomeOf(mutant, outcomes) };
+    const { id, property, level } = mutant;
+    return { id, rows: rowsOf(mutant), property, level, ...outcomeOf(mutant, outcomes) };
   });
   console.log(options.json ? JSON.stringify(results, undefined, 2) : summaryOf(results));
   return chosen.some((mutant) => isAlarming(mutant, outcomeOf(mutant, outcomes))) ? 1 : 0;

@@ -12,7 +12,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D10-founders-not-written-down",
-    rows: ["D10"],
     property: "LC",
     patches: [
       {
@@ -26,7 +25,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D17-origins-not-compared",
-    rows: ["D17"],
     property: "DUR",
     patches: [
       {
@@ -40,7 +38,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D17-commands-before-the-origin",
-    rows: ["D17"],
     property: "DUR",
     patches: [
       {
@@ -54,7 +51,7 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D17-founders-ignore-an-elder",
-    rows: ["D17", "D10"],
+    otherRows: ["D10"],
     property: "DUR",
     patches: [
       {
@@ -68,7 +65,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D17-sent-away-by-another-group",
-    rows: ["D17"],
     property: "AVAIL",
     patches: [
       {
@@ -82,7 +78,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   {
     ...shown,
     id: "D17-no-time-passes-for-who-waits",
-    rows: ["D17"],
     property: "LIVE",
     patches: [
       {
@@ -96,7 +91,6 @@ export const bootstrapMutants: readonly Mutant[] = [
   },
   {
     id: "D17-other-history-merged",
-    rows: ["D17"],
     property: "LM",
     level: "unit",
     tests: ["packages/core/src/validate-message.test.ts"],

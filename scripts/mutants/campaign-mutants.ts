@@ -8,7 +8,6 @@ const simulated = { level: "core", explored: false } as const;
 export const campaignMutants: readonly Mutant[] = [
   {
     id: "E14-candidate-ignores-leader",
-    rows: ["E14"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -25,7 +24,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E15-term-in-answers-ignored",
-    rows: ["E15"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -41,7 +39,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E16-deposed-leader-resets-timer",
-    rows: ["E16"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -57,7 +54,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E17-denied-vote-resets-timer",
-    rows: ["E17"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -71,7 +67,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E18-term-stamped-when-sent",
-    rows: ["E18"],
     property: "ES",
     ...simulated,
     patches: [
@@ -87,7 +82,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E19-older-pre-vote-unanswered",
-    rows: ["E19"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -103,7 +97,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E21-pre-vote-raises-term",
-    rows: ["E21"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -117,7 +110,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E21-all-who-ask-give-way",
-    rows: ["E21"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -131,7 +123,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E22-follower-never-lets-go",
-    rows: ["E22"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -149,7 +140,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E23-no-quorum-check",
-    rows: ["E23"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -163,7 +153,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E24-alone-never-elected",
-    rows: ["E24"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -177,7 +166,6 @@ export const campaignMutants: readonly Mutant[] = [
   },
   {
     id: "E25-time-runs-while-the-disk-writes",
-    rows: ["E25"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/src/election.test.ts"],

@@ -4,7 +4,7 @@ import type { Mutant, Patch } from "./mutant.ts";
 import type { Outcome } from "./outcome.ts";
 
 const patches = [{ file: "vote.ts", find: "late", replace: "early" }];
-const common = { id: "E1-0", rows: ["E1"], property: "ES", patches, why: "" } as const;
+const common = { id: "E1-0", property: "ES", patches, why: "" } as const;
 const simulated = { ...common, level: "core", explored: false } as const;
 const tested = { ...common, level: "unit", tests: ["vote.test.ts"] } as const;
 

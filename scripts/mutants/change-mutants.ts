@@ -11,7 +11,7 @@ const simulated = { level: "core", explored: false } as const;
 export const changeMutants: readonly Mutant[] = [
   {
     id: "M1-change-before-first-commit",
-    rows: ["M1", "M4"],
+    otherRows: ["M4"],
     property: "LC",
     ...simulated,
     patches: [
@@ -30,7 +30,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M1-refusal-is-not-ready",
-    rows: ["M1"],
     property: "LC",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
@@ -47,7 +46,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M2-several-at-once",
-    rows: ["M2"],
     property: "ES",
     ...simulated,
     patches: [
@@ -61,7 +59,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M3-campaign-with-change-unapplied",
-    rows: ["M3"],
     property: "ES",
     ...simulated,
     patches: [
@@ -75,7 +72,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M3-transfer-with-change-unapplied",
-    rows: ["M3", "M9"],
+    otherRows: ["M9"],
     property: "ES",
     ...simulated,
     patches: [
@@ -89,7 +86,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M3-change-before-durable-commit",
-    rows: ["M3", "M17"],
+    otherRows: ["M17"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -103,7 +100,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M3-change-commit-not-synced",
-    rows: ["M3", "M17"],
+    otherRows: ["M17"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -121,7 +118,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M4-second-change",
-    rows: ["M4"],
     property: "ES",
     ...simulated,
     patches: [
@@ -135,7 +131,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M4-own-change-not-noted",
-    rows: ["M4"],
     property: "ES",
     ...simulated,
     patches: [
@@ -149,7 +144,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M4-inherited-change-not-noted",
-    rows: ["M4", "M7"],
+    otherRows: ["M7"],
     property: "ES",
     ...simulated,
     patches: [
@@ -163,7 +158,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M5-elected-by-the-union",
-    rows: ["M5"],
     property: "ES",
     ...simulated,
     patches: [
@@ -183,7 +177,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M5-elected-by-either",
-    rows: ["M5"],
     property: "ES",
     ...simulated,
     patches: [
@@ -200,7 +193,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M6-committed-by-the-new",
-    rows: ["M6"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -214,7 +206,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M6-committed-by-the-old",
-    rows: ["M6"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -231,7 +222,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M7-joint-left-by-its-leader-alone",
-    rows: ["M7"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -250,7 +240,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M7-joint-left-again-and-again",
-    rows: ["M7", "M4"],
+    otherRows: ["M4"],
     property: "ES",
     ...simulated,
     patches: [
@@ -264,7 +254,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M17-refusals-tell-nothing",
-    rows: ["M17", "E20"],
+    otherRows: ["E20"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/sim/test/regressions.test.ts"],
@@ -279,7 +269,6 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M17-told-commit-not-compared",
-    rows: ["M17"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -293,7 +282,7 @@ export const changeMutants: readonly Mutant[] = [
   },
   {
     id: "M17-told-candidate-campaigns-on",
-    rows: ["M17", "M3"],
+    otherRows: ["M3"],
     property: "ES",
     ...simulated,
     patches: [

@@ -11,7 +11,6 @@ const whole = { level: "whole", explored: false } as const;
 export const readMutants: readonly Mutant[] = [
   {
     id: "L1-read-before-first-commit",
-    rows: ["L1"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -30,7 +29,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L2-read-without-round",
-    rows: ["L2"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -44,7 +42,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L3-round-number-reused",
-    rows: ["L3"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -64,7 +61,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L3-read-joins-sent-round",
-    rows: ["L3"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -78,7 +74,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L3-round-confirmed-before-sent",
-    rows: ["L3"],
     property: "LIN",
     level: "unit",
     tests: ["packages/core/src/validate-message.test.ts"],
@@ -93,7 +88,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L4-read-before-apply",
-    rows: ["L4", "D1"],
+    otherRows: ["D1"],
     property: "LIN",
     ...whole,
     patches: [
@@ -112,7 +107,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L10-follower-drops-reads",
-    rows: ["L10"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -126,7 +120,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L10-leader-drops-reads",
-    rows: ["L10"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -140,7 +133,6 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     id: "L10-forwarded-read-waits-for-ever",
-    rows: ["L10"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -158,7 +150,6 @@ export const readMutants: readonly Mutant[] = [
 export const writeMutants: readonly Mutant[] = [
   {
     id: "L11-uncommitted-applied",
-    rows: ["L11"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -172,7 +163,7 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "R14-answered-when-appended",
-    rows: ["R14", "L11"],
+    otherRows: ["L11"],
     property: "DUR",
     ...whole,
     patches: [
@@ -188,7 +179,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L12-repeated-frame-executed",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -202,7 +192,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L12-unknown-outcome-retried",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -216,7 +205,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L13-overwritten-called-superseded",
-    rows: ["L13"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/failover.test.ts"],
@@ -231,7 +219,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L13-late-command-called-unavailable",
-    rows: ["L13"],
     property: "LIN",
     ...whole,
     patches: [
@@ -245,7 +232,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L13-deposed-leader-calls-it-lost",
-    rows: ["L13"],
     property: "LIN",
     ...whole,
     patches: [
@@ -262,7 +248,7 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L14-other-entry-acknowledged",
-    rows: ["L14", "R14"],
+    otherRows: ["R14"],
     property: "DUR",
     level: "unit",
     tests: ["packages/runtime/test/failover.test.ts"],
@@ -277,7 +263,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L10-calls-outlast-their-timeouts",
-    rows: ["L10"],
     property: "AVAIL",
     ...whole,
     patches: [
@@ -291,7 +276,6 @@ export const writeMutants: readonly Mutant[] = [
   },
   {
     id: "L10-refusal-among-nodes-reaches-the-client",
-    rows: ["L10"],
     property: "AVAIL",
     ...whole,
     patches: [

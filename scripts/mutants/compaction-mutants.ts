@@ -10,7 +10,6 @@ const crashed = { level: "unit", tests: ["packages/wal/test/snapshot-crash.test.
 export const compactionMutants: readonly Mutant[] = [
   {
     id: "S9-snapshot-of-what-is-committed",
-    rows: ["S9"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -29,7 +28,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "S9-base-of-an-older-term",
-    rows: ["S9"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -43,7 +41,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "S9-compacted-beyond-the-snapshot",
-    rows: ["S9"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -57,7 +54,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "R20-late-append-clears-the-log",
-    rows: ["R20"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -73,7 +69,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "R21-late-append-stops-the-node",
-    rows: ["R21"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -92,7 +87,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "D11-named-before-synced",
-    rows: ["D11"],
     property: "CRASH",
     ...crashed,
     patches: [
@@ -106,7 +100,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "D11-name-not-durable",
-    rows: ["D11"],
     property: "CRASH",
     ...crashed,
     patches: [
@@ -120,7 +113,6 @@ export const compactionMutants: readonly Mutant[] = [
   },
   {
     id: "D11-installation-not-completed",
-    rows: ["D11"],
     property: "CRASH",
     ...crashed,
     patches: [

@@ -9,7 +9,6 @@ const tested = {
 export const connectionMutants: readonly Mutant[] = [
   {
     id: "R26-kernel-counts-as-peer",
-    rows: ["R26"],
     property: "LIVE",
     ...tested,
     patches: [
@@ -23,7 +22,6 @@ export const connectionMutants: readonly Mutant[] = [
   },
   {
     id: "R27-late-address-is-lost",
-    rows: ["R27"],
     property: "LIVE",
     ...tested,
     patches: [

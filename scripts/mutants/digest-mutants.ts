@@ -8,7 +8,6 @@ const unit = { level: "unit", tests: ["packages/runtime/src/digests/digests.test
 export const digestMutants: readonly Mutant[] = [
   {
     id: "D15-digests-of-other-indexes-compared",
-    rows: ["D15"],
     property: "CRASH",
     ...whole,
     patches: [
@@ -22,7 +21,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-digests-of-other-terms-compared",
-    rows: ["D15"],
     property: "CRASH",
     ...unit,
     patches: [
@@ -36,7 +34,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-one-is-a-majority",
-    rows: ["D15"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/src/digests/verdict.test.ts"],
@@ -51,7 +48,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-digest-after-the-batch",
-    rows: ["D15"],
     property: "CRASH",
     ...whole,
     patches: [
@@ -65,7 +61,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-restored-state-held-to-the-old-one",
-    rows: ["D15"],
     property: "CRASH",
     ...unit,
     patches: [
@@ -79,7 +74,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-the-one-that-differs-serves-on",
-    rows: ["D15"],
     property: "SMS",
     ...whole,
     patches: [
@@ -93,7 +87,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-digests-not-told-again",
-    rows: ["D15"],
     property: "SMS",
     ...unit,
     patches: [
@@ -107,7 +100,6 @@ export const digestMutants: readonly Mutant[] = [
   },
   {
     id: "D15-mark-not-left",
-    rows: ["D15"],
     property: "SMS",
     ...whole,
     patches: [

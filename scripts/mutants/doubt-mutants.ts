@@ -3,8 +3,8 @@ import type { Mutant } from "./mutant.ts";
 const election = "packages/core/src/election.ts";
 const doubt = "packages/core/src/doubt.ts";
 const recovery = "packages/wal/src/log/recovery.ts";
-const ofCore = { rows: ["D6"], level: "unit", tests: ["packages/core/src/doubt.test.ts"] } as const;
-const ofLog = { rows: ["D6"], level: "unit", tests: ["packages/wal/test/sparse.test.ts"] } as const;
+const ofCore = { level: "unit", tests: ["packages/core/src/doubt.test.ts"] } as const;
+const ofLog = { level: "unit", tests: ["packages/wal/test/sparse.test.ts"] } as const;
 
 /** Bugs in the treatment of a last write that looks torn, but may have been acknowledged. */
 export const doubtMutants: readonly Mutant[] = [

@@ -14,7 +14,6 @@ const ofLog = { level: "unit", tests: ["packages/wal/src/log/read.test.ts"] } as
 export const evictionMutants: readonly Mutant[] = [
   {
     id: "D13-replaced-entry-read",
-    rows: ["D13"],
     property: "CRASH",
     ...ofLog,
     patches: [
@@ -28,7 +27,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D13-hollow-entries-applied",
-    rows: ["D13"],
     property: "SMS",
     ...whole,
     patches: [
@@ -42,7 +40,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D13-read-entries-overtaken",
-    rows: ["D13"],
     property: "SMS",
     ...whole,
     patches: [
@@ -56,7 +53,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D13-read-entries-follow-snapshot",
-    rows: ["D13"],
     property: "SMS",
     ...ofReader,
     patches: [{ file: reader, find: "      if (lane !== this.#applying) return;\n", replace: "" }],
@@ -64,7 +60,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D13-uncommitted-entry-read-ahead",
-    rows: ["D13"],
     property: "CRASH",
     ...ofReader,
     patches: [
@@ -78,7 +73,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D13-uncommitted-entry-evicted-at-start",
-    rows: ["D13"],
     property: "CRASH",
     ...ofLog,
     patches: [
@@ -92,7 +86,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D11-segment-removed-while-read",
-    rows: ["D11"],
     property: "CRASH",
     ...ofLog,
     patches: [
@@ -106,7 +99,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D16-unapplied-entries-removed",
-    rows: ["D16"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/src/snapshots/log-compactor.test.ts"],
@@ -121,7 +113,6 @@ export const evictionMutants: readonly Mutant[] = [
   },
   {
     id: "D16-core-counts-on-removed-entries",
-    rows: ["D16"],
     property: "LIVE",
     ...ofReplicas,
     patches: [

@@ -6,7 +6,7 @@ const failover = "packages/runtime/src/leadership/fast-failover.ts";
 export const failoverMutants: readonly Mutant[] = [
   {
     id: "E26-lease-forgotten",
-    rows: ["E26", "L5"],
+    otherRows: ["L5"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/fast-failover.test.ts"],
@@ -21,7 +21,6 @@ export const failoverMutants: readonly Mutant[] = [
   },
   {
     id: "E26-leader-that-is-back-ignored",
-    rows: ["E26"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/runtime/test/fast-failover.test.ts"],

@@ -3,7 +3,6 @@ import type { Mutant } from "./mutant.ts";
 const guard = "packages/runtime/src/disk/guard.ts";
 const reserve = "packages/wal/src/files/reserve.ts";
 const shown = {
-  rows: ["D16"],
   level: "unit",
   tests: ["packages/runtime/test/full-disk.test.ts", "packages/runtime/test/full-disks.test.ts"],
 } as const;

@@ -10,7 +10,6 @@ const whole = { level: "whole", explored: false } as const;
 export const identityMutants: readonly Mutant[] = [
   {
     id: "D10-other-log-let-in",
-    rows: ["D10"],
     property: "LC",
     ...whole,
     patches: [
@@ -24,7 +23,6 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D10-log-known-to-peers-only",
-    rows: ["D10"],
     property: "LC",
     level: "unit",
     tests: ["packages/sim/src/whole/world/world.test.ts"],
@@ -39,7 +37,6 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D10-other-log-recorded",
-    rows: ["D10"],
     property: "LC",
     level: "unit",
     tests: ["packages/runtime/src/members/recorder.test.ts"],
@@ -54,7 +51,6 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D11-bare-snapshot-taken",
-    rows: ["D11"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/frames.test.ts"],
@@ -69,7 +65,7 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D10-removed-id-given-again",
-    rows: ["D10", "M13"],
+    otherRows: ["M13"],
     property: "LC",
     level: "unit",
     tests: ["packages/runtime/src/members/plan.test.ts"],
@@ -84,7 +80,7 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D10-tombstones-not-kept",
-    rows: ["D10", "M13"],
+    otherRows: ["M13"],
     property: "LC",
     ...whole,
     patches: [
@@ -98,7 +94,7 @@ export const identityMutants: readonly Mutant[] = [
   },
   {
     id: "D10-removal-leaves-no-tombstone",
-    rows: ["D10", "M13"],
+    otherRows: ["M13"],
     property: "LC",
     level: "unit",
     tests: ["packages/runtime/src/members/table.test.ts"],

@@ -10,7 +10,6 @@ const whole = { level: "whole", explored: false } as const;
 export const leaseMutants: readonly Mutant[] = [
   {
     id: "L5-lease-without-end",
-    rows: ["L5"],
     property: "LIN",
     ...whole,
     patches: [
@@ -24,7 +23,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-lease-from-the-answer-on",
-    rows: ["L5"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/lease-reads.test.ts"],
@@ -41,7 +39,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-whole-timeout-leased",
-    rows: ["L5"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/src/options/read-lease.test.ts"],
@@ -56,7 +53,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-clocks-taken-for-true",
-    rows: ["L5"],
     property: "LIN",
     level: "unit",
     tests: [
@@ -79,7 +75,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-suspension-goes-unnoticed",
-    rows: ["L5"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/lease-reads.test.ts"],
@@ -94,7 +89,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-lease-of-an-earlier-term",
-    rows: ["L5", "L1"],
+    otherRows: ["L1"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/lease-reads.test.ts"],
@@ -109,7 +104,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-forgotten-while-promised",
-    rows: ["L5"],
     property: "LIN",
     level: "unit",
     tests: ["packages/core/src/election.test.ts"],
@@ -124,7 +118,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L6-lease-after-a-transfer",
-    rows: ["L6"],
     property: "LIN",
     ...whole,
     patches: [
@@ -134,7 +127,6 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L6-lease-once-given-up",
-    rows: ["L6"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/lease-reads.test.ts"],

@@ -12,7 +12,7 @@ const traced = { level: "unit", tests: ["packages/core/test/scenarios.test.ts"] 
 export const memberMutants: readonly Mutant[] = [
   {
     id: "M8-learners-commit",
-    rows: ["M8", "R23"],
+    otherRows: ["R23"],
     property: "LC",
     ...simulated,
     patches: [
@@ -28,7 +28,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M8-learners-are-voters",
-    rows: ["M8", "M9"],
+    otherRows: ["M9"],
     property: "LC",
     ...simulated,
     patches: [
@@ -44,7 +44,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M9-learner-campaigns",
-    rows: ["M9", "M13"],
+    otherRows: ["M13"],
     property: "ES",
     ...simulated,
     patches: [
@@ -58,7 +58,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M9-learner-restarts-as-voter",
-    rows: ["M9", "S6"],
+    otherRows: ["S6"],
     property: "ES",
     ...simulated,
     patches: [
@@ -79,7 +79,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M10-vote-refused-by-who-was-promoted",
-    rows: ["M10"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -95,7 +94,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M15-removed-still-served",
-    rows: ["M15"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -109,7 +107,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M15-learners-not-served",
-    rows: ["M15"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -124,7 +121,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M15-progress-of-an-earlier-membership",
-    rows: ["M15"],
     property: "LC",
     ...simulated,
     patches: [
@@ -145,7 +141,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M16-added-node-taken-for-equal",
-    rows: ["M16", "R5"],
+    otherRows: ["R5"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -162,7 +158,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M16-silent-node-stops-all",
-    rows: ["M16"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -187,7 +182,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "R24-smaller-majority-not-counted",
-    rows: ["R24"],
     property: "LIVE",
     ...traced,
     patches: [
@@ -201,7 +195,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "L10-smaller-majority-confirms-nothing",
-    rows: ["L10", "R24"],
+    otherRows: ["R24"],
     property: "LIVE",
     ...traced,
     patches: [
@@ -215,7 +209,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "R25-changes-not-in-the-allowance",
-    rows: ["R25"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -229,7 +222,6 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "L10-read-alone-asks-learners",
-    rows: ["L10"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/src/membership.test.ts"],
@@ -244,7 +236,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "E20-newer-term-in-refusals-ignored",
-    rows: ["E20", "E19"],
+    otherRows: ["E19"],
     property: "LIVE",
     ...traced,
     patches: [
@@ -258,7 +250,7 @@ export const memberMutants: readonly Mutant[] = [
   },
   {
     id: "M10-learner-loyal-for-ever",
-    rows: ["M10", "M17"],
+    otherRows: ["M17"],
     property: "LIVE",
     ...traced,
     patches: [

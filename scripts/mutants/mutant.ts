@@ -23,8 +23,8 @@ export type Mutant = SimulatedMutant | TestedMutant;
 interface Described {
   /** The first of its rows, followed by a name of a few words. Unique. */
   readonly id: string;
-  /** The rows that it represents, at least one. */
-  readonly rows: readonly RowId[];
+  /** The rows that it represents besides the one in its id. */
+  readonly otherRows?: readonly RowId[];
   readonly property: Property;
   readonly patches: readonly Patch[];
   /** What it does wrong, and what happens as a result. */
@@ -52,4 +52,9 @@ export interface TestedMutant extends Described {
 /** Whether a mutant breaks a promise to users, and so must be caught. Only slow or stuck groups do not. */
 export function isSafetyMutant({ property }: Mutant): boolean {
   return property !== "LIVE" && property !== "AVAIL";
+}
+
+/** The rows that a mutant represents, beginning with the one in its id. */
+export function rowsOf({ id, otherRows = [] }: Mutant): readonly string[] {
+  return [id.slice(0, id.indexOf("-")), ...otherRows];
 }

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { type CampaignOptions, defaultSeedCountMax } from "./campaign.ts";
-import type { Mutant } from "./mutant.ts";
+import { type Mutant, rowsOf } from "./mutant.ts";
 
 /** The options of a run of the mutants. */
 export interface MutantOptions extends CampaignOptions {
@@ -52,9 +52,9 @@ export function parseOptions(args: readonly string[]): MutantOptions {
   };
 }
 
-function matches({ id, rows, level }: Mutant, word: string): boolean {
-  const isName = word.includes("-") && id.startsWith(word);
-  return isName || level === word || rows.some((row) => row === word);
+function matches(mutant: Mutant, word: string): boolean {
+  const isName = word.includes("-") && mutant.id.startsWith(word);
+  return isName || mutant.level === word || rowsOf(mutant).includes(word);
 }
 
 function count(text: string): number {

@@ -4,7 +4,6 @@ import { isAlarming, lineOf, type Outcome, summaryOf } from "./outcome.ts";
 
 const mutant = (property: Property): Mutant => ({
   id: "E1-early",
-  rows: ["E1"],
   property,
   level: "core",
   explored: false,

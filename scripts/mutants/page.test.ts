@@ -11,7 +11,6 @@ import { subjects } from "./rows.ts";
 
 const mutant = (id: string): SimulatedMutant => ({
   id,
-  rows: ["E1"],
   property: "ES",
   level: "core",
   explored: false,

@@ -1,5 +1,5 @@
 import { defaultSeedCountMax, starts } from "./campaign.ts";
-import { isSafetyMutant, type Mutant } from "./mutant.ts";
+import { isSafetyMutant, type Mutant, rowsOf } from "./mutant.ts";
 import { type Outcome, type Outcomes, outcomeOf, summaryOf } from "./outcome.ts";
 import { recordPath } from "./record.ts";
 import type { Subject } from "./rows.ts";
@@ -130,7 +130,7 @@ function unprovenLines(subject: Subject, entries: readonly Entry[]): readonly st
 
 /** The entries whose first row belongs to `subject`. */
 function entriesOf({ rows }: Subject, entries: readonly Entry[]): readonly Entry[] {
-  return entries.filter(({ mutant }) => rows.some(({ id }) => id === mutant.rows[0]));
+  return entries.filter(({ mutant }) => rows.some(({ id }) => id === rowsOf(mutant)[0]));
 }
 
 function isCaught({ status }: Entry): boolean {

@@ -8,7 +8,6 @@ const simulated = { level: "core", explored: false } as const;
 export const progressMutants: readonly Mutant[] = [
   {
     id: "R15-stale-rejection-counts",
-    rows: ["R15"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -27,7 +26,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R16-rejection-names-the-end",
-    rows: ["R16"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -41,7 +39,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R17-heartbeat-ends-back-tracking",
-    rows: ["R17"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -55,7 +52,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R18-few-conflicts-only",
-    rows: ["R18"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -81,7 +77,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R19-window-bytes-leak",
-    rows: ["R19"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -95,7 +90,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R19-lost-answer-blocks-window",
-    rows: ["R19"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -109,7 +103,7 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R19-lost-probe-blocks-follower",
-    rows: ["R19", "R17"],
+    otherRows: ["R17"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -123,7 +117,6 @@ export const progressMutants: readonly Mutant[] = [
   },
   {
     id: "R25-uncommitted-bytes-leak",
-    rows: ["R25"],
     property: "LIVE",
     ...simulated,
     patches: [

@@ -8,7 +8,7 @@ const sparse = { level: "unit", tests: ["packages/wal/test/sparse.test.ts"] } as
 export const recyclingMutants: readonly Mutant[] = [
   {
     id: "D5-stale-sector-counts",
-    rows: ["D5", "D9"],
+    otherRows: ["D9"],
     property: "CRASH",
     ...recycled,
     patches: [
@@ -22,7 +22,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D6-damaged-stamp-is-stale",
-    rows: ["D6"],
     property: "DUR",
     ...recycled,
     patches: [
@@ -36,7 +35,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D11-kept-file-changes-too-early",
-    rows: ["D11"],
     property: "CRASH",
     ...recycled,
     patches: [
@@ -50,7 +48,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D11-new-header-not-synced",
-    rows: ["D11"],
     property: "CRASH",
     ...recycled,
     patches: [
@@ -64,7 +61,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D5-found-file-is-kept",
-    rows: ["D5"],
     property: "CRASH",
     ...recycled,
     patches: [{ file: wal, find: "return isReusable && ", replace: "return " }],
@@ -72,7 +68,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D6-zeros-are-unwritten-anywhere",
-    rows: ["D6"],
     property: "DUR",
     ...sparse,
     patches: [
@@ -86,7 +81,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D5-cut-zeroes-a-stamp",
-    rows: ["D5"],
     property: "DUR",
     ...sparse,
     patches: [
@@ -100,7 +94,6 @@ export const recyclingMutants: readonly Mutant[] = [
   },
   {
     id: "D5-hole-is-used-again",
-    rows: ["D5"],
     property: "CRASH",
     ...sparse,
     patches: [

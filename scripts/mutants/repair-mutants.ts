@@ -10,7 +10,6 @@ const repairing = { level: "unit", tests: ["packages/wal/test/repair.test.ts"] }
 export const repairMutants: readonly Mutant[] = [
   {
     id: "D6-repaired-with-anything",
-    rows: ["D6"],
     property: "LM",
     ...repairing,
     patches: [
@@ -24,7 +23,6 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-gap-behind-the-last",
-    rows: ["D6"],
     property: "LM",
     ...repairing,
     patches: [
@@ -43,7 +41,6 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-gap-of-any-term",
-    rows: ["D6"],
     property: "LM",
     ...repairing,
     patches: [
@@ -57,7 +54,7 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-next-batch-was-torn",
-    rows: ["D6", "E1"],
+    otherRows: ["E1"],
     property: "ES",
     level: "unit",
     tests: ["packages/wal/test/repair-limits.test.ts"],
@@ -72,7 +69,7 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-rests-on-unsynced-batch",
-    rows: ["D6", "R12"],
+    otherRows: ["R12"],
     property: "DUR",
     level: "unit",
     tests: ["packages/wal/test/repair-limits.test.ts"],
@@ -87,7 +84,6 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-lost-trailer-restored",
-    rows: ["D6"],
     property: "DUR",
     level: "unit",
     tests: ["packages/wal/test/lost-write.test.ts"],
@@ -96,7 +92,6 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-lost-sector-completed",
-    rows: ["D6"],
     property: "DUR",
     level: "unit",
     tests: ["packages/wal/test/lost-write.test.ts"],
@@ -111,7 +106,6 @@ export const repairMutants: readonly Mutant[] = [
   },
   {
     id: "D6-lent-from-another-history",
-    rows: ["D6"],
     property: "LM",
     level: "unit",
     tests: ["packages/runtime/src/start/serve-entries.test.ts"],

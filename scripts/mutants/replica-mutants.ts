@@ -8,7 +8,6 @@ const whole = { level: "whole", explored: false } as const;
 export const stuckMutants: readonly Mutant[] = [
   {
     id: "D14-stuck-leader-leads-on",
-    rows: ["D14"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/leadership-monitors.test.ts"],
@@ -23,7 +22,6 @@ export const stuckMutants: readonly Mutant[] = [
   },
   {
     id: "D14-stuck-leader-only-asks",
-    rows: ["D14"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/leadership-monitors.test.ts"],
@@ -38,7 +36,6 @@ export const stuckMutants: readonly Mutant[] = [
   },
   {
     id: "D14-each-tick-begins-a-write",
-    rows: ["D14"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/src/disk/monitor.test.ts"],
@@ -53,7 +50,6 @@ export const stuckMutants: readonly Mutant[] = [
   },
   {
     id: "D14-stuck-follower-campaigns",
-    rows: ["D14"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/runtime/test/leadership-monitors.test.ts"],
@@ -72,7 +68,6 @@ export const stuckMutants: readonly Mutant[] = [
 export const spotMutants: readonly Mutant[] = [
   {
     id: "D11-log-does-not-begin-anew",
-    rows: ["D11"],
     property: "CRASH",
     ...whole,
     patches: [
@@ -86,7 +81,7 @@ export const spotMutants: readonly Mutant[] = [
   },
   {
     id: "D13-entries-before-a-snapshot-written",
-    rows: ["D13", "D11"],
+    otherRows: ["D11"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/src/disk/queue.test.ts"],
@@ -101,7 +96,7 @@ export const spotMutants: readonly Mutant[] = [
   },
   {
     id: "D13-full-disk-forgets-the-snapshot",
-    rows: ["D13", "D11"],
+    otherRows: ["D11"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/src/disk/queue.test.ts"],
@@ -116,7 +111,7 @@ export const spotMutants: readonly Mutant[] = [
   },
   {
     id: "S4-members-behind-the-core",
-    rows: ["S4", "S5"],
+    otherRows: ["S5"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/replica-snapshots.test.ts"],
@@ -131,7 +126,7 @@ export const spotMutants: readonly Mutant[] = [
   },
   {
     id: "M13-strangers-are-served",
-    rows: ["M13", "L12"],
+    otherRows: ["L12"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/frames.test.ts"],
@@ -146,7 +141,6 @@ export const spotMutants: readonly Mutant[] = [
   },
   {
     id: "L7-refused-while-handing-over",
-    rows: ["L7"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/runtime/test/replica-end.test.ts"],

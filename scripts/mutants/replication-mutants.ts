@@ -23,7 +23,6 @@ const emptyProbes: Patch = {
 export const commitMutants: readonly Mutant[] = [
   {
     id: "R1-old-term-committed-by-count",
-    rows: ["R1"],
     property: "LC",
     ...explored,
     patches: [
@@ -37,7 +36,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R2-every-append-truncates",
-    rows: ["R2"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -55,7 +53,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R3-append-at-start-truncates",
-    rows: ["R3"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -76,7 +73,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R4-tail-acknowledged",
-    rows: ["R4"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -91,7 +87,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R5-match-starts-at-the-end",
-    rows: ["R5"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -105,7 +100,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R6-empty-append-not-compared",
-    rows: ["R6"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -119,7 +113,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R7-rejection-acknowledges",
-    rows: ["R7"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -135,7 +128,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R8-commits-own-tail",
-    rows: ["R8"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -150,7 +142,7 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R8-heartbeat-commits-own-tail",
-    rows: ["R8", "R9"],
+    otherRows: ["R9"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -174,7 +166,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R9-heartbeat-commit-not-capped",
-    rows: ["R9"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -188,7 +179,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R10-quorum-of-unsorted",
-    rows: ["R10"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -204,7 +194,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R10-quorum-sorted-as-text",
-    rows: ["R10"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -218,7 +207,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R11-leader-counts-unsynced",
-    rows: ["R11"],
     property: "DUR",
     ...explored,
     patches: [
@@ -232,7 +220,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R12-acknowledged-before-durable",
-    rows: ["R12"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -246,7 +233,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R12-repetition-acknowledged-early",
-    rows: ["R12"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -269,7 +255,7 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R13-overwritten-write-counts",
-    rows: ["R13", "D12"],
+    otherRows: ["D12"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -283,7 +269,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R13-overwritten-offer-counts",
-    rows: ["R13"],
     property: "DUR",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
@@ -298,7 +283,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R22-impostor-overwrites-leader",
-    rows: ["R22"],
     property: "LM",
     level: "unit",
     tests: ["packages/core/src/validate-message.test.ts", "packages/core/test/refusals.test.ts"],
@@ -313,7 +297,6 @@ export const commitMutants: readonly Mutant[] = [
   },
   {
     id: "R23-one-holder-commits",
-    rows: ["R23"],
     property: "SMS",
     ...simulated,
     patches: [

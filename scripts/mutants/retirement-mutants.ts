@@ -11,7 +11,6 @@ const simulated = { level: "core", explored: false } as const;
 export const retirementMutants: readonly Mutant[] = [
   {
     id: "M11-removed-leader-stays",
-    rows: ["M11"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -25,7 +24,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M11-removed-leader-leads-on",
-    rows: ["M11"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -39,7 +37,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-goes-when-applied",
-    rows: ["M12"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -53,7 +50,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-told-is-enough",
-    rows: ["M12"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -67,7 +63,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-told-of-less",
-    rows: ["M12"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
@@ -82,7 +77,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-answered-before-durable",
-    rows: ["M12"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -96,7 +90,7 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-counts-itself-as-told",
-    rows: ["M12", "M14"],
+    otherRows: ["M14"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -112,7 +106,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M13-removed-node-heard",
-    rows: ["M13"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -126,7 +119,7 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M13-removed-node-not-told",
-    rows: ["M13", "M17"],
+    otherRows: ["M17"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/core/src/membership.test.ts"],
@@ -141,7 +134,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M14-removed-leader-counts-itself",
-    rows: ["M14"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -158,7 +150,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-let-go-at-once",
-    rows: ["M12"],
     property: "LIVE",
     level: "whole",
     explored: false,
@@ -173,7 +164,6 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-let-go-by-any-change",
-    rows: ["M12"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/src/members/table.test.ts"],
@@ -188,7 +178,7 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-never-let-go",
-    rows: ["M12", "M13"],
+    otherRows: ["M13"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/src/members/recorder.test.ts"],
@@ -203,7 +193,7 @@ export const retirementMutants: readonly Mutant[] = [
   },
   {
     id: "M12-stale-refusal-unheard",
-    rows: ["M12", "M17"],
+    otherRows: ["M17"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/sim/test/regressions.test.ts"],

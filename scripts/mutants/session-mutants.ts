@@ -8,7 +8,6 @@ const whole = { level: "whole", explored: false } as const;
 export const sessionMutants: readonly Mutant[] = [
   {
     id: "S10-sessions-not-saved",
-    rows: ["S10"],
     property: "LIN",
     ...whole,
     patches: [
@@ -22,7 +21,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "S10-log-time-not-restored",
-    rows: ["S10"],
     property: "LIN",
     ...whole,
     patches: [
@@ -36,7 +34,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "S10-view-changes-while-read",
-    rows: ["S10"],
     property: "LIN",
     ...whole,
     patches: [
@@ -50,7 +47,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "S10-order-of-use-not-saved",
-    rows: ["S10"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/src/sessions/table.test.ts"],
@@ -65,7 +61,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-repeated-command-applied",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -79,7 +74,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-floor-ignored",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -93,7 +87,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-session-of-nobody",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -107,7 +100,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-time-goes-back",
-    rows: ["L12"],
     property: "LIN",
     ...whole,
     patches: [
@@ -121,7 +113,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-expired-session-repeated",
-    rows: ["L12"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/session.test.ts"],
@@ -136,7 +127,6 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     id: "L12-floor-above-pending",
-    rows: ["L12"],
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/src/sessions/sequence-window.test.ts"],

@@ -10,7 +10,6 @@ const simulated = { level: "core", explored: false } as const;
 export const snapshotMutants: readonly Mutant[] = [
   {
     id: "S1-old-snapshot-restored",
-    rows: ["S1"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -27,7 +26,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S1-known-snapshot-restored",
-    rows: ["S1", "S3"],
+    otherRows: ["S3"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -50,7 +49,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S2-conflicting-entry-kept",
-    rows: ["S2"],
     property: "SMS",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
@@ -65,7 +63,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S3-whole-log-dropped",
-    rows: ["S3"],
     property: "DUR",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
@@ -80,7 +77,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S4-configuration-not-restored",
-    rows: ["S4", "S6"],
+    otherRows: ["S6"],
     property: "LC",
     ...simulated,
     patches: [
@@ -94,7 +91,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-replaced-changes-applied",
-    rows: ["S5", "S4"],
+    otherRows: ["S4"],
     property: "LC",
     level: "unit",
     tests: ["packages/core/src/handover.test.ts"],
@@ -109,7 +106,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-changes-under-way-applied",
-    rows: ["S5", "S4"],
+    otherRows: ["S4"],
     property: "LC",
     level: "unit",
     tests: ["packages/sim/test/regressions.test.ts"],
@@ -124,7 +121,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-applied-before-restored",
-    rows: ["S5"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -140,7 +136,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-room-for-replaced-entries",
-    rows: ["S5", "R25"],
+    otherRows: ["R25"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/src/handover.test.ts"],
@@ -155,7 +151,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-newer-snapshot-forgotten",
-    rows: ["S5"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/core/src/handover.test.ts"],
@@ -170,7 +165,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S6-snapshot-of-an-older-configuration",
-    rows: ["S6"],
     property: "LC",
     ...simulated,
     patches: [
@@ -186,7 +180,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S6-restart-forgets-the-snapshot",
-    rows: ["S6"],
     property: "LC",
     ...simulated,
     patches: [
@@ -200,7 +193,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S6-restart-forgets-changes",
-    rows: ["S6"],
     property: "LC",
     ...simulated,
     patches: [
@@ -214,7 +206,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S7-refused-by-who-goes",
-    rows: ["S7"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -231,7 +222,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S8-failed-snapshot-waited-for",
-    rows: ["S8"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -245,7 +235,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S8-snapshot-without-an-end",
-    rows: ["S8"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -259,7 +248,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S8-arrived-is-acknowledged",
-    rows: ["S8", "R5"],
+    otherRows: ["R5"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -274,7 +263,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "R4-tail-acknowledged-with-snapshot",
-    rows: ["R4", "S3"],
+    otherRows: ["S3"],
     property: "SMS",
     level: "unit",
     tests: ["packages/core/src/snapshot-transfer.test.ts"],
@@ -289,7 +278,7 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "R12-snapshot-acknowledged-early",
-    rows: ["R12", "D11"],
+    otherRows: ["D11"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -303,7 +292,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S5-entries-pass-the-snapshot",
-    rows: ["S5"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -317,7 +305,6 @@ export const snapshotMutants: readonly Mutant[] = [
   },
   {
     id: "S6-installed-snapshot-not-kept",
-    rows: ["S6"],
     property: "CRASH",
     ...simulated,
     patches: [

@@ -22,7 +22,6 @@ const written =
 export const restartMutants: readonly Mutant[] = [
   {
     id: "D1-applied-when-handed-out",
-    rows: ["D1"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -36,7 +35,6 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     id: "D2-applied-is-stored-commit",
-    rows: ["D2"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -52,7 +50,6 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     id: "D3-commit-behind-applied",
-    rows: ["D3"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -66,7 +63,6 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     id: "D4-commit-before-entries",
-    rows: ["D4"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -85,7 +81,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     id: "D12-durable-index-not-rolled-back",
-    rows: ["D12", "R13"],
+    otherRows: ["R13"],
     property: "DUR",
     ...simulated,
     patches: [
@@ -99,7 +95,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     id: "D12-handed-index-not-rolled-back",
-    rows: ["D12", "D9"],
+    otherRows: ["D9"],
     property: "LM",
     ...simulated,
     patches: [
@@ -117,7 +113,6 @@ export const restartMutants: readonly Mutant[] = [
 export const logMutants: readonly Mutant[] = [
   {
     id: "D5-torn-tail-is-fatal",
-    rows: ["D5"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/wal/test/crash.test.ts"],
@@ -132,7 +127,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D5-torn-tail-is-accepted",
-    rows: ["D5"],
     property: "DUR",
     level: "unit",
     tests: ["packages/wal/test/crash.test.ts", "packages/wal/test/damage.test.ts"],
@@ -149,7 +143,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D6-rot-taken-for-torn",
-    rows: ["D6"],
     property: "LC",
     level: "unit",
     tests: ["packages/wal/test/damage.test.ts"],
@@ -164,7 +157,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D7-failed-sync-ignored",
-    rows: ["D7"],
     property: "DUR",
     ...whole,
     patches: [
@@ -178,7 +170,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D7-failed-sync-retried",
-    rows: ["D7"],
     property: "DUR",
     ...whole,
     patches: [
@@ -194,7 +185,7 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D7-never-synced",
-    rows: ["D7", "R12"],
+    otherRows: ["R12"],
     property: "DUR",
     ...whole,
     patches: [
@@ -208,7 +199,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D8-overwriting-batch-not-synced",
-    rows: ["D8"],
     property: "DUR",
     ...whole,
     patches: [
@@ -225,7 +215,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D9-replaced-tail-returns",
-    rows: ["D9"],
     property: "LM",
     level: "unit",
     tests: ["packages/wal/src/log/wal.test.ts", "packages/wal/test/random.test.ts"],
@@ -245,7 +234,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D10-lost-disk-goes-unnoticed",
-    rows: ["D10"],
     property: "LC",
     level: "unit",
     tests: ["packages/core/src/validate-message.test.ts", "packages/core/test/refusals.test.ts"],
@@ -260,7 +248,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "D13-overwritten-entries-stay-queued",
-    rows: ["D13"],
     property: "LM",
     level: "unit",
     tests: ["packages/runtime/src/disk/queue.test.ts"],
@@ -275,7 +262,7 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "R11-written-counts-as-durable",
-    rows: ["R11", "R12"],
+    otherRows: ["R12"],
     property: "DUR",
     ...whole,
     patches: [
@@ -296,7 +283,7 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "R12-promises-sent-early",
-    rows: ["R12", "E1"],
+    otherRows: ["E1"],
     property: "DUR",
     ...whole,
     patches: [
@@ -310,7 +297,6 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "R12-promises-pass-the-write",
-    rows: ["R12"],
     property: "DUR",
     ...whole,
     patches: [
@@ -324,7 +310,7 @@ export const logMutants: readonly Mutant[] = [
   },
   {
     id: "E3-vote-not-in-the-batch",
-    rows: ["E3", "E1"],
+    otherRows: ["E1"],
     property: "ES",
     ...whole,
     patches: [

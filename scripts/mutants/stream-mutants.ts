@@ -11,7 +11,6 @@ const whole = { level: "whole", explored: false } as const;
 export const streamMutants: readonly Mutant[] = [
   {
     id: "S1-older-offer-taken",
-    rows: ["S1"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
@@ -26,7 +25,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-pieces-not-in-place",
-    rows: ["S8"],
     property: "LIVE",
     ...whole,
     patches: [
@@ -50,7 +48,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-pieces-overlap",
-    rows: ["S8"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
@@ -65,7 +62,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-checksum-not-compared",
-    rows: ["S8"],
     property: "SMS",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
@@ -80,7 +76,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-other-snapshot-gone-on-with",
-    rows: ["S8"],
     property: "LIVE",
     ...whole,
     patches: [
@@ -95,7 +90,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-refused-stream-is-answered",
-    rows: ["S8"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
@@ -110,7 +104,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S5-second-snapshot-while-restoring",
-    rows: ["S5"],
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
@@ -125,7 +118,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-failure-not-reported",
-    rows: ["S8"],
     property: "LIVE",
     ...whole,
     patches: [
@@ -139,7 +131,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-log-cut-under-a-stream",
-    rows: ["S8"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
@@ -154,7 +145,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S9-pinned-amid-applies",
-    rows: ["S9"],
     property: "SMS",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
@@ -173,7 +163,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S9-captured-amid-applies",
-    rows: ["S9"],
     property: "SMS",
     level: "unit",
     tests: ["packages/runtime/test/snapshotter.test.ts"],
@@ -188,7 +177,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "D11-state-not-durable-yet",
-    rows: ["D11"],
     property: "DUR",
     ...whole,
     patches: [
@@ -202,7 +190,6 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     id: "S8-damaged-snapshot-sent-again",
-    rows: ["S8"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/runtime/test/replica-snapshots.test.ts"],

@@ -12,7 +12,6 @@ const traced = { level: "unit", tests: ["packages/core/test/scenarios.test.ts"] 
 export const transferMutants: readonly Mutant[] = [
   {
     id: "L5-restart-forgets-the-promise",
-    rows: ["L5"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -26,7 +25,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L5-promise-not-renewed",
-    rows: ["L5"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -40,7 +38,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L5-promise-of-the-present-term",
-    rows: ["L5"],
     property: "LIN",
     ...traced,
     patches: [
@@ -54,7 +51,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L5-campaign-while-promised",
-    rows: ["L5"],
     property: "LIN",
     ...traced,
     patches: [
@@ -68,7 +64,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L6-transfer-leaves-no-mark",
-    rows: ["L6"],
     property: "LIN",
     level: "unit",
     tests: ["packages/core/src/leadership-transfer.test.ts"],
@@ -83,7 +78,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L7-commands-during-transfer",
-    rows: ["L7"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -97,7 +91,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L8-transfer-never-ends",
-    rows: ["L8"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -111,7 +104,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L9-transfer-asks-first",
-    rows: ["L9"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -125,7 +117,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L9-transfer-not-named",
-    rows: ["L9"],
     property: "AVAIL",
     ...traced,
     patches: [
@@ -139,7 +130,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L9-transfer-not-heeded",
-    rows: ["L9"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -153,7 +143,7 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L9-transfer-before-the-end",
-    rows: ["L9", "L7"],
+    otherRows: ["L7"],
     property: "AVAIL",
     ...traced,
     patches: [
@@ -167,7 +157,7 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "M9-handed-over-to-who-is-removed",
-    rows: ["M9", "L8"],
+    otherRows: ["L8"],
     property: "AVAIL",
     ...traced,
     patches: [
@@ -181,7 +171,6 @@ export const transferMutants: readonly Mutant[] = [
   },
   {
     id: "L8-failed-transfer-called-done",
-    rows: ["L8"],
     property: "AVAIL",
     level: "whole",
     explored: false,

@@ -16,7 +16,6 @@ const switched: Catchers = { level: "unit", tests: ["packages/typed/test/formats
 export const versionMutants: readonly Mutant[] = [
   {
     id: "L15-only-own-commands-checked",
-    rows: ["L15"],
     property: "CRASH",
     ...drawn,
     patches: [
@@ -26,7 +25,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-absent-member-forgotten",
-    rows: ["L15"],
     property: "CRASH",
     ...drawn,
     patches: [
@@ -36,7 +34,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-answer-not-awaited",
-    rows: ["L15"],
     property: "CRASH",
     ...told,
     patches: [{ file: gate, find: 'if (mayWait && !isInUse) return "wait";', replace: "" }],
@@ -44,7 +41,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-reports-not-restored",
-    rows: ["L15"],
     property: "CRASH",
     ...told,
     patches: [{ file: machine, find: "this.registry.save()", replace: "undefined" }],
@@ -52,7 +48,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-old-library-not-asked",
-    rows: ["L15"],
     property: "CRASH",
     ...told,
     patches: [{ file: survey, find: 'code !== "invalid_argument"', replace: "true" }],
@@ -60,7 +55,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-format-of-absent-assumed",
-    rows: ["L15"],
     property: "CRASH",
     ...switched,
     patches: [{ file: upgrader, find: "?.formatMax ?? 0", replace: "?.formatMax ?? 255" }],
@@ -68,7 +62,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L15-format-not-restored",
-    rows: ["L15"],
     property: "CRASH",
     ...switched,
     patches: [{ file: state, find: "= saved;\n    this.#format = format;", replace: "= saved;" }],
@@ -76,7 +69,6 @@ export const versionMutants: readonly Mutant[] = [
   },
   {
     id: "L16-stopped-member-blocks",
-    rows: ["L16"],
     property: "AVAIL",
     ...told,
     patches: [

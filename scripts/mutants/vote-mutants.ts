@@ -12,7 +12,6 @@ const explored = { level: "core", explored: true } as const;
 export const voteMutants: readonly Mutant[] = [
   {
     id: "E1-vote-before-durable",
-    rows: ["E1"],
     property: "ES",
     ...explored,
     patches: [
@@ -26,7 +25,7 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E1-request-before-durable",
-    rows: ["E1", "E2"],
+    otherRows: ["E2"],
     property: "ES",
     ...simulated,
     patches: [
@@ -40,7 +39,7 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E1-own-vote-before-durable",
-    rows: ["E1", "E9"],
+    otherRows: ["E9"],
     property: "ES",
     ...simulated,
     patches: [
@@ -54,7 +53,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E2-term-not-synced",
-    rows: ["E2"],
     property: "LC",
     ...simulated,
     patches: [
@@ -68,7 +66,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E2-term-forgotten",
-    rows: ["E2"],
     property: "LC",
     ...simulated,
     patches: [
@@ -82,7 +79,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E3-vote-and-term-apart",
-    rows: ["E3"],
     property: "ES",
     ...simulated,
     patches: [
@@ -106,7 +102,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E4-vote-forgotten-on-step-down",
-    rows: ["E4"],
     property: "ES",
     ...explored,
     patches: [
@@ -120,7 +115,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E5-vote-forgotten-on-append",
-    rows: ["E5"],
     property: "ES",
     ...simulated,
     patches: [
@@ -135,7 +129,7 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E6-votes-for-each-candidate",
-    rows: ["E6", "E4"],
+    otherRows: ["E4"],
     property: "ES",
     ...explored,
     patches: [
@@ -154,7 +148,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E7-votes-counted-by-answer",
-    rows: ["E7"],
     property: "ES",
     ...simulated,
     patches: [
@@ -171,7 +164,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E8-stale-votes-counted",
-    rows: ["E8"],
     property: "ES",
     ...simulated,
     patches: [
@@ -186,7 +178,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E9-own-vote-counted-again",
-    rows: ["E9"],
     property: "ES",
     ...simulated,
     patches: [
@@ -203,7 +194,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E10-half-is-a-quorum",
-    rows: ["E10"],
     property: "ES",
     ...simulated,
     patches: [
@@ -217,7 +207,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E10-minority-is-a-quorum",
-    rows: ["E10"],
     property: "ES",
     ...simulated,
     patches: [
@@ -231,7 +220,7 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E10-read-confirmed-by-one",
-    rows: ["E10", "L2"],
+    otherRows: ["L2"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -247,7 +236,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E11-longer-log-wins",
-    rows: ["E11"],
     property: "LC",
     ...simulated,
     patches: [
@@ -265,7 +253,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E12-any-log-wins",
-    rows: ["E12"],
     property: "LC",
     ...simulated,
     patches: [
@@ -281,7 +268,6 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E12-vote-not-compared",
-    rows: ["E12"],
     property: "LC",
     ...simulated,
     patches: [
@@ -295,7 +281,7 @@ export const voteMutants: readonly Mutant[] = [
   },
   {
     id: "E13-learners-vote",
-    rows: ["E13", "M8"],
+    otherRows: ["M8"],
     property: "ES",
     ...simulated,
     patches: [

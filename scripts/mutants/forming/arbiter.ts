@@ -8,7 +8,6 @@ const inMemory = { level: "unit", tests: ["packages/forming/test/arbiter.test.ts
 export const arbiterMutants: readonly Mutant[] = [
   {
     id: "F36-permit-never-ends",
-    rows: ["F36"],
     property: "LIN",
     ...simulated,
     patches: [patch("rules/permit", " && time < permit.until", "")],
@@ -16,7 +15,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F36-only-named-confirm",
-    rows: ["F36"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -26,7 +24,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F36-unnamed-voter-not-needed",
-    rows: ["F36"],
     property: "LIN",
     ...simulated,
     patches: [patch("rules/lease", "record.needed.filter(mayTakeOver)", "[]")],
@@ -34,7 +31,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F36-promise-broken",
-    rows: ["F36"],
     property: "LIN",
     ...inMemory,
     patches: [patch("lease/right", "if (this.#promisedRound !== undefined) {", "if (false) {")],
@@ -42,7 +38,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F36-restart-forgets-promise",
-    rows: ["F36"],
     property: "LIN",
     ...inMemory,
     patches: [patch("lease/right", "this.#promisedRound = stored.promisedRound;", "")],
@@ -50,7 +45,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F37-lease-ignored",
-    rows: ["F37"],
     property: "AVAIL",
     ...simulated,
     patches: [
@@ -61,7 +55,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F38-log-beats-backup",
-    rows: ["F38"],
     property: "DUR",
     ...simulated,
     patches: [patch("rules/loss", "aheadOf(backup, log.member) > 0", "false")],
@@ -69,7 +62,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F39-one-instance-replaces-group",
-    rows: ["F39"],
     property: "DUR",
     ...simulated,
     patches: [patch("rules/claim", "all.length < count", "false")],
@@ -77,7 +69,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F40-stop-ignored",
-    rows: ["F40"],
     property: "LIN",
     ...simulated,
     patches: [patch("rules/claim", "policy.waits || claim.lease?.waits === true", "false")],
@@ -85,7 +76,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F40-successor-overlooked",
-    rows: ["F40"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -99,7 +89,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F40-state-not-put-aside",
-    rows: ["F40"],
     property: "DUR",
     ...simulated,
     patches: [patch("backups", "!(await writer.has({ origin, index }))", "false")],
@@ -107,7 +96,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F40-earlier-claim-prevails",
-    rows: ["F40"],
     property: "DUR",
     level: "unit",
     tests: ["packages/forming/src/rules/steps.test.ts"],
@@ -116,7 +104,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F41-lapses-while-read-only",
-    rows: ["F41"],
     property: "LIN",
     ...simulated,
     patches: [patch("backup/watcher", "claims.probe(number)", "Promise.resolve()")],
@@ -124,7 +111,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F42-nobody-promises",
-    rows: ["F42"],
     property: "LIVE",
     ...simulated,
     patches: [patch("rules/loss", "isEntitled && isDue", "false")],
@@ -132,7 +118,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F42-watch-not-passed-on",
-    rows: ["F42"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -142,7 +127,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F43-past-not-restored",
-    rows: ["F43"],
     property: "LIN",
     ...simulated,
     patches: [patch("lease/holder", "restores ? round : undefined", "undefined")],
@@ -150,7 +134,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F43-mark-ignored",
-    rows: ["F43"],
     property: "LIN",
     ...inMemory,
     patches: [patch("lease/holder", "!knows(record, mark)", "false")],
@@ -158,7 +141,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F43-later-backups-pruned",
-    rows: ["F43"],
     property: "DUR",
     ...simulated,
     patches: [patch("backup/rights", "...keptIn(backups, numbers),", "")],
@@ -166,7 +148,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F44-rights-never-waived",
-    rows: ["F44"],
     property: "AVAIL",
     ...simulated,
     patches: [patch("rules/lease", "facts.waived.get(id) ?? none", "none")],
@@ -174,7 +155,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F44-waived-right-used",
-    rows: ["F44"],
     property: "LIN",
     ...simulated,
     patches: [patch("lease/right", "this.#waivedRound = Math.max(this.#waivedRound, waives);", "")],
@@ -182,7 +162,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F44-named-voter-overlooked",
-    rows: ["F44"],
     property: "LIN",
     ...simulated,
     patches: [patch("rules/claim", "if (named !== undefined) {", "if (false) {")],
@@ -190,7 +169,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F45-serves-after-release",
-    rows: ["F45"],
     property: "LIN",
     ...simulated,
     patches: [patch("rules/permit", "closing !== undefined && !grounds.mayDrain", "false")],
@@ -198,7 +176,6 @@ export const arbiterMutants: readonly Mutant[] = [
   },
   {
     id: "F45-first-voter-releases",
-    rows: ["F45"],
     property: "LIN",
     ...simulated,
     patches: [patch("lease/member", "closing.voters.every(", "closing.voters.some(")],

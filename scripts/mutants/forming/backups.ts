@@ -18,7 +18,6 @@ function mutant(
 ): Mutant {
   return {
     id,
-    rows: [id.startsWith("F34") ? "F34" : "F35"],
     property: "DUR",
     ...catchers,
     patches: [change].flat(),

@@ -7,7 +7,6 @@ const catchers = scenarios("confusion");
 export const confusionMutants: readonly Mutant[] = [
   {
     id: "F30-listed-address-given-up",
-    rows: ["F30"],
     property: "DUR",
     ...catchers,
     patches: [patch("prober", "!isReached && !isVacant", "false")],
@@ -15,7 +14,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F31-unreached-overlooked",
-    rows: ["F31"],
     property: "LIN",
     ...catchers,
     patches: [patch("rules/claim", ' ?? unseenIn(view, "the group is not replaced")', "")],
@@ -23,7 +21,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F32-names-ignored",
-    rows: ["F32"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -33,7 +30,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F33-copy-opened-at-once",
-    rows: ["F33"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/returner", "hasMoved && !hasFellow ?", "false ?")],
@@ -41,7 +37,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F33-copy-keeps-live-id",
-    rows: ["F33"],
     property: "ES",
     ...catchers,
     patches: [patch("joining", "if (await leader.keepsHearing(id)) return true;", "")],
@@ -49,7 +44,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F33-old-copy-keeps-id",
-    rows: ["F33"],
     property: "ES",
     ...catchers,
     patches: [patch("joining", "!mayBeCopy || !leader.hearsMajority", "true")],
@@ -57,7 +51,6 @@ export const confusionMutants: readonly Mutant[] = [
   },
   {
     id: "F33-copies-vouch",
-    rows: ["F33"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/returner", " && vouches(other)", "")],

@@ -7,7 +7,6 @@ const catchers = scenarios("founding");
 export const foundingMutants: readonly Mutant[] = [
   {
     id: "F1-hook-not-asked",
-    rows: ["F1"],
     property: "ES",
     ...catchers,
     patches: [patch("founding", "if (verdict === true) return", "return")],
@@ -15,7 +14,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F1-founds-at-once",
-    rows: ["F1"],
     property: "ES",
     ...catchers,
     patches: [patch("rules/seeker", "view.stillMs < times.still", "false")],
@@ -23,7 +21,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F1-groups-stay-apart",
-    rows: ["F1"],
     property: "ES",
     ...catchers,
     patches: [patch("rules/member", "if (prevailing !== undefined) return prevailing;", "")],
@@ -31,7 +28,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F2-too-few-found",
-    rows: ["F2"],
     property: "ES",
     ...catchers,
     patches: [patch("rules/seeker", "founders.length < expect", "false")],
@@ -39,7 +35,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F4-silence-ignored",
-    rows: ["F4"],
     property: "ES",
     ...catchers,
     patches: [
@@ -53,7 +48,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F4-cut-answer-believed",
-    rows: ["F4"],
     property: "ES",
     level: "unit",
     tests: ["packages/forming/src/rules/listing.test.ts"],
@@ -62,7 +56,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F4-younger-wins",
-    rows: ["F4"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/origin", "timeOf(other) - timeOf(one)", "timeOf(one) - timeOf(other)")],
@@ -70,7 +63,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F5-failed-discovery-founds",
-    rows: ["F5"],
     property: "ES",
     ...catchers,
     patches: [patch("rules/view", "view.undiscovered !== undefined", "false")],
@@ -78,7 +70,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F6-empty-log-kept",
-    rows: ["F6"],
     property: "LIVE",
     ...catchers,
     patches: [patch("rules/member", "isDeserted(own.member, view) ?", "false ?")],
@@ -86,7 +77,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F6-founder-never-withdraws",
-    rows: ["F6"],
     property: "LIVE",
     ...catchers,
     patches: [patch("rules/seeker", "if (!isProposing) return", "if (false) return")],
@@ -94,7 +84,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F6-busy-founder-refuses",
-    rows: ["F6"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/forming/test/order.test.ts"],
@@ -109,7 +98,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F23-founds-beside-stranger",
-    rows: ["F23"],
     property: "ES",
     ...catchers,
     patches: [patch("rules/seeker", "if (stranger !== undefined) return stranger;", "")],
@@ -117,7 +105,6 @@ export const foundingMutants: readonly Mutant[] = [
   },
   {
     id: "F23-older-version-joins",
-    rows: ["F23"],
     property: "CRASH",
     ...catchers,
     patches: [patch("joining", "announcement.format < used", "false")],

@@ -7,7 +7,6 @@ const catchers = scenarios("leaving");
 export const leavingMutants: readonly Mutant[] = [
   {
     id: "F9-ready-too-soon",
-    rows: ["F9"],
     property: "LIN",
     ...catchers,
     patches: [
@@ -21,7 +20,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F9-last-voter-goes",
-    rows: ["F9"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -35,7 +33,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F10-leavers-one-by-one",
-    rows: ["F10"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -45,7 +42,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F10-leaver-has-no-heir",
-    rows: ["F10"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "(spare) => isUrgent || ", "(spare) => ")],
@@ -53,7 +49,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F12-removed-never-asks",
-    rows: ["F12"],
     property: "LIVE",
     ...catchers,
     patches: [patch("rules/member", "if (same !== undefined && !isReplaced) return same;", "")],
@@ -61,7 +56,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F13-lasting-folder-demoted",
-    rows: ["F13"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -75,7 +69,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F12-ready-while-being-removed",
-    rows: ["F12"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("autopilot", "this.#removing.includes(id) || ", "")],
@@ -83,7 +76,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F10-request-for-a-vote-lost",
-    rows: ["F10"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -93,7 +85,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F12-reads-answered-locally",
-    rows: ["F12"],
     property: "LIN",
     ...catchers,
     patches: [
@@ -103,7 +94,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F14-addresses-only-from-log",
-    rows: ["F14"],
     property: "LIVE",
     ...catchers,
     patches: [patch("routine", "network.seenAt(fellow.id, address);", ";")],
@@ -111,7 +101,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F14-old-answer-overrides-connection",
-    rows: ["F14"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/forming/test/stale-answers.test.ts"],
@@ -120,7 +109,6 @@ export const leavingMutants: readonly Mutant[] = [
   },
   {
     id: "F14-move-not-recorded",
-    rows: ["F14"],
     property: "LIVE",
     ...catchers,
     patches: [patch("network", "this.#reportingMoves(receiver)", "receiver")],

@@ -7,7 +7,6 @@ const catchers = scenarios("loss");
 export const lossMutants: readonly Mutant[] = [
   {
     id: "F3-leaderless-group-overlooked",
-    rows: ["F3"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -21,7 +20,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F3-continues-unasked",
-    rows: ["F3"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -35,7 +33,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F17-founding-untold",
-    rows: ["F17"],
     property: "DUR",
     ...catchers,
     patches: [patch("notices", "warning !== undefined", "false")],
@@ -43,7 +40,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F17-worst-log-continues",
-    rows: ["F17"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/loss", "aheadOf(b.member, a.member)", "aheadOf(a.member, b.member)")],
@@ -51,7 +47,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F18-founded-from-one",
-    rows: ["F18"],
     property: "LIN",
     ...catchers,
     patches: [patch("logs", "origin, restoredIndex: 1 }", "origin }")],
@@ -59,7 +54,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F18-continued-from-behind",
-    rows: ["F18"],
     property: "LIN",
     ...catchers,
     patches: [patch("logs", "restoredIndex: lastIndex + 1,", "")],
@@ -67,7 +61,6 @@ export const lossMutants: readonly Mutant[] = [
   },
   {
     id: "F19-continues-at-once",
-    rows: ["F19"],
     property: "DUR",
     ...catchers,
     patches: [

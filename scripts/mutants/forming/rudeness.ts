@@ -7,7 +7,6 @@ const catchers = scenarios("rudeness");
 export const rudenessMutants: readonly Mutant[] = [
   {
     id: "F24-refusal-taken-for-silence",
-    rows: ["F24"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("health", "!isConnected && this.#deps.hasEnded(id)", "false")],
@@ -15,7 +14,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F24-ready-beside-dead-voter",
-    rows: ["F24"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", " && voters.every(isAble))", ")")],
@@ -23,7 +21,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F25-never-continues",
-    rows: ["F25"],
     property: "LIVE",
     ...catchers,
     patches: [patch("rules/loss", "claim?.lease?.isTested === true", "false")],
@@ -31,7 +28,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F25-continues-too-soon",
-    rows: ["F25"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/claim", "Math.max(lossWaitMs, driftFactor * holdMs)", "holdMs / 2")],
@@ -39,7 +35,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F25-lasting-directory-given-up",
-    rows: ["F25"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -49,7 +44,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F26-silent-voter-stays",
-    rows: ["F26"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -63,7 +57,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F27-newcomer-votes",
-    rows: ["F27"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "spare.ageMs >= times.seasoned", "true")],
@@ -71,7 +64,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F28-restart-never-opens",
-    rows: ["F28"],
     property: "LIVE",
     ...catchers,
     patches: [
@@ -85,7 +77,6 @@ export const rudenessMutants: readonly Mutant[] = [
   },
   {
     id: "F29-last-instances-go",
-    rows: ["F29"],
     property: "DUR",
     ...catchers,
     patches: [patch("rules/voters", "if (leaver.awaitsReplacement) return false;", "")],

@@ -7,7 +7,6 @@ const catchers = scenarios("voters");
 export const voterMutants: readonly Mutant[] = [
   {
     id: "F7-promoted-beside-dead-voter",
-    rows: ["F7"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -21,7 +20,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F7-dead-voter-stays",
-    rows: ["F7"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "voter.silentMs < times.dead", "true")],
@@ -29,7 +27,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F8-silence-shrinks-voters",
-    rows: ["F8"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "next.length < Math.min(3, voters.length)", "false")],
@@ -37,7 +34,7 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F8-demoted-at-once",
-    rows: ["F8", "F21"],
+    otherRows: ["F21"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "voter.silentMs < times.dead", "voter.isResponsive")],
@@ -45,7 +42,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F11-never-five",
-    rows: ["F11"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "counted.length >= 5 ? 5 : 3", "3")],
@@ -53,7 +49,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F11-surge-takes-five",
-    rows: ["F11"],
     property: "AVAIL",
     ...catchers,
     patches: [
@@ -67,7 +62,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F15-unproven-promoted",
-    rows: ["F15"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/forming/src/rules/voters.test.ts"],
@@ -76,7 +70,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F15-silent-learner-stays",
-    rows: ["F15"],
     property: "LIVE",
     ...catchers,
     patches: [patch("rules/voters", "silentMs >= goneMs", "false")],
@@ -84,7 +77,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F16-id-used-again",
-    rows: ["F16"],
     property: "ES",
     ...catchers,
     patches: [patch("admissions", "id), ...removed)", "id))")],
@@ -92,7 +84,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F20-leaver-goes-in-mid-swap",
-    rows: ["F20"],
     property: "DUR",
     ...catchers,
     patches: [
@@ -111,7 +102,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F21-paused-leader-judges",
-    rows: ["F21"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("health", "watched.watchedSince = now;", ";")],
@@ -119,7 +109,6 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     id: "F22-voters-not-spread",
-    rows: ["F22"],
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "isSame ? spread(voters, spares) : next", "next")],

@@ -25,7 +25,6 @@ const anyEnd = patch(
 export const hostMutants: readonly Mutant[] = [
   {
     id: "H1-frame-for-the-first-group",
-    rows: ["H1"],
     property: "SMS",
     ...scenarios,
     patches: [
@@ -40,7 +39,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H2-live-host-vouches",
-    rows: ["H2"],
     property: "LIVE",
     ...scenarios,
     patches: [
@@ -54,7 +52,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H3-silence-unnoticed",
-    rows: ["H3"],
     property: "LIVE",
     ...scenarios,
     patches: [patch("links/link", "this.#silentTicks += count;", "")],
@@ -62,7 +59,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H4-frame-of-an-earlier-run",
-    rows: ["H4"],
     property: "LIN",
     level: "unit",
     tests: ["packages/host/test/links.test.ts"],
@@ -71,7 +67,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H5-founded-again",
-    rows: ["H5"],
     property: "DUR",
     ...scenarios,
     patches: [
@@ -91,7 +86,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H6-routed-again",
-    rows: ["H6"],
     property: "LIN",
     ...scenarios,
     patches: [patch("routing/search", "return !this.#call.hasEffect;", "return true;")],
@@ -99,7 +93,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H6-bundle-taken-twice",
-    rows: ["H6"],
     property: "LIN",
     ...scenarios,
     patches: [patch("links/session", " || this.#arrived[slot] === number", "")],
@@ -107,7 +100,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H7-removed-at-once",
-    rows: ["H7"],
     property: "DUR",
     ...overlaps,
     patches: [patch("open/removals", "hasLostMajority(group, running) ? [] : [running]", "[]")],
@@ -115,7 +107,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H7-one-copy-is-enough",
-    rows: ["H7"],
     property: "DUR",
     ...overlaps,
     patches: [patch("catalog/retirement", ">= quorum(voters.length)", ">= 1")],
@@ -123,7 +114,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H7-stopped-with-its-log",
-    rows: ["H7"],
     property: "DUR",
     ...overlaps,
     patches: [
@@ -134,7 +124,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H7-lease-outlasts-removal",
-    rows: ["H7"],
     property: "LIN",
     ...overlaps,
     patches: [patch("open/removals", "if (!leaseReads) return 0;", "return 0;")],
@@ -142,7 +131,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H8-successor-at-once",
-    rows: ["H8"],
     property: "SMS",
     ...overlaps,
     patches: [patch("copies/endings", "return ending !== undefined;", "return false;")],
@@ -150,7 +138,6 @@ export const hostMutants: readonly Mutant[] = [
   },
   {
     id: "H8-end-not-awaited",
-    rows: ["H8"],
     property: "SMS",
     ...overlaps,
     patches: [patch("copies/hosted-group", "await open.close();", "void open.close();")],

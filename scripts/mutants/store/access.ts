@@ -10,7 +10,7 @@ const steps = "packages/store/src/format/steps.ts";
 /** A mutant in which `find` is left out, or becomes `replace`. */
 function unchecked(name: string, file: string, why: string, find: string, replace = ""): Mutant {
   const patches = [{ file, find, replace }];
-  return { id: `K40-${name}`, rows: ["K40"], property: "LIN", ...withUsers, patches, why };
+  return { id: `K40-${name}`, property: "LIN", ...withUsers, patches, why };
 }
 
 /** Each leaves out one check of what a caller may do. */

@@ -5,8 +5,8 @@ const applier = "packages/store/src/machine/applier.ts";
 const series = "packages/coordinate/src/front/update-series.ts";
 const update = "packages/coordinate/src/front/update.ts";
 const tested = { level: "unit", tests: ["packages/coordinate/test/counters.test.ts"] } as const;
-const counting = { rows: ["K43"], property: "LIN" } as const;
-const sharing = { rows: ["K44"], property: "LIN" } as const;
+const counting = { property: "LIN" } as const;
+const sharing = { property: "LIN" } as const;
 
 /** Bugs in counters, rate limits, and updates that share a write. */
 export const counterMutants: readonly Mutant[] = [

@@ -21,7 +21,6 @@ const neverSilent: Patch = {
 export const deployMutants: readonly Mutant[] = [
   {
     id: "K33-whole-time-again",
-    rows: ["K33"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -35,7 +34,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K33-dead-holder-has-whole-time",
-    rows: ["K33"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -49,7 +47,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K33-time-down-not-counted",
-    rows: ["K33"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/store/test/lease-times.test.ts"],
@@ -58,7 +55,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K34-checkpoint-outlasts-renewal",
-    rows: ["K34"],
     property: "LIN",
     ...deployed,
     patches: [{ file: checkpoints, find: "if (timings.length === 0) return;", replace: "return;" }],
@@ -66,7 +62,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K34-time-of-day-ends-held-lease",
-    rows: ["K34"],
     property: "LIN",
     ...deployed,
     patches: [{ file: checkpoints, find: "isUnheld ? clocks", replace: "true ? clocks" }],
@@ -74,7 +69,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K35-dead-vote-on-time",
-    rows: ["K35"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -91,7 +85,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K35-dead-vote-on-expression",
-    rows: ["K35"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -108,7 +101,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K35-old-votes-overrule-again",
-    rows: ["K35"],
     property: "AVAIL",
     level: "unit",
     tests: ["packages/coordinate/test/job-votes.test.ts"],
@@ -119,7 +111,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K35-proof-ignored",
-    rows: ["K35"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -133,7 +124,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K36-living-leader-taken-for-gone",
-    rows: ["K36"],
     property: "LIN",
     ...deployed,
     patches: [
@@ -149,7 +139,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K36-living-scheduler-taken-for-gone",
-    rows: ["K36"],
     property: "LIN",
     ...deployed,
     patches: [
@@ -163,7 +152,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K37-closing-member-leaves-at-once",
-    rows: ["K37"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -177,7 +165,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K38-renewal-abandoned-early",
-    rows: ["K38"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -191,7 +178,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K38-short-lead",
-    rows: ["K38"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -201,7 +187,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K38-stuck-behind-late-slots",
-    rows: ["K38"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -215,7 +200,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-no-majority-in-silence",
-    rows: ["K39"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -229,7 +213,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-lead-lost-in-silence",
-    rows: ["K39"],
     property: "AVAIL",
     ...deployed,
     patches: [{ file: `${locks}/warnings.ts`, find: "this.#warn(message);", replace: "" }],
@@ -237,7 +220,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-slots-missed-in-silence",
-    rows: ["K39"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -251,7 +233,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-job-fails-in-silence",
-    rows: ["K39"],
     property: "AVAIL",
     ...deployed,
     patches: [
@@ -261,7 +242,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-told-again-and-again",
-    rows: ["K39"],
     property: "AVAIL",
     ...deployed,
     patches: [{ file: `${jobs}/reports.ts`, find: "(wasOver ? 1 : 10) * minuteMs", replace: "0" }],
@@ -269,7 +249,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K31-request-kept",
-    rows: ["K31"],
     property: "LIVE",
     ...deployed,
     patches: [
@@ -279,7 +258,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K31-pause-spends-nothing",
-    rows: ["K31"],
     property: "LIN",
     ...deployed,
     patches: [{ file: `${jobs}/controls.ts`, find: "spent: [[0, endOfTime]], ", replace: "" }],
@@ -287,7 +265,6 @@ export const deployMutants: readonly Mutant[] = [
   },
   {
     id: "K39-pause-made-up-for",
-    rows: ["K39"],
     property: "LIVE",
     ...deployed,
     patches: [

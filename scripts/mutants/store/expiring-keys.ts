@@ -12,9 +12,9 @@ const writes = "packages/store/src/member/writes.ts";
 
 const tested = { level: "unit", tests: ["packages/store/test/implicit-leases.test.ts"] } as const;
 const restarted = { level: "unit", tests: ["packages/store/test/lease-times.test.ts"] } as const;
-const early = { rows: ["K48"], property: "LIN" } as const;
-const late = { rows: ["K49"], property: "LIVE" } as const;
-const dropping = { rows: ["K50"], property: "DUR" } as const;
+const early = { property: "LIN" } as const;
+const late = { property: "LIVE" } as const;
+const dropping = { property: "DUR" } as const;
 
 /** Bugs in implicit leases, in the group's clock by which they end, and in the budget of windows. */
 export const expiringKeyMutants: readonly Mutant[] = [
@@ -137,7 +137,6 @@ export const expiringKeyMutants: readonly Mutant[] = [
   },
   {
     id: "K51-expired-key-keeps-its-memory",
-    rows: ["K51"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -151,7 +150,6 @@ export const expiringKeyMutants: readonly Mutant[] = [
   },
   {
     id: "K51-window-keys-not-counted",
-    rows: ["K51"],
     property: "CRASH",
     ...simulated,
     patches: [{ file: implicit, find: "+= item.key.length - key.length", replace: "+= 0" }],
@@ -159,7 +157,6 @@ export const expiringKeyMutants: readonly Mutant[] = [
   },
   {
     id: "K26-time-to-live-before-the-switch",
-    rows: ["K26"],
     property: "CRASH",
     ...simulated,
     patches: [

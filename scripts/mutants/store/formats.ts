@@ -10,7 +10,6 @@ const writes = "packages/store/src/member/writes.ts";
 export const formatMutants: readonly Mutant[] = [
   {
     id: "K25-majority-switches-the-format",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: snapshotter, find: ", ...said.values())", replace: ")" }],
@@ -18,7 +17,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-minority-switches-the-format",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -32,7 +30,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-absent-member-passed-over",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -46,7 +43,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-old-version-passed-over",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -60,7 +56,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-new-member-not-asked",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -70,7 +65,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-asked-before-catching-up",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -80,7 +74,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-silent-member-passed-over",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: snapshotter, find: 'answer.code === "unavailable"', replace: "true" }],
@@ -88,7 +81,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-learners-not-asked",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -102,7 +94,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-switched-by-a-deposed-leader",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: snapshotter, find: "group.ledTerm === ledTerm && ", replace: "" }],
@@ -110,7 +101,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-switched-by-a-follower",
-    rows: ["K25"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: snapshotter, find: "ledTerm === none || ", replace: "" }],
@@ -118,7 +108,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K25-held-member-agrees",
-    rows: ["K25"],
     property: "CRASH",
     ...simulated,
     patches: [{ file: parts, find: "[this.#formatMax,", replace: "[3," }],
@@ -126,7 +115,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K26-write-before-the-switch",
-    rows: ["K26"],
     property: "CRASH",
     ...simulated,
     patches: [
@@ -136,7 +124,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K26-switched-twice",
-    rows: ["K26"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -146,7 +133,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K26-revisions-below-old-keys",
-    rows: ["K26"],
     property: "LIN",
     ...simulated,
     patches: [{ file: applier, find: "state.keys.weight === 0", replace: "true" }],
@@ -154,7 +140,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K26-applied-before-the-switch",
-    rows: ["K26"],
     property: "SMS",
     ...guarded,
     patches: [{ file: applier, find: "state.format < formatOf(step)", replace: "false" }],
@@ -162,7 +147,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K27-members-asked-once",
-    rows: ["K27"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -176,7 +160,6 @@ export const formatMutants: readonly Mutant[] = [
   },
   {
     id: "K27-new-group-waits-for-all",
-    rows: ["K27"],
     property: "LIVE",
     ...guarded,
     patches: [{ file: snapshotter, find: "isBlank || incarnation", replace: "incarnation" }],

@@ -4,7 +4,6 @@ import type { Mutant } from "../mutant.ts";
 export const jobMutants: readonly Mutant[] = [
   {
     id: "K31-claim-unconditional",
-    rows: ["K31"],
     property: "LIN",
     level: "store",
     explored: false,
@@ -19,7 +18,6 @@ export const jobMutants: readonly Mutant[] = [
   },
   {
     id: "K31-spent-slots-forgotten",
-    rows: ["K31"],
     property: "LIN",
     level: "store",
     explored: false,
@@ -34,7 +32,6 @@ export const jobMutants: readonly Mutant[] = [
   },
   {
     id: "K31-success-retried",
-    rows: ["K31"],
     property: "LIN",
     level: "store",
     explored: false,
@@ -49,7 +46,6 @@ export const jobMutants: readonly Mutant[] = [
   },
   {
     id: "K32-no-way-back",
-    rows: ["K32"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/coordinate/test/jobs.test.ts"],

@@ -17,7 +17,6 @@ const times = "packages/store/src/leases/times.ts";
 export const expiryMutants: readonly Mutant[] = [
   {
     id: "K20-renewal-known-to-the-leader-alone",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -31,7 +30,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-notes-not-awaited",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -45,7 +43,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-renewed-by-a-deposed-leader",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: renewals, find: "await group.catchUp();", replace: "" }],
@@ -53,7 +50,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-renewed-across-terms",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: renewals, find: "group.ledTerm !== ledTerm || ", replace: "" }],
@@ -61,7 +57,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-renewed-across-configurations",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: renewals, find: " || group.node.confIndex !== confIndex", replace: "" }],
@@ -69,7 +64,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-doomed-lease-renewed",
-    rows: ["K20"],
     property: "LIN",
     ...simulated,
     patches: [{ file: renewals, find: "timing.doomedIn === ledTerm", replace: "false" }],
@@ -77,7 +71,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-one-majority-of-two",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: group, find: "votersOutgoing.length > 0 ?", replace: "false ?" }],
@@ -85,7 +78,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-confirmed-before-the-notes",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -100,7 +92,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-notes-of-a-minority",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: group, find: "if (!hasMajority()) throw", replace: "if (false) throw" }],
@@ -108,7 +99,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-note-not-taken",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: renewals, find: 'kind !== "look"', replace: 'kind === "renew"' }],
@@ -116,7 +106,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-late-expiry-overlooked",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -132,7 +121,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K20-expiry-taken-back",
-    rows: ["K20"],
     property: "LIN",
     ...guarded,
     patches: [{ file: expiry, find: "one.doomedIn === term || ", replace: "" }],
@@ -140,7 +128,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-new-leader-asks-nobody",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [{ file: expiry, find: "doubtful.length > 0", replace: "false" }],
@@ -148,7 +135,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-oldest-answer-counts",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -162,7 +148,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-unknown-lease-is-old",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [{ file: times, find: "?.heardAt ?? now", replace: "?.heardAt ?? -1e9" }],
@@ -170,7 +155,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-new-voters-know-it-all",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -184,7 +168,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-outdated-voters-asked",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [{ file: leadership, find: "await this.#group.catchUp();", replace: "" }],
@@ -192,7 +175,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K21-restored-leases-are-old",
-    rows: ["K21"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -203,7 +185,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K22-expiry-of-an-earlier-term",
-    rows: ["K22"],
     property: "LIN",
     ...guarded,
     patches: [{ file: applier, find: " && step.term === term", replace: "" }],
@@ -211,7 +192,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K22-expiry-of-an-earlier-grant",
-    rows: ["K22"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -221,7 +201,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K22-decision-of-an-earlier-term",
-    rows: ["K22"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -231,7 +210,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K23-election-extends-leases",
-    rows: ["K23"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -245,7 +223,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K23-restored-leases-have-no-time",
-    rows: ["K23"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -259,7 +236,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K23-missing-lease-renewed",
-    rows: ["K23"],
     property: "LIN",
     ...simulated,
     patches: [{ file: calls, find: "scope)) ?? 0", replace: "deadline)) ?? 1" }],
@@ -267,7 +243,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K23-missing-lease-shown",
-    rows: ["K23"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -281,7 +256,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-put-keeps-the-lease",
-    rows: ["K24"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -295,7 +269,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-keys-expire-one-by-one",
-    rows: ["K24"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -311,7 +284,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-keys-expire-out-of-order",
-    rows: ["K24"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -325,7 +297,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-any-time-to-live",
-    rows: ["K24"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: rules, find: "ttlMs, 1, ttlMsMax", replace: "ttlMs, 1" }],
@@ -333,7 +304,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-id-granted-twice",
-    rows: ["K24"],
     property: "LIN",
     ...simulated,
     patches: [{ file: applier, find: "state.leases.get(step.id) !== undefined", replace: "false" }],
@@ -341,7 +311,6 @@ export const expiryMutants: readonly Mutant[] = [
   },
   {
     id: "K24-id-as-a-number",
-    rows: ["K24"],
     property: "LIN",
     ...simulated,
     patches: [

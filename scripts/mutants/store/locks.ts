@@ -9,7 +9,6 @@ const restored = { level: "unit", tests: ["packages/coordinate/test/restore.test
 export const lockMutants: readonly Mutant[] = [
   {
     id: "K28-waiter-passes-the-holder",
-    rows: ["K28"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -19,7 +18,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K28-signal-waits-for-its-timer",
-    rows: ["K28"],
     property: "LIN",
     level: "unit",
     tests: ["packages/coordinate/test/locks.test.ts"],
@@ -28,7 +26,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K29-restore-ignores-the-time",
-    rows: ["K29"],
     property: "LIN",
     ...restored,
     patches: [
@@ -42,7 +39,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K29-served-before-the-bump",
-    rows: ["K29"],
     property: "LIN",
     level: "unit",
     tests: ["packages/store/test/bump.test.ts"],
@@ -53,7 +49,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K30-restored-lease-renewed",
-    rows: ["K30"],
     property: "LIVE",
     ...restored,
     patches: [
@@ -67,7 +62,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K29-fence-counted-by-each-store",
-    rows: ["K29"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -81,7 +75,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K30-waiter-leaves-its-key",
-    rows: ["K30"],
     property: "LIVE",
     ...simulated,
     patches: [{ file: claim, find: "await this.#putting?.catch(() => {});", replace: "" }],
@@ -89,7 +82,6 @@ export const lockMutants: readonly Mutant[] = [
   },
   {
     id: "K30-late-put-passes-the-gate",
-    rows: ["K30"],
     property: "LIVE",
     level: "unit",
     tests: ["packages/coordinate/test/locks.test.ts"],

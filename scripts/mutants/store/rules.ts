@@ -6,8 +6,8 @@ const changes = "packages/store/src/admin/changes.ts";
 const rights = "packages/store/src/admin/rights.ts";
 const tests = ["packages/store/test/access-members.test.ts", "packages/store/test/access.test.ts"];
 const tested = { level: "unit", tests } as const;
-const revocation = { rows: ["K41"], property: "LIN" } as const;
-const refusal = { rows: ["K42"], property: "LIN" } as const;
+const revocation = { property: "LIN" } as const;
+const refusal = { property: "LIN" } as const;
 
 /** Bugs by which a change of users and roles does not hold, or takes more than it should. */
 export const ruleMutants: readonly Mutant[] = [

@@ -14,7 +14,6 @@ const remote = "packages/coordinate/src/remote";
 export const threadMutants: readonly Mutant[] = [
   {
     id: "K45-exit-without-leaving",
-    rows: ["K45"],
     property: "LIVE",
     ...threaded,
     patches: [
@@ -28,7 +27,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K45-leader-exits-without-handover",
-    rows: ["K45"],
     property: "AVAIL",
     ...threaded,
     patches: [{ file: `${remote}/server.ts`, find: "status.voters.length < 2", replace: "true" }],
@@ -36,7 +34,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K45-claim-kept-at-exit",
-    rows: ["K45"],
     property: "LIVE",
     ...threaded,
     patches: [{ file: `${jobs}/scheduler.ts`, find: "participant.retractions()", replace: "[]" }],
@@ -44,7 +41,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K45-leases-kept-at-exit",
-    rows: ["K45"],
     property: "AVAIL",
     ...threaded,
     patches: [
@@ -58,7 +54,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K46-leases-revoked-early",
-    rows: ["K46"],
     property: "LIN",
     ...threaded,
     patches: [{ file: leasePool, find: 'onExit?.("leases"', replace: 'onExit?.("work"' }],
@@ -66,7 +61,7 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K46-begun-slot-retracted",
-    rows: ["K46", "K31"],
+    otherRows: ["K31"],
     property: "LIN",
     ...threaded,
     patches: [{ file: `${jobs}/runs.ts`, find: "!ids.includes(id)", replace: "true" }],
@@ -74,7 +69,7 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K46-retraction-not-compared",
-    rows: ["K46", "K31"],
+    otherRows: ["K31"],
     property: "LIN",
     ...threaded,
     patches: [
@@ -88,7 +83,7 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K46-retracted-slot-begun",
-    rows: ["K46", "K31"],
+    otherRows: ["K31"],
     property: "LIN",
     level: "unit",
     tests: ["packages/coordinate/test/remote.test.ts"],
@@ -97,7 +92,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K47-lease-outlasts-thread",
-    rows: ["K47"],
     property: "LIN",
     ...threaded,
     patches: [
@@ -107,7 +101,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K47-exit-waits-for-stalled-member",
-    rows: ["K47"],
     property: "LIVE",
     ...threaded,
     patches: [
@@ -121,7 +114,6 @@ export const threadMutants: readonly Mutant[] = [
   },
   {
     id: "K47-silence-not-noticed",
-    rows: ["K47"],
     property: "LIVE",
     ...threaded,
     patches: [

@@ -17,7 +17,6 @@ const writes = "packages/store/src/member/writes.ts";
 export const transactionMutants: readonly Mutant[] = [
   {
     id: "K1-nested-operations-not-counted",
-    rows: ["K1"],
     property: "LIN",
     level: "unit",
     tests: ["packages/store/src/machine/machine.test.ts"],
@@ -28,7 +27,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K1-empty-key-taken",
-    rows: ["K1"],
     property: "LIN",
     ...simulated,
     patches: [{ file: rules, find: 'if (key === "") throw', replace: "if (false) throw" }],
@@ -36,7 +34,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K1-put-then-delete-taken",
-    rows: ["K1"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -46,7 +43,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K1-nested-writes-not-compared",
-    rows: ["K1"],
     property: "LIN",
     ...simulated,
     patches: [{ file: rules, find: "        writes.push(write);", replace: "" }],
@@ -54,7 +50,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K1-branches-collide",
-    rows: ["K1"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -68,7 +63,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K1-two-puts-taken",
-    rows: ["K1"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -82,7 +76,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K2-absent-value-is-empty",
-    rows: ["K2"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -92,7 +85,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K2-absent-key-never-compares",
-    rows: ["K2"],
     property: "LIN",
     ...simulated,
     patches: [{ file: execution, find: "isMet(comparison, absent)", replace: "false" }],
@@ -100,7 +92,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K2-one-key-is-enough",
-    rows: ["K2"],
     property: "LIN",
     ...simulated,
     patches: [{ file: execution, find: "    return holds;", replace: "    return !holds;" }],
@@ -108,7 +99,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K3-nested-comparisons-see-writes",
-    rows: ["K3"],
     property: "LIN",
     ...guarded,
     patches: [
@@ -125,7 +115,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K3-own-writes-not-seen",
-    rows: ["K3"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -139,7 +128,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K4-failed-transaction-not-undone",
-    rows: ["K4"],
     property: "LIN",
     ...simulated,
     patches: [{ file: execution, find: "while (history.end > end)", replace: "while (false)" }],
@@ -147,7 +135,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K4-unknown-lease-attached",
-    rows: ["K4"],
     property: "LIN",
     ...simulated,
     patches: [{ file: execution, find: "state.granted.get(id)?.key", replace: "id" }],
@@ -155,7 +142,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K4-compacted-read-goes-through",
-    rows: ["K4"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -171,7 +157,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K5-revision-without-a-change",
-    rows: ["K5"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -181,7 +166,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K5-creation-outlives-a-delete",
-    rows: ["K5"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -191,7 +175,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-compacted-twice",
-    rows: ["K6"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -201,7 +184,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-future-compacted",
-    rows: ["K6"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -215,7 +197,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-compaction-uses-a-revision",
-    rows: ["K6"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -229,7 +210,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-newest-version-compacted",
-    rows: ["K6"],
     property: "DUR",
     ...simulated,
     patches: [{ file: state, find: "after.version === 0 && keys.get", replace: "keys.get" }],
@@ -237,7 +217,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-compacted-revision-unreadable",
-    rows: ["K6"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -251,7 +230,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K6-tombstones-kept",
-    rows: ["K6"],
     property: "CRASH",
     ...guarded,
     patches: [{ file: state, find: "keys.deleteAll([after]);", replace: ";" }],
@@ -259,7 +237,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K7-revision-from-the-keys",
-    rows: ["K7"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -277,7 +254,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K7-state-later-than-its-index",
-    rows: ["K7"],
     property: "SMS",
     ...simulated,
     patches: [
@@ -291,7 +267,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K8-leader-reads-alone",
-    rows: ["K8"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -305,7 +280,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K8-read-amid-an-apply",
-    rows: ["K8"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -319,7 +293,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K8-revision-not-awaited",
-    rows: ["K8"],
     property: "LIN",
     ...simulated,
     patches: [{ file: views, find: " && view.revision >= revision", replace: "" }],
@@ -327,7 +300,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K8-pages-of-several-revisions",
-    rows: ["K8"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -341,7 +313,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K9-local-read-needs-a-leader",
-    rows: ["K9"],
     property: "AVAIL",
     ...guarded,
     patches: [
@@ -355,7 +326,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K10-unknown-called-unavailable",
-    rows: ["K10"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -370,7 +340,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K10-idempotency-key-ignored",
-    rows: ["K10"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -384,7 +353,6 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     id: "K11-bytes-compared-as-text",
-    rows: ["K11"],
     property: "LIN",
     ...simulated,
     patches: [

@@ -10,7 +10,6 @@ const watcher = "packages/store/src/watches/watcher.ts";
 export const watchMutants: readonly Mutant[] = [
   {
     id: "K12-watch-begins-in-the-past",
-    rows: ["K12"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -20,7 +19,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K12-first-revision-skipped",
-    rows: ["K12"],
     property: "LIN",
     ...simulated,
     patches: [{ file: calls, find: ": from - 1,", replace: ": from," }],
@@ -28,7 +26,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K13-revision-divided",
-    rows: ["K13"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -42,7 +39,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K13-last-revision-repeated",
-    rows: ["K13"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -56,7 +52,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K14-future-watch-gets-old-changes",
-    rows: ["K14"],
     property: "LIN",
     ...simulated,
     patches: [{ file: watcher, find: "change.after.modRevision <= this.#told || ", replace: "" }],
@@ -64,7 +59,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K14-watch-goes-back",
-    rows: ["K14"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -78,7 +72,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K15-compacted-changes-skipped",
-    rows: ["K15"],
     property: "LIN",
     ...simulated,
     patches: [{ file: watcher, find: "hasChangesAfter(view, this.#told)", replace: "true" }],
@@ -86,7 +79,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K15-compacted-too-soon",
-    rows: ["K15"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -100,7 +92,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K15-delete-lost-at-the-edge",
-    rows: ["K15"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -115,7 +106,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K15-mirror-keeps-deleted-keys",
-    rows: ["K15"],
     property: "LIN",
     ...simulated,
     patches: [{ file: tracker, find: "contents.clearing()", replace: "new Map()" }],
@@ -123,7 +113,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K16-delete-without-previous",
-    rows: ["K16"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -137,7 +126,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K16-filter-forgotten",
-    rows: ["K16"],
     property: "LIN",
     ...simulated,
     patches: [{ file: watcher, find: " && this.#wants(change);", replace: ";" }],
@@ -145,7 +133,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K16-empty-batches",
-    rows: ["K16"],
     property: "AVAIL",
     ...guarded,
     patches: [
@@ -160,7 +147,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K17-progress-ahead-of-the-queue",
-    rows: ["K17"],
     property: "LIN",
     ...simulated,
     patches: [{ file: watcher, find: " && this.#queue.changes.length === 0;", replace: ";" }],
@@ -168,7 +154,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K17-progress-ahead-of-the-history",
-    rows: ["K17"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -178,7 +163,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K17-mirror-check-misses-deletes",
-    rows: ["K17"],
     property: "LIN",
     level: "unit",
     tests: ["packages/coordinate/test/mirror.test.ts"],
@@ -187,7 +171,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K18-slow-reader-loses-changes",
-    rows: ["K18"],
     property: "LIN",
     ...simulated,
     patches: [
@@ -201,7 +184,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K18-slow-reader-starves",
-    rows: ["K18"],
     property: "LIVE",
     ...simulated,
     patches: [
@@ -211,7 +193,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K18-queue-without-a-limit",
-    rows: ["K18"],
     property: "CRASH",
     ...guarded,
     patches: [
@@ -225,7 +206,6 @@ export const watchMutants: readonly Mutant[] = [
   },
   {
     id: "K19-snapshot-skips-changes",
-    rows: ["K19"],
     property: "LIN",
     ...simulated,
     patches: [{ file: home, find: "watches.onRestoring();", replace: "" }],
