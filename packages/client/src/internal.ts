@@ -59,7 +59,6 @@ export {
 export { RequestSignal } from "./api/request-signal.ts";
 export {
   allKeys,
-  choiceIn,
   freshnessIn,
   keyRangeIn,
   listIdleMsMax,

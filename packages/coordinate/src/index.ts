@@ -83,7 +83,7 @@ export { type CronField, cronFields, partsOf, runsOnEither } from "./jobs/expres
 export { zoneRemedy } from "./jobs/zones.ts";
 export { holdersText } from "./locks/places.ts";
 export type { Mirror } from "./mirror/mirror.ts";
-export { type Channel, Link, type Remote, replyMsMax } from "./link/link.ts";
+export { Link, type Remote, replyMsMax } from "./link/link.ts";
 export type { Batch } from "./link/packing.ts";
 export { exitPollMs, MemberConnection, stageMsMax } from "./remote/connection.ts";
 export { type Departing, MemberServer, type MemberStart } from "./remote/server.ts";

@@ -1,6 +1,5 @@
 // Many groups in one process. Nothing here needs Node.js: `startHost` gives a host its ports there.
 
-export type { GroupPlace } from "./api/groups.ts";
 export type {
   GroupLimits,
   GroupMachine,
@@ -11,8 +10,7 @@ export type {
   Shards,
   ShardsOptions,
 } from "./api/host.ts";
-export { type GroupId, hostIdMax, hostOf, nodeIdOf } from "./api/ids.ts";
-export type { Links } from "./api/links.ts";
+export { type GroupId, hostOf, nodeIdOf } from "./api/ids.ts";
 export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
 export type {
   CopyReport,
@@ -22,7 +20,7 @@ export type {
   HostUpdate,
   InspectedCopy,
 } from "./api/overview.ts";
-export type { Disks, HostPorts, Requests, ValueBytes } from "./api/ports.ts";
+export type { Disks, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
 export { applyChange, type Change } from "./catalog/changes.ts";
 export { decodeCatalog, decodeChanges, encodeCatalog, encodeChanges } from "./catalog/format.ts";
@@ -30,7 +28,6 @@ export { type CatalogState, type GroupRecord, newCatalogState } from "./catalog/
 export { directoryOf } from "./copies/directories.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";
 export { decodeCards, encodeCard } from "./links/card.ts";
-export { openLinks } from "./links/links.ts";
 export { decodeCopyQuestion } from "./observe/question.ts";
 export { partsOf } from "./open/host.ts";
 export { openHost } from "./open/open-host.ts";

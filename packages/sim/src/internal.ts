@@ -20,3 +20,4 @@ export { storeCoverageKinds } from "./whole/plan/coverage.ts";
 export { wholeServiceOf } from "./whole/simulate-whole.ts";
 export { demandLiveness, drawHealing } from "./world/liveness.ts";
 export { liveThrough } from "./world/simulate.ts";
+export type { RunReport } from "./whole/scripted/world.ts";

@@ -131,5 +131,5 @@ export {
 } from "./model/rules.ts";
 export type { FormatStatus } from "@quorate/runtime";
 export type { StoreStatus } from "./model/status.ts";
-export { guardRead } from "./state/guard.ts";
+export { guardRead, mayRead } from "./state/guard.ts";
 export type { View } from "./state/view.ts";

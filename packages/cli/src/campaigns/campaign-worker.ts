@@ -2,7 +2,8 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { messageOf } from "@quorate/core";
-import { type RunReport, runSeed, shrinkSeed } from "./level.ts";
+import type { RunReport } from "@quorate/sim";
+import { runSeed, shrinkSeed } from "./level.ts";
 import type { Subject } from "./settings.ts";
 
 /** The task of one worker of a campaign: every `step`-th seed from `first`. */

@@ -7,6 +7,7 @@ import {
   type Plan,
   play,
   playWhole,
+  type RunReport,
   serviceOfScenario,
   shrink,
   shrinkWhole,
@@ -20,16 +21,6 @@ import {
 import { CommandError } from "../shell/exit-status.ts";
 import { hasEpisodes, type Level, type Subject } from "./settings.ts";
 import type { TraceFiles } from "./trace-files.ts";
-
-/** The result of one run. */
-export interface RunReport {
-  readonly hash: string;
-  readonly eventCount: number;
-  /** Simulated time, in ticks. */
-  readonly tickCount: number;
-  /** How often each fault and each event occurred. */
-  readonly coverage: ReadonlyMap<string, number>;
-}
 
 /** Receives the details of a run. */
 export interface Viewer {

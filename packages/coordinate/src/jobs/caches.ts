@@ -1,14 +1,11 @@
 import { hasCode } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
-import { JobCache } from "./cache.ts";
+import { type CacheListener, JobCache } from "./cache.ts";
 
 /** Receives the events of all caches. An event without a `job` concerns every job. */
-export interface CachesListener {
-  /** Called when keys have been loaded anew. `CacheListener` explains `callMs`. */
+export interface CachesListener extends CacheListener {
   onLoaded(callMs: number, job?: ByteString): void;
-  onChanged(job: ByteString): void;
-  /** Called when a load has failed for a lasting reason. The cache keeps trying. */
   onFailure(error: unknown, job?: ByteString): void;
 }
 

@@ -1,4 +1,5 @@
-import { RaftError, shown, shownForNumber } from "@quorate/core";
+import { shown, shownForNumber } from "@quorate/core";
+import { refuse } from "@quorate/runtime";
 import { durationMsOf } from "../api/duration.ts";
 import type { EtcdAuthOptions } from "../api/options.ts";
 
@@ -27,12 +28,10 @@ export interface AuthSettings {
 export function authSettingsOf(options: EtcdAuthOptions = {}): AuthSettings {
   const { token = "simple", tokenTtlMs = 300_000, bcryptCost = 10 } = options;
   if (!Number.isInteger(tokenTtlMs) || tokenTtlMs < 1 || tokenTtlMs >= 1e15) {
-    throw invalid(
-      `auth.tokenTtlMs must be a whole number above 0: got ${shownForNumber(tokenTtlMs)}`,
-    );
+    refuse(`auth.tokenTtlMs must be a whole number above 0: got ${shownForNumber(tokenTtlMs)}`);
   }
   if (!Number.isInteger(bcryptCost) || bcryptCost < 4 || bcryptCost > 31) {
-    throw invalid(
+    refuse(
       `auth.bcryptCost must be a whole number from 4 to 31: got ${shownForNumber(bcryptCost)}`,
     );
   }
@@ -49,14 +48,12 @@ const names = ["sign-method", "priv-key", "pub-key", "ttl"];
 export function parseTokenKind(text: string): JwtSettings | undefined {
   const [kind = "", ...pairs] = text.split(",");
   if (kind === "simple") return undefined;
-  if (kind !== "jwt") throw invalid(`the kind of tokens is ${shown(kind)}, must be simple or jwt`);
+  if (kind !== "jwt") refuse(`the kind of tokens is ${shown(kind)}, must be simple or jwt`);
   const given = new Map<string, string>();
   for (const pair of pairs) {
     const [, name = "", value = ""] = /^([^=]*)=(.*)$/.exec(pair) ?? [];
     if (!names.includes(name) || given.has(name)) {
-      throw invalid(
-        `jwt takes NAME=VALUE, once for each of ${names.join(", ")}: got ${shown(pair)}`,
-      );
+      refuse(`jwt takes NAME=VALUE, once for each of ${names.join(", ")}: got ${shown(pair)}`);
     }
     given.set(name, value);
   }
@@ -64,7 +61,7 @@ export function parseTokenKind(text: string): JwtSettings | undefined {
     (name) => given.get(name) || undefined,
   );
   if (!methodPattern.test(method)) {
-    throw invalid("jwt needs a sign-method: EdDSA, or HS, RS, PS or ES with 256, 384 or 512");
+    refuse("jwt needs a sign-method: EdDSA, or HS, RS, PS or ES with 256, 384 or 512");
   }
   return { method, privateKeyFile, publicKeyFile, ttlMs: millisecondsIn(ttl) };
 }
@@ -75,9 +72,5 @@ const ttlPattern = /^(\d{1,9}(\.\d{1,9})?(ms|s|m|h))+$/;
 function millisecondsIn(ttl: string): number {
   const ms = durationMsOf(ttl) ?? 0;
   if (ms > 0 && ttlPattern.test(ttl)) return ms;
-  throw invalid(`the ttl of jwt is ${shown(ttl)}, must be a time such as 90s or 1h30m`);
-}
-
-function invalid(message: string): RaftError {
-  return new RaftError("invalid_options", message);
+  return refuse(`the ttl of jwt is ${shown(ttl)}, must be a time such as 90s or 1h30m`);
 }

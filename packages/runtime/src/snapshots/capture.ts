@@ -1,7 +1,7 @@
 import { RaftError, type Snapshot } from "@quorate/core";
-import type { SnapshotMetadata } from "@quorate/wal";
+import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import type { Random } from "../api/ports.ts";
-import { type SnapshotChunks, snapshotFailed } from "./content.ts";
+import { type SnapshotChunks, SnapshotContent, snapshotFailed } from "./content.ts";
 import { newSnapshotId } from "./source.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
@@ -44,4 +44,35 @@ export function captureState(snapshot: Snapshot | undefined, deps: CaptureDeps):
 
 function failed(detail: string): RaftError {
   return new RaftError("snapshot_failed", detail);
+}
+
+/**
+ * Stores a snapshot with the content `chunks`, in pieces of `pieceBytes`, of which only one is held at a
+ * time, and with a `pause` between two pieces. It is durable when this resolves. If anything rejects, all
+ * that was written is removed.
+ */
+export async function writeSnapshot(
+  store: SnapshotStore,
+  metadata: SnapshotMetadata,
+  chunks: SnapshotChunks,
+  pieceBytes: number,
+  pause: () => Promise<void>,
+): Promise<StoredSnapshot> {
+  const content = new SnapshotContent(chunks);
+  const writer = await store.create(metadata);
+  try {
+    const memory = new Uint8Array(pieceBytes);
+    for (;;) {
+      const piece = await content.readInto(memory);
+      if (piece.length > 0) await writer.write(piece);
+      if (piece.length < pieceBytes) break;
+      await pause();
+    }
+    return await writer.commit();
+  } catch (error) {
+    await writer.abort();
+    // If the state machine fails again, the first failure is the one to report.
+    await content.close().catch(() => undefined);
+    throw error;
+  }
 }

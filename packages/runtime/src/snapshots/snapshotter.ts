@@ -14,10 +14,9 @@ import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
-import { type Capture, type CaptureDeps, captureState } from "./capture.ts";
+import { type Capture, type CaptureDeps, captureState, writeSnapshot } from "./capture.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
-import { writeSnapshot } from "./writing.ts";
 
 /** What taking snapshots works with. */
 export interface SnapshotterDeps extends LogCompactorDeps, CaptureDeps {

@@ -12,14 +12,14 @@ import {
   valueBytesMax,
 } from "@quorate/client/internal";
 import {
-  compactedError,
-  hasChangesAfter,
-  AccessError,
   byteArrayOf,
   byteStringOf,
   type Caller,
   checkCaller,
+  compactedError,
   guardRead,
+  hasChangesAfter,
+  mayRead,
   type RawWriteOptions,
   untilBumped,
 } from "@quorate/store";
@@ -299,7 +299,8 @@ async function put(
       return putAnswer(await propose(replica, { kind: "put", key, value }, once));
     }
     const usable = usableStore(replica, store).as(caller);
-    const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
+    const range = { key: byteStringOf(key) };
+    const guarded = { ...once, condition, mayRead: mayRead(users.access, caller, range) };
     const operation = { kind: "put", key: byteStringOf(key), value, lease } as const;
     const writing =
       ttlMs === undefined
@@ -318,16 +319,6 @@ function writeOptionsOf(
   return { signal, timeoutMs, idempotency: ownIdempotencyOf(admin, caller, request.headers) };
 }
 
-function mayRead({ access }: HttpUsers, caller: Caller, key: Uint8Array): boolean {
-  try {
-    guardRead(access, caller, { key: byteStringOf(key) });
-    return true;
-  } catch (error) {
-    if (error instanceof AccessError) return false;
-    throw error;
-  }
-}
-
 function remove(
   { replica, store, users }: StoreParts,
   key: Uint8Array,
@@ -341,6 +332,7 @@ function remove(
     return propose(replica, { kind: "delete", key }, once);
   }
   const usable = usableStore(replica, store).as(caller);
-  const guarded = { ...once, condition, mayRead: mayRead(users, caller, key) };
+  const range = { key: byteStringOf(key) };
+  const guarded = { ...once, condition, mayRead: mayRead(users.access, caller, range) };
   return writeIf(usable, { kind: "delete", key: byteStringOf(key) }, guarded);
 }

@@ -9,14 +9,7 @@ import {
 import { none, RaftError } from "@quorate/core";
 import { GuestClock, storePlatform } from "@quorate/node";
 import { type Finding, type ReplicaStatus, Scope } from "@quorate/runtime";
-import {
-  AccessError,
-  type Caller,
-  guardRead,
-  prefixRange,
-  type RawStore,
-  type StoreMember,
-} from "@quorate/store";
+import { type Caller, mayRead, prefixRange, type RawStore, type StoreMember } from "@quorate/store";
 
 /** How many jobs are named for each code. */
 const namedCountMax = 3;
@@ -88,7 +81,7 @@ export async function jobFindingsFor(
 ): Promise<Finding[]> {
   if (store === undefined) return [];
   const survey = await surveyJobs(replica.status(), store);
-  const mayName = mayReadJobs(store, caller);
+  const mayName = mayRead(store.admin.access, caller, prefixRange(jobsPrefix));
   return [...(survey?.found ?? [])].flatMap(([code, { count, first }]) => {
     const named = mayName ? first : [];
     const restCount = count - named.length;
@@ -98,16 +91,6 @@ export async function jobFindingsFor(
     // With `peers`, the same finding of several nodes is shown once.
     return [...named, ...(restCount > 0 ? [rest] : [])].map((one) => ({ ...one, peers: [] }));
   });
-}
-
-function mayReadJobs({ admin }: SurveyedStore, caller: Caller): boolean {
-  try {
-    guardRead(admin.access, caller, prefixRange(jobsPrefix));
-    return true;
-  } catch (error) {
-    if (error instanceof AccessError) return false;
-    throw error;
-  }
 }
 
 async function read(store: SurveyedStore): Promise<JobSurvey | undefined> {

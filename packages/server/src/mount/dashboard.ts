@@ -1,6 +1,7 @@
 import type { Untyped } from "@quorate/coordinate";
-import { RaftError, shown } from "@quorate/core";
+import { shown } from "@quorate/core";
 import { warnThrough } from "@quorate/node";
+import { refuse } from "@quorate/runtime";
 import { type NodeRequest, type NodeResponse, serveNode, serveWeb } from "./frameworks.ts";
 import { Mount } from "./mount.ts";
 import { MountedStore, type StoreSource } from "./source.ts";
@@ -73,18 +74,14 @@ export function createDashboard(store: StoreSource, options: DashboardOptions = 
 
 function checkOptions(options: DashboardOptions): void {
   if (typeof options !== "object" || options === null) {
-    throw invalid(`options must be an object, such as { access }: got ${shown(options)}`);
+    refuse(`options must be an object, such as { access }: got ${shown(options)}`);
   }
   const unknown = Object.keys(options).find((name) => name !== "access" && name !== "onError");
   if (unknown !== undefined) {
-    throw invalid(`unknown option ${shown(unknown)}: there are access, onError`);
+    refuse(`unknown option ${shown(unknown)}: there are access, onError`);
   }
   const { access } = options;
   if (access !== undefined && typeof access !== "function") {
-    throw invalid(`access must be a function of the request: got ${shown(access)}`);
+    refuse(`access must be a function of the request: got ${shown(access)}`);
   }
-}
-
-function invalid(message: string): RaftError {
-  return new RaftError("invalid_options", message);
 }

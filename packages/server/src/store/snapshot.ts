@@ -1,4 +1,4 @@
-import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
+import { bufferOf, keyBytesMax, valueBytesMax } from "@quorate/client/internal";
 import { type LogIndex, RaftError } from "@quorate/core";
 
 const headBytes = 14;
@@ -33,7 +33,7 @@ export class SnapshotDecoder {
     this.#pieces.push(chunk);
     this.#bytes += chunk.length;
     if (this.#bytes < this.#needed) return [];
-    const bytes = this.#pieces.length === 1 ? asBuffer(chunk) : Buffer.concat(this.#pieces);
+    const bytes = this.#pieces.length === 1 ? bufferOf(chunk) : Buffer.concat(this.#pieces);
     const records: KvRecord[] = [];
     let offset = 0;
     for (;;) {
@@ -117,10 +117,6 @@ export class SnapshotDecoder {
     this.#needed = bytes;
     return undefined;
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function malformed(detail: string): RaftError {

@@ -6,7 +6,18 @@ import type { Operation } from "../model/operations.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { View } from "./view.ts";
 
-// All of these throw an `AccessError` unless the rules let the caller do it (I24).
+/** Whether `guardRead` would let the caller read `range`. */
+export function mayRead(rules: AccessRules, caller: Caller, range: KeyRange): boolean {
+  try {
+    guardRead(rules, caller, range);
+    return true;
+  } catch (error) {
+    if (error instanceof AccessError) return false;
+    throw error;
+  }
+}
+
+// The functions below throw an `AccessError` unless the rules let the caller do it (I24).
 
 /** Checks a read or a watch of `range`. */
 export function guardRead(rules: AccessRules, caller: Caller, range: KeyRange): void {

@@ -1,6 +1,6 @@
 import { Draw } from "../../engine/draw.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
-import type { ScriptedRun, Writer } from "../scripted/world.ts";
+import type { RunReport, Writer } from "../scripted/world.ts";
 import { Cluster } from "./cluster.ts";
 import { hostsCoverageKinds } from "./context.ts";
 import { checkFindings, checkLogs, demand, demandRecovery, demandService } from "./demands.ts";
@@ -9,7 +9,7 @@ import { HostOperator } from "./operator.ts";
 import { calmClusterPlan, drawHostsPlan, type HostsPlan, hostsPlanShape } from "./plan.ts";
 
 /** Runs a cluster of hosts through the episodes of `plan`. Throws what the checkers find. */
-export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<ScriptedRun> {
+export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<RunReport> {
   const draw = new Draw(plan.whole.seed, 65);
   writer?.(JSON.stringify(plan));
   const cluster = new Cluster(plan, writer);

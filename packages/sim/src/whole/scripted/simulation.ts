@@ -9,7 +9,7 @@ import {
   type ScriptedPlan,
   unusualFieldsOf,
 } from "./scenario.ts";
-import type { ScriptedRun, Writer } from "./world.ts";
+import type { RunReport, Writer } from "./world.ts";
 
 /** What a world that runs through episodes provides. */
 export interface Script<Plan extends ScriptedPlan> extends PlanFormat<Plan> {
@@ -17,14 +17,14 @@ export interface Script<Plan extends ScriptedPlan> extends PlanFormat<Plan> {
   readonly coverageKinds: readonly string[];
   drawPlan(seed: number): Plan;
   /** Runs `plan`, in the same way each time. Throws what the checkers find. */
-  run(plan: Plan, writer?: Writer): Promise<ScriptedRun>;
+  run(plan: Plan, writer?: Writer): Promise<RunReport>;
 }
 
 /** What can be done with a world that runs through episodes. */
 export interface ScriptedSimulation {
   readonly coverageKinds: readonly string[];
   /** Runs the plan that `seed` draws. Throws `SimFailure`, with the end of the trace. */
-  simulate(seed: number, writer?: Writer): Promise<ScriptedRun>;
+  simulate(seed: number, writer?: Writer): Promise<RunReport>;
   /** The smallest scenario in which `seed` still fails in the same way, or undefined if it does not fail. */
   shrink(seed: number): Promise<string | undefined>;
   /** Reads a scenario without playing it. Throws `ScenarioError`. */

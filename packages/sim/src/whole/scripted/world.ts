@@ -7,12 +7,13 @@ import { type Life, Timeline, usPerMs } from "../ports/timeline.ts";
 export type Writer = ((line: string) => void) | undefined;
 
 /** The result of one run through episodes. */
-export interface ScriptedRun {
+export interface RunReport {
   /** The hash of the run, which is the same for all runs of its plan. */
   readonly hash: string;
   readonly eventCount: number;
   /** How much simulated time passed, in ticks of 100 ms. */
   readonly tickCount: number;
+  /** How often each fault and each event occurred. */
   readonly coverage: ReadonlyMap<string, number>;
 }
 
@@ -33,7 +34,7 @@ export class ScriptedWorld<Kind extends string> {
   }
 
   /** The result of the run so far. */
-  get result(): ScriptedRun {
+  get result(): RunReport {
     return {
       hash: this.trace.hash,
       eventCount: this.timeline.eventCount,

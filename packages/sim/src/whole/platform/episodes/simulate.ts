@@ -13,7 +13,7 @@ import {
   rudeEpisodes,
 } from "../../plan/platform-plan.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../../scripted/simulation.ts";
-import type { ScriptedRun, Writer } from "../../scripted/world.ts";
+import type { RunReport, Writer } from "../../scripted/world.ts";
 import { platformCoverageKinds } from "../context.ts";
 import { JobOperator } from "../operator.ts";
 import { Platform } from "../platform.ts";
@@ -25,7 +25,7 @@ import { fillUp } from "./rudeness.ts";
 const restMs = 30_000;
 
 /** Runs a service through the episodes of `plan`. Throws what the checkers find. */
-export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<ScriptedRun> {
+export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<RunReport> {
   writer?.(JSON.stringify(plan));
   const platform = new Platform(plan, writer);
   if (plan.startsRoughly) await startRoughly(platform);
