@@ -1,6 +1,6 @@
 import type { JobTrouble } from "@quorate/coordinate";
-import { shown, shownForNumber } from "@quorate/core";
-import { checkCallOptions, refuse } from "@quorate/runtime";
+import { RaftError, shown, shownForNumber } from "@quorate/core";
+import { checkCallOptions } from "@quorate/runtime";
 import type { ClientOptions } from "../calls/client.ts";
 
 /** Options of `connectStore`. */
@@ -35,23 +35,29 @@ const types = new Map([
 /** Throws `invalid_options`. What endpoints and credentials say is checked where they are used. */
 export function checkConnectOptions(options: ConnectStoreOptions): void {
   if (!Array.isArray(options?.endpoints)) {
-    refuse('connectStore needs a list of URLs: { endpoints: ["http://127.0.0.1:8001"] }');
+    throw invalid('connectStore needs a list of URLs: { endpoints: ["http://127.0.0.1:8001"] }');
   }
   for (const [name, value] of Object.entries(options)) {
     if (name === "endpoints" || value === undefined) continue;
     const type = types.get(name);
     if (type === undefined) {
-      refuse(`unknown option ${shown(name)}: there are endpoints, ${[...types.keys()].join(", ")}`);
+      throw invalid(
+        `unknown option ${shown(name)}: there are endpoints, ${[...types.keys()].join(", ")}`,
+      );
     }
     if (type === "number" && typeof value !== type) {
-      refuse(`${name} must be of type number: got ${shownForNumber(value)}`);
+      throw invalid(`${name} must be of type number: got ${shownForNumber(value)}`);
     }
-    if (typeof value !== type || value === null) refuse(`${name} must be of type ${type}`);
+    if (typeof value !== type || value === null) throw invalid(`${name} must be of type ${type}`);
   }
   const { timeoutMs, silenceMs } = options;
   const refusal = checkCallOptions({ timeoutMs });
-  if (refusal !== undefined) refuse(refusal.reason);
+  if (refusal !== undefined) throw invalid(refusal.reason);
   if (silenceMs !== undefined && !(silenceMs >= 300 && silenceMs <= 180_000)) {
-    refuse(`silenceMs must be from 300 to 180000: got ${silenceMs}`);
+    throw invalid(`silenceMs must be from 300 to 180000: got ${silenceMs}`);
   }
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError("invalid_options", message);
 }
