@@ -11,6 +11,8 @@ const writerCount = 3;
 export const restMs: number = sized(250, 250, 0);
 /** So many more writes follow without a rest, so that whatever a test does after `progress` hits some. */
 const overrunCount = 20;
+/** While a test waits for something else than the load, the rests grow up to this length. */
+const restMsMax = 4 * restMs;
 
 /**
  * Clients that write and read while a test breaks things: writers that use any node, each alone on its key,
@@ -25,6 +27,9 @@ export class Load {
   #stopped = false;
   #writeCount = 0;
   #writeGoal = 0;
+  #awaitedAt = performance.now();
+  /** All resting clients wait for this one timer. */
+  #tick: Promise<void> | undefined;
   readonly #unknownWrites: string[] = [];
   readonly #readCounts = new Map<string, number>();
   readonly #readGoals = new Map<string, number>();
@@ -56,6 +61,7 @@ export class Load {
       const before = this.#writeCount;
       await until(`${goal - before} more writes are acknowledged`, () => this.#writeCount > before);
     }
+    this.#awaitedAt = performance.now();
   }
 
   /** Waits until the reader at `endpoint` got `count` more answers. */
@@ -90,9 +96,13 @@ export class Load {
 
   /** Rests unless the client `isAwaited`, and while a node loads. False once the clients are to end. */
   async #goesOn(isAwaited: () => boolean): Promise<boolean> {
-    const restedAt = performance.now() + restMs;
+    const now = performance.now();
+    const restedAt = now + Math.min(restMsMax, Math.max(restMs, now - this.#awaitedAt));
     const isDue = (): boolean => isAwaited() || performance.now() >= restedAt;
-    while (!this.#stopped && (isNodeLoading() || !isDue())) await delay(25);
+    while (!this.#stopped && (isNodeLoading() || !isDue())) {
+      this.#tick ??= delay(25).then(() => (this.#tick = undefined));
+      await this.#tick;
+    }
     return !this.#stopped;
   }
 
