@@ -14,7 +14,8 @@ const released = fileURLToPath(new URL("../released", import.meta.url));
 const earlyDate = "const now=Date.now,shift=now()-Date.UTC(2026,0);Date.now=()=>now()-shift";
 
 test.for(sampled(releasesWith("node-1"), 1))("the data of release %s opens whole", async (name) => {
-  vi.stubEnv("NODE_OPTIONS", `--import=data:text/javascript,${encodeURIComponent(earlyDate)}`);
+  const preload = `--import=data:text/javascript,${encodeURIComponent(earlyDate)}`;
+  vi.stubEnv("NODE_OPTIONS", `${process.env["NODE_OPTIONS"] ?? ""} ${preload}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = await Cluster.prepare(3, [], `${released}/${name}`);
   const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
