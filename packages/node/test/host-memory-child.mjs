@@ -35,8 +35,8 @@ async function memoryWith(name) {
  */
 async function settledMemory() {
   const least = { heapUsed: Infinity, arrayBuffers: Infinity };
+  globalThis.gc();
   for (let calmCount = 0; calmCount < 12; calmCount++) {
-    globalThis.gc();
     await delay(100);
     globalThis.gc();
     const usage = process.memoryUsage();
