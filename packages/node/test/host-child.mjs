@@ -1,7 +1,13 @@
 // A host with shards, whose clients write until they are told to stop. It does what its parent asks by IPC.
 import { setTimeout as delay } from "node:timers/promises";
 
-const { run, count, library = "quorate", ...options } = JSON.parse(process.argv[2]);
+const {
+  run,
+  count,
+  steadyCount = 4,
+  library = "quorate",
+  ...options
+} = JSON.parse(process.argv[2]);
 const { RaftError, replicated, startHost } = await import(library);
 const definition = {
   initial: () => ({ times: new Map() }),
@@ -26,7 +32,9 @@ let number = 0;
 // The clients write in a burst at the start and on request, and otherwise leave the processor to the hosts.
 const burstCount = 32;
 let burstEnd = burstCount;
-const clients = Array.from({ length: 4 }, async () => {
+// Each client has a function here that ends its rest.
+const wakers = [];
+const clients = Array.from({ length: 4 }, async (_, client) => {
   while (isWriting) {
     const key = `${run} ${++number}`;
     const startMs = performance.now();
@@ -38,16 +46,23 @@ const clients = Array.from({ length: 4 }, async () => {
       if (error.outcome === "not-applied") process.send({ refused: key });
     }
     // The slower the machine, the longer the rest.
-    const restedAt = performance.now() + 800 + Math.min(4000, 8 * (performance.now() - startMs));
-    do await delay(50);
-    while (isWriting && number >= burstEnd && performance.now() < restedAt);
+    const restMs = 750 + Math.min(4000, 8 * (performance.now() - startMs));
+    await delay(50);
+    if (!isWriting || number < burstEnd) continue;
+    await new Promise((wake) => {
+      wakers[client] = wake;
+      if (client < steadyCount) setTimeout(wake, restMs).unref();
+    });
   }
 });
 
 const long = { timeoutMs: 120_000 };
 let room;
 const calls = {
-  burst: () => void (burstEnd = number + burstCount),
+  burst() {
+    burstEnd = number + burstCount;
+    for (const wake of wakers) wake?.();
+  },
   status: () => host.status(),
   add: (member) => host.members.add(member, long),
   drain: (id) => host.members.drain(id, long),
@@ -71,6 +86,7 @@ const calls = {
   removeRoom: () => host.remove("room", long),
   async stop() {
     isWriting = false;
+    for (const wake of wakers) wake?.();
     await Promise.all(clients);
   },
   async read() {

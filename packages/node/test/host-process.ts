@@ -44,6 +44,8 @@ interface HostProcessSettings {
   readonly run: string;
   /** How many shards there are. */
   readonly count: number;
+  /** How many of its four clients also write between bursts. By default, all do. */
+  readonly steadyCount?: number;
   /** What it imports in the place of `quorate`. */
   readonly library?: string;
   readonly [option: string]: unknown;

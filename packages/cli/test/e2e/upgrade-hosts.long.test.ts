@@ -68,7 +68,7 @@ class Hosts {
   async start(id: number, library: string): Promise<void> {
     const run = `run ${++this.#runCount}:`;
     const place = { id, cluster: this.#cluster, dataDir: join(this.#directory, String(id)) };
-    const settings = { ...place, run, library, count: 4, tickMs: 50 };
+    const settings = { ...place, run, library, count: 4, steadyCount: 1, tickMs: 50 };
     this.#running.set(id, startHostProcess(settings, this.#writes));
     await this.#writes.by(this.#host(id));
   }
@@ -116,6 +116,7 @@ class Hosts {
 
   /** Moves all copies off a host, and some back. Their snapshots travel between the versions. */
   async drainAndReturn(id: number): Promise<void> {
+    await this.#host(id).ask("burst");
     await this.#host(4).ask("drain", id);
     await until(`host ${id} has only the catalog`, async () => (await this.#logs(id)).length === 1);
     await this.#host(4).ask("add", { id, address: this.#cluster[id] });
