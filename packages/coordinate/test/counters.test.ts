@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import type { QuorateStore } from "../src/facade/store.ts";
@@ -126,6 +126,8 @@ test("600 updates on three members take few entries, and each has its own revisi
 test("updates that share a write are each called once, in their own context, and fail alone", async () => {
   const { members, a } = await group();
   const context = new AsyncLocalStorage<number>();
+  // Until it is disabled, a storage slows down every promise of the process.
+  onTestFinished(() => context.disable());
   const seen: [number | undefined, unknown][] = [];
   const large = "x".repeat(300_000);
   const changes: ((value: unknown) => unknown)[] = [

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { RaftError } from "@quorate/core";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import type { JobOptions, JobWork } from "../src/jobs/job.ts";
 import { forever, type TestProcess, world } from "./job-world.ts";
@@ -153,6 +153,8 @@ test("work has the asynchronous context in which its job was scheduled", async (
   const { open, until } = await world();
   const { store } = open();
   const storage = new AsyncLocalStorage<string>();
+  // Until it is disabled, a storage slows down every promise of the process.
+  onTestFinished(() => storage.disable());
   const seen: unknown[] = [];
   for (const name of ["a", "b"]) {
     storage.run(name, () =>

@@ -3,7 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { RawStore } from "../src/model/raw-store.ts";
-import { Members } from "./members.ts";
+import { Members, type Running } from "./members.ts";
 
 const lease = "00000000000000aa";
 const hourMs = 3_600_000;
@@ -74,7 +74,9 @@ class Leased {
   /** How long after the grant the key is gone. */
   async lifeMs(): Promise<number> {
     const { group } = this;
-    await group.until(() => group.leader.store.machine.keyCount === 0);
+    const isGone = ({ store }: Running): boolean => store.machine.keyCount === 0;
+    // Finding the leader is too costly for each step of a long wait.
+    await group.until(() => group.nodes.some(isGone) && isGone(group.leader));
     return group.clock.now() - this.grantedAt;
   }
 }

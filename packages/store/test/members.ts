@@ -39,7 +39,10 @@ export class Members extends MemoryGroup<
     super((...args) => this.#open(...args), {
       clock,
       close: ({ store }) => store.close(),
-      statusOf: (member) => (isRunning(member) ? member.replica.status() : undefined),
+      statusOf({ replica }) {
+        const status = replica.status();
+        return status.state === "running" ? status : undefined;
+      },
     });
     this.#voters = voters;
   }
@@ -53,7 +56,7 @@ export class Members extends MemoryGroup<
 
   /** The members that have not stopped. */
   get all(): Running[] {
-    return this.nodes.filter(isRunning);
+    return this.nodes.filter(({ replica }) => replica.status().state === "running");
   }
 
   override get followers(): [Running, Running] {
@@ -82,8 +85,4 @@ export class Members extends MemoryGroup<
     });
     return { id, store, disk, replica };
   }
-}
-
-function isRunning({ replica }: Running): boolean {
-  return replica.status().state === "running";
 }
