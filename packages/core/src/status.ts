@@ -109,14 +109,15 @@ export function statusOf(state: RaftState): Status {
     electionElapsedTicks: state.electionElapsedTicks,
     electionTimeoutTicks: state.electionTimeoutTicks,
     leasePromiseTicks: leasePromiseTicksOf(state),
-    ...(doubted === undefined ? {} : { doubted: idOf(doubted) }),
     hasUnappliedChange: log.hasChange(state.appliedIndex, state.commitIndex),
     uncommittedBytes: isLeader ? role.uncommittedBytes : 0,
     pendingReadCount: pendingReadCountOf(state),
     transferTarget: isLeader ? (role.transfer?.to ?? none) : none,
     transferBegun: isLeader && role.transferBegun,
     stepDownReason: state.stepDownReason,
-    progress: isLeader ? Array.from(role.peers, ([id, peer]) => peerStatusOf(state, id, peer)) : [],
+    progress: isLeader ? [...role.peers].map(([id, peer]) => peerStatusOf(state, id, peer)) : [],
+    // Node.js 20 is slow to add the fields that follow a spread.
+    ...(doubted && { doubted: idOf(doubted) }),
   };
 }
 

@@ -124,7 +124,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
 
   status(): ReplicaStatus {
     const inner = this.#current.replica.status();
-    const status = { ...inner, ...this.#links?.of(inner), forming: this.#deps.forming() };
+    const status = Object.assign(inner, this.#links?.of(inner), { forming: this.#deps.forming() });
     if (this.#failure !== undefined) {
       return { ...status, state: "failed", failure: this.#failure.message };
     }

@@ -28,7 +28,7 @@ export class Health {
   }
 
   onReport(report: Report, now: number): void {
-    this.#of(report.id, now).report = { ...report, at: now };
+    this.#of(report.id, now).report = { at: now, ...report };
   }
 
   /** Whether the member `id` has sent a report to this leader. */

@@ -130,9 +130,9 @@ export class Prober {
   view(): View {
     const now = this.#deps.clock.now();
     const probes = Array.from(this.#candidates, ([address, { outcome, quietMs }]) => ({
-      ...outcome,
       address,
       forMs: quietMs,
+      ...outcome,
     }));
     return {
       probes,

@@ -134,13 +134,13 @@ export class HealthReporter {
   async #report(): Promise<boolean> {
     const { node, clock } = this.#deps;
     const report: Report = {
-      ...this.#deps.about(),
       id: node.id,
       ageMs: Math.floor(clock.now() - this.#startedAt),
       isCaughtUp: this.isCaughtUp,
       mayGo: this.mayGo,
       isReplaced: this.#deps.gate.isReplaced,
       checksum: this.#checksum,
+      ...this.#deps.about(),
     };
     const askedAt = clock.now();
     const answer = await this.#deps

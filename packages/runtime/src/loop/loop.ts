@@ -123,7 +123,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#log = log;
     this.#store = store;
     this.#roleMonitor = new RoleMonitor(node);
-    this.#sources = { node, log, network: opened.network, roleMonitor: this.#roleMonitor };
+    this.#sources = { log, network: opened.network, roleMonitor: this.#roleMonitor };
     this.#parts = new ReplicaParts(options, opened, read, this.#control());
     if (this.#parts.diskGuard.isFull) this.#state = { kind: "full" };
     this.members = this.#parts.membersCalls;
@@ -206,9 +206,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   status(): ReplicaStatus {
-    const figures = figuresOf(this.#sources, this.#parts);
+    const core = this.#node.status();
+    const figures = figuresOf(core, this.#sources, this.#parts);
     const { clusterId } = this.#options;
-    return replicaStatusOf(clusterId, this.#node, this.#state, this.#parts, figures);
+    return replicaStatusOf(clusterId, core, this.#state, this.#parts, figures);
   }
 
   flightRecord(): Uint8Array | undefined {

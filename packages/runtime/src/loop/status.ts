@@ -1,4 +1,4 @@
-import type { RaftNode } from "@quorate/core";
+import type { Status } from "@quorate/core";
 import type { ReplicaFigures } from "../api/figures.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { ReplicaParts } from "./parts.ts";
@@ -25,7 +25,7 @@ type StatusParts = Pick<
 /** Assembles the status of a replica from its core, its state, its parts and its figures. */
 export function replicaStatusOf(
   clusterId: string,
-  node: RaftNode,
+  core: Status,
   state: ReplicaState,
   parts: StatusParts,
   figures: ReplicaFigures,
@@ -33,7 +33,7 @@ export function replicaStatusOf(
   const { applyBacklog, diskQueue, diskGuard, digests, leadership, memory, observer, pending } =
     parts;
   const { gate, proposals, receiver, sender } = parts;
-  const status = parts.idleGroup?.amend(node.status()) ?? node.status();
+  const status = parts.idleGroup?.amend(core) ?? core;
   // Spreading objects of this size would take a hundred times as long.
   return Object.assign(status, observer.report(status), figures, {
     clusterId,

@@ -1,4 +1,4 @@
-import type { RaftNode } from "@quorate/core";
+import { membersOf, type Status } from "@quorate/core";
 import type { Wal } from "@quorate/wal";
 import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figures.ts";
 import type { CountedNetwork } from "../network/counted.ts";
@@ -11,7 +11,6 @@ import type { Snapshotter } from "../snapshots/snapshotter.ts";
 
 /** Where figures come from, apart from the counting parts. */
 export interface FigureSources {
-  readonly node: RaftNode;
   readonly log: Pick<Wal, "bytes">;
   readonly network: CountedNetwork;
   readonly roleMonitor: Pick<RoleMonitor, "counts">;
@@ -26,14 +25,15 @@ export interface CountingParts {
   readonly events: Pick<Events, "countOf">;
 }
 
-/** The current figures of a replica, as a copy. */
+/** The current figures of a replica whose core has `status`, as a copy. */
 export function figuresOf(
-  { node, log, network, roleMonitor }: FigureSources,
+  status: Status,
+  { log, network, roleMonitor }: FigureSources,
   parts: CountingParts,
 ): ReplicaFigures {
   return {
     counters: countersOf(network, parts, roleMonitor),
-    links: linksOf(node, network, parts.snapshotter),
+    links: linksOf(status, network, parts.snapshotter),
     logBytes: log.bytes,
     certificates: network.certificates(),
   };
@@ -65,18 +65,14 @@ function countersOf(
 }
 
 function linksOf(
-  node: RaftNode,
+  status: Status,
   network: CountedNetwork,
   snapshotter: Pick<Snapshotter, "bytesAfter">,
 ): readonly LinkFigures[] {
-  const { voters, votersOutgoing, learners } = node.confState;
-  const ids = new Set([...voters, ...votersOutgoing, ...learners]);
-  ids.delete(node.id);
-  const matched = new Map(node.status().progress.map(({ id, matchIndex }) => [id, matchIndex]));
-  return [...ids]
-    .sort((a, b) => a - b)
+  return membersOf(status.confState)
+    .filter((id) => id !== status.id)
     .map((id) => {
-      const matchIndex = matched.get(id);
+      const matchIndex = status.progress.find((peer) => peer.id === id)?.matchIndex;
       const lagBytes = matchIndex === undefined ? 0 : snapshotter.bytesAfter(matchIndex);
       return { id, queuedBytes: network.queuedBytes(id), lagBytes };
     });

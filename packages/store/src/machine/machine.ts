@@ -160,13 +160,14 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     const { state } = this.#applier;
     const { revision, compactedRevision, leases, history, historyBytes, limits } = state;
     const { implicit, windowBytes: bytes, droppedCount } = state;
+    const { countMax, bytesMax } = limits;
     return {
-      ...(state.format > 3 && { windows: { count: implicit.windowCount, bytes, droppedCount } }),
       revision,
       compactedRevision,
       keyCount: this.keyCount,
       leaseCount: leases.weight,
-      history: { ...limits, count: history.end - history.start, bytes: historyBytes },
+      history: { countMax, bytesMax, count: history.end - history.start, bytes: historyBytes },
+      ...(state.format > 3 && { windows: { count: implicit.windowCount, bytes, droppedCount } }),
     };
   }
 

@@ -85,7 +85,7 @@ function fillOf(header: Omit<SegmentHeader, "fill" | "isSparse">, isSparse: bool
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   // A header that a program has put together has no version.
   const version = header.version === 3 ? 3 : segmentVersion;
-  const bytes = encodeFileHeader(segmentKind, version, { ...header, mark: header.fill });
+  const bytes = encodeFileHeader(segmentKind, version, { mark: header.fill, ...header });
   sealFileHeader(bytes);
   return bytes;
 }
@@ -97,7 +97,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
 export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHeader {
   const { mark, ...header } = decodeFileHeader(segmentKind, bytes, name);
   const isSparse = header.version !== 3 && sameBytes(mark, fillOf(header, true));
-  return { ...header, isSparse, fill: mark };
+  return { isSparse, fill: mark, ...header };
 }
 
 /** The name of segment `sequence`. */

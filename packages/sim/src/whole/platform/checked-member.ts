@@ -179,7 +179,7 @@ class PathInGroup implements CallPath {
     const { name } = this.#owner;
     const { life } = this.#caller;
     const { reference } = this.#group;
-    const called = { ...reference.now(), place: reference.steps.length };
+    const called = { place: reference.steps.length, ...reference.now() };
     const lateness = this.#time(call.options.timeoutMs ?? callTimeoutMs);
     const check = (told: T | RaftError): void => {
       const defect = lateness() ?? storeRefusalDefect(told);

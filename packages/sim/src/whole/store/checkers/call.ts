@@ -32,12 +32,12 @@ export function textOf(
   value: unknown,
   isLeftOut?: (name: string, field: unknown) => boolean,
 ): string {
+  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "nothing";
   if (value instanceof AccessError || value instanceof AccessRefusal) {
     return `${value.code} (${value.flaw})`;
   }
   if (value instanceof RaftError || value instanceof Refusal) return value.code;
   if (value instanceof Uint8Array) return JSON.stringify(byteStringOf(value));
-  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "nothing";
   if (Array.isArray(value)) return `[${value.map((each) => textOf(each, isLeftOut)).join(" ")}]`;
   const fields = Object.entries(value)
     .filter(([name, field]) => field !== undefined && isLeftOut?.(name, field) !== true)

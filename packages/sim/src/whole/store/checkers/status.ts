@@ -22,7 +22,7 @@ export function checkStatus(node: NodeId, status: Figures, state: State): void {
     keyCount: state.keys.length,
     leaseCount: state.leases.length,
     windows: state.format > 3 ? { count, droppedCount: state.droppedCount } : undefined,
-    history: { ...state.limits, ...historyOf(state) },
+    history: Object.assign(historyOf(state), state.limits),
   });
   if (told !== expected) {
     throw new Violation("I18", `node ${node} has ${told}, and not ${expected}`);

@@ -79,7 +79,7 @@ export class Connection implements CallPath {
       }
       const { world, reference } = this.#context;
       world.timeline.reach(this.life, "call", () => {
-        const called = { ...reference.now(), place: reference.steps.length };
+        const called = { place: reference.steps.length, ...reference.now() };
         const deadline = new Deadline(
           this.clock,
           call.options.timeoutMs ?? world.plan.callTimeoutMs,
