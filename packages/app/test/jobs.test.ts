@@ -139,8 +139,9 @@ const skewed = (ms: number): string => `
 async function claimOnce(name: string): Promise<void> {
   const { port, url, start, numbers } = await machine();
   for (const ms of [-1000, 0, 1000]) {
+    const agent = `--import=data:text/javascript,${encodeURIComponent(skewed(ms))}`;
     start(`${examples}/${name}.js`, {
-      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(skewed(ms))}`,
+      NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} ${agent}`,
       ...(ms === 0 && { QUORATE_HTTP: `127.0.0.1:${port}` }),
     });
   }
