@@ -35,6 +35,17 @@ test("expectAccessible refuses a button without a name", async () => {
   });
 });
 
+test("expectAccessible refuses text that is too faint only in dark colours", async () => {
+  const page = await openPage(`${await servePage()}#open`);
+  await page.getByRole("heading", { name: "Open a file" }).evaluate(({ style }) => {
+    style.color = "#222";
+    style.background = "light-dark(white, black)";
+  });
+  await expect(expectAccessible(page)).rejects.toMatchObject({
+    actual: [expect.stringContaining("color-contrast")],
+  });
+});
+
 test("the browser has fonts to draw text with", async () => {
   const page = await openPage(await servePage());
   const inks = await page.evaluate(() =>

@@ -62,20 +62,28 @@ export async function expectAccessible(page: Page): Promise<void> {
   // What the test evaluates is not subject to the page's policy.
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
   const isDark = await page.evaluate(() => matchMedia("(prefers-color-scheme: dark)").matches);
-  // The page's own colours come last, and stay.
-  for (const colorScheme of isDark ? (["light", "dark"] as const) : (["dark", "light"] as const)) {
+  // The page's own colours come last, and stay. The schemes differ only in colours, so other rules run once.
+  const passes: { colorScheme: "light" | "dark"; options: axe.RunOptions }[] = [
+    {
+      colorScheme: isDark ? "light" : "dark",
+      options: { runOnly: ["color-contrast", "link-in-text-block"] },
+    },
+    { colorScheme: isDark ? "dark" : "light", options: {} },
+  ];
+  for (const { colorScheme, options } of passes) {
     await page.emulateMedia({ colorScheme });
-    const violations = await page.evaluate(async () => {
+    const violations = await page.evaluate(async (given) => {
       // Colours that are still changing have no contrast to judge.
       for (const each of document.getAnimations()) if (each instanceof CSSTransition) each.finish();
       const found = await (window as unknown as { axe: typeof axe }).axe.run({
         resultTypes: ["violations"],
         preload: false,
+        ...given,
       });
       return found.violations.flatMap(({ id, nodes }) =>
         nodes.map(({ html, failureSummary }) => `${id}: ${html}\n${failureSummary}`),
       );
-    });
+    }, options);
     expect(violations, `in ${colorScheme} colours`).toEqual([]);
   }
 }
