@@ -127,6 +127,9 @@ export default defineConfig({
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     exclude,
+    tags: [
+      { name: "long", description: "`npm test` lacks the test, or runs it at a smaller size." },
+    ],
     setupFiles: [fileURLToPath(new URL("./scripts/suite/setup.ts", import.meta.url))],
     // Tests cause trouble on purpose. Those that are about warnings take them with `onError`.
     onConsoleLog: (text) => !text.startsWith("quorate: "),

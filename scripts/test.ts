@@ -42,17 +42,17 @@ async function run(choice: Choice): Promise<Tally> {
  * Runs the tests and `stages`. Whichever lane is free takes the next stage. The tests that often wait come
  * first, so that the stages that only compute use the processors meanwhile.
  */
-async function runInTwoLanes({ stages, paths, isLong }: Choice): Promise<Tally> {
+async function runInTwoLanes(choice: Choice): Promise<Tally> {
+  const { stages, paths, isLong } = choice;
   if (paths.length + stages.length === 0) return totalOf([]);
   const isTest = isLong ? /\.test\.ts$/ : /(?<!\.long)\.test\.ts$/;
   const files = readTree().filter(
     ({ path }) => isTest.test(path) && paths.some((each) => isWithin(path, each)),
   );
   const progress = new Progress("test files and checks", files.length + stages.length);
-  const env = isLong ? { LONG: "1" } : {};
   const testsOf = (name: Project): Stage[] => {
     const part = partOf(paths, name);
-    return part.length === 0 ? [] : [{ name, run: () => runVitest(part, env, progress) }];
+    return part.length === 0 ? [] : [{ name, run: () => runVitest(part, choice, progress) }];
   };
   const [pure, others] = [testsOf("pure"), counted(stages, progress)];
   // At their long size the pure tests fill all processors, which makes them the best stage to end with.

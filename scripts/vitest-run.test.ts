@@ -45,6 +45,19 @@ test("a test that needs what the system lacks is named, and not counted", () => 
   expect(leftOut(text)).toEqual(["left out, needs signals: it pauses"]);
 });
 
+test("a run of one tag may skip only the tests without that tag", () => {
+  const assertionResults = [
+    { status: "passed", tags: ["long"] },
+    { fullName: "quick", status: "skipped", tags: [] },
+    { fullName: "forgotten", status: "skipped", tags: ["long"] },
+  ];
+  const file = { name: join(root, "a.test.ts"), status: "passed", assertionResults };
+  expect(tallyOf(JSON.stringify({ testResults: [file] }), fine, "long")).toEqual({
+    passed: 1,
+    failures: ["a.test.ts: forgotten (skipped)"],
+  });
+});
+
 test("tallyOf fails a file that could not be loaded", () => {
   const text = report({ tests: ["passed"] }, { status: "failed", message: "no module", tests: [] });
   expect(tallyOf(text, ill)).toEqual({ passed: 1, failures: ["1.test.ts: no module"] });

@@ -5,6 +5,7 @@ import { type Ended, runTool } from "./child.ts";
 import { at, listOf, parseJson, textAt } from "./json.ts";
 import type { Progress } from "./progress.ts";
 import type { Tally, Verdict } from "./stage.ts";
+import type { Choice } from "./suite/choice.ts";
 import { root } from "./tree.ts";
 
 /** The argument that makes Vitest print the lines that `followProgress` reads. */
@@ -26,16 +27,17 @@ export function followProgress(
   };
 }
 
-/** Runs the tests in `paths`, with the variables of `env`. The details tell what failed or was left out. */
+/** Runs the chosen tests in `paths`. The details tell what failed or was left out. */
 export async function runVitest(
   paths: readonly string[],
-  env: Readonly<Record<string, string>>,
+  { isLong, tag }: Choice,
   progress: Progress,
 ): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");
     const lines: string[] = [];
+    const env = isLong ? { LONG: "1" } : {};
     const ended = await runTool(
       "vitest",
       [
@@ -45,12 +47,13 @@ export async function runVitest(
         "--reporter=json",
         progressReporter,
         `--outputFile.json=${report}`,
+        ...(tag === undefined ? [] : [`--tags-filter=${tag}`]),
         ...paths.map((path) => join(root, path)),
       ],
       { timeoutMs: 40 * 60_000, env, onLine: followProgress(progress, (line) => lines.push(line)) },
     );
     const text = readReport(report);
-    const tests = tallyOf(text, ended);
+    const tests = tallyOf(text, ended, tag);
     const ok = tests.failures.length === 0;
     return { ok, details: [...(ok ? [] : lines), ...leftOut(text)].join("\n"), tests };
   } finally {
@@ -70,14 +73,20 @@ function readReport(path: string): string | undefined {
 /**
  * Counts the results in vitest's JSON report. These count as failures: a test that did not run, a file that
  * could not be loaded, a run without tests, and a run that ended badly although no test failed, because of a
- * crash or an error outside of any test.
+ * crash or an error outside of any test. If the run was limited to a `tag`, only the tests with it count.
  */
-export function tallyOf(report: string | undefined, ended: Pick<Ended, "ok" | "how">): Tally {
+export function tallyOf(
+  report: string | undefined,
+  ended: Pick<Ended, "ok" | "how">,
+  tag?: string,
+): Tally {
   const failures: string[] = [];
   let passed = 0;
   for (const file of filesIn(report)) {
     const path = relative(root, textAt(file, "name") ?? "a file without a name");
-    const tests = listOf(at(file, "assertionResults"));
+    const tests = listOf(at(file, "assertionResults")).filter(
+      (test) => tag === undefined || listOf(at(test, "tags")).includes(tag),
+    );
     for (const test of tests) {
       const status = textAt(test, "status") ?? "unknown";
       if (status === "passed") passed += 1;

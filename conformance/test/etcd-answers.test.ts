@@ -1,3 +1,4 @@
+// @module-tag long
 import { quorateProgram } from "@quorate/bench/etcd-group";
 import { expect, test } from "vitest";
 import { longTest, sampled, sized } from "../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { testProcesses } from "../processes/of-test.ts";
 import { sampled } from "../suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { longTest, sampled, sized } from "../suite/effort.ts";
 import { Campaign } from "./campaign.ts";

@@ -76,6 +76,7 @@ async function startServer(): Promise<Server> {
       test: {
         env: { LONG: "1", NODE_EXTRA_CA_CERTS: "" },
         setupFiles: [join(root, "scripts/suite/setup.ts")],
+        tags: [{ name: "long" }],
         pool: "forks",
         execArgv: [...v8Flags],
         testTimeout: testTimeoutMs,

@@ -26,6 +26,11 @@ test.each([
   expect(choiceOf(stages, args)).toEqual({ stages: chosen, paths, isLong });
 });
 
+test("after npm test, all checks run, and only the long tests", () => {
+  const all = choiceOf(stages, ["--all"]);
+  expect(choiceOf(stages, ["--all", "--after-test"])).toEqual({ ...all, tag: "long" });
+});
+
 test.each(["wall", "wal/nowhere", "--wal"])(
   "choiceOf refuses %s, and names the packages",
   (word) => {

@@ -11,6 +11,8 @@ export interface Choice {
   readonly paths: readonly string[];
   /** Whether the tests run at their long size. */
   readonly isLong: boolean;
+  /** If this is set, only the tests with this tag run. */
+  readonly tag?: string;
 }
 
 /**
@@ -24,6 +26,9 @@ export function choiceOf(stages: readonly Stage[], args: readonly string[]): Cho
   if (words.length === 0) {
     return { stages: isLong ? stages : compilers, paths: testFolders, isLong };
   }
+  if (isLong && words.join(" ") === "--after-test") {
+    return { stages, paths: testFolders, isLong, tag: "long" };
+  }
   if (words.join(" ") === "--only tests") return { stages: [], paths: testFolders, isLong };
   if (words[0] === "--only") return { stages: chosenStages(stages, words), paths: [], isLong };
   return { stages: compilers, paths: words.map(existingPath), isLong };
@@ -35,7 +40,7 @@ function existingPath(word: string): string {
   throw new RangeError(
     `${JSON.stringify(word)} is no package, nor a path in one\n` +
       "usage: npm test [-- PACKAGE[/PATH]… | --only STAGE… | --only tests]\n" +
-      "       npm run test:all [-- the same]\n" +
+      "       npm run test:all [-- the same | --after-test]\n" +
       `where PACKAGE is one of: ${testFolders.map((folder) => basename(folder)).join(", ")}`,
   );
 }

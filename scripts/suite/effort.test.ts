@@ -1,4 +1,5 @@
-import { describe, expect, test, vi } from "vitest";
+// @module-tag long
+import { describe, expect, onTestFinished, test, TestRunner, vi } from "vitest";
 import type * as effort from "./effort.ts";
 
 /** The module reads the environment once, so it is loaded anew, under a name of its own. */
@@ -36,7 +37,16 @@ test("sampled gives all cases only at the thorough size, if it has a count for t
   expect(samples).toEqual([[0], [0, 5], cases]);
 });
 
+test("sized refuses a file that would not run again at its long size", ({ task: { file } }) => {
+  const tags = file.tags?.splice(0) ?? [];
+  onTestFinished(() => void file.tags?.push(...tags));
+  expect(() => quick.sized(1, 2)).toThrow(/effort\.test\.ts has tests with a long size: begin it/);
+  expect(quick.sized(1, 1, 2)).toBe(1);
+});
+
 describe("longTest", () => {
+  // These tests must not inherit the tag of the file.
+  TestRunner.getCurrentSuite().suite?.tags?.splice(0);
   for (const [name, { longTest }] of Object.entries({ quick, long, thorough })) {
     longTest(`defines a test at the ${name} size`, () => expect(name).not.toBe("quick"));
     longTest.each([name])("defines a table at the %s size", (size) =>
@@ -44,7 +54,7 @@ describe("longTest", () => {
     );
   }
 
-  test("defines none at the quick size, not even a skipped one", ({ task }) => {
+  test("tags its tests, and defines none at the quick size, not even a skipped one", ({ task }) => {
     expect(task.suite?.tasks.map(({ name }) => name)).toEqual([
       "defines a test at the long size",
       "defines a table at the long size",
@@ -52,5 +62,6 @@ describe("longTest", () => {
       "defines a table at the thorough size",
       task.name,
     ]);
+    expect(task.suite?.tasks.filter(({ tags }) => tags?.includes("long") !== true)).toEqual([task]);
   });
 });

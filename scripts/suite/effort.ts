@@ -1,12 +1,19 @@
-import { test, type TestAPI, type TestFunction } from "vitest";
+import { test, type TestAPI, type TestFunction, TestRunner } from "vitest";
 
 // How much a test does. `npm run test:all` sets `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of
 // time.
 const isThorough = process.env["THOROUGH"] === "1";
 const isLong = isThorough || process.env["LONG"] === "1";
 
-/** The size of something: in `npm test`, in `npm run test:all`, and with `THOROUGH=1`. */
+/**
+ * The size of something: in `npm test`, in `npm run test:all`, and with `THOROUGH=1`. Throws unless the test
+ * file has the tag `long`, without which `--after-test` would never run the long size.
+ */
 export function sized<Size>(quick: Size, long: Size, thorough: Size = long): Size {
+  const { name, tags = [] } = TestRunner.getCurrentSuite().file;
+  if (quick !== long && !tags.includes("long")) {
+    throw new Error(`${name} has tests with a long size: begin it with "// @module-tag long"`);
+  }
   if (isThorough) return thorough;
   return isLong ? long : quick;
 }
@@ -26,12 +33,20 @@ export function sampled<Case>(
 
 type Definer = ((name: string, run: TestFunction) => void) & Pick<TestAPI, "each" | "for">;
 
-const leaveOut = (): void => {};
+type Define = (name: string, options: { tags: string[] }, run: never) => void;
+
+function onlyLong(define: Define): (name: string, run: never) => void {
+  return (name, run) => {
+    if (isLong) define(name, { tags: ["long"] }, run);
+  };
+}
 
 /**
  * Defines a test that only `npm run test:all` has, because it costs half a second of processor time or more.
  * Another test of its subject stays in `npm test`.
  */
-export const longTest: Definer = isLong
-  ? test
-  : Object.assign(() => {}, { each: () => leaveOut, for: () => leaveOut });
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Vitest's overloads type the cases.
+export const longTest = Object.assign(onlyLong(test), {
+  each: (cases: readonly unknown[]) => onlyLong(test.each(cases)),
+  for: (cases: readonly unknown[]) => onlyLong(test.for(cases)),
+}) as Definer;

@@ -1,4 +1,4 @@
-import { aroundEach, expect } from "vitest";
+import { aroundEach, expect, TestRunner } from "vitest";
 import { equalBytes } from "./equal-bytes.ts";
 import { runOn } from "./needs.ts";
 import { recordTimes } from "./times.ts";
@@ -7,6 +7,9 @@ import { recordTimes } from "./times.ts";
 const isSetUp = Symbol.for("quorate.suite.isSetUp");
 if (!(isSetUp in globalThis)) expect.addEqualityTesters([equalBytes]);
 Reflect.set(globalThis, isSetUp, true);
+
+const { file } = TestRunner.getCurrentSuite();
+if (file.name.endsWith(".long.test.ts")) file.tags = ["long"];
 
 const { platform } = process;
 if (platform !== "linux") aroundEach((run, test) => runOn(platform, test, run));

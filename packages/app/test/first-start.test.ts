@@ -1,3 +1,4 @@
+// @module-tag long
 // What real processes print when they found a group, and when they start again.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

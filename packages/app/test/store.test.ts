@@ -1,3 +1,4 @@
+// @module-tag long
 import { join } from "node:path";
 import { assembleMember } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";

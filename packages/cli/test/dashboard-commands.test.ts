@@ -1,3 +1,4 @@
+// @module-tag long
 import { chmod, readdir, readFile } from "node:fs/promises";
 import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";

@@ -1,3 +1,4 @@
+// @module-tag long
 import type { ServerResponse } from "node:http";
 import { afterEach, expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";

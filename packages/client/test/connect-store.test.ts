@@ -1,3 +1,4 @@
+// @module-tag long
 import { type IncomingMessage, request as forward, type ServerResponse } from "node:http";
 import { CompactedError, prefixRange, type RawWatch } from "@quorate/store";
 import { afterEach, expect, onTestFinished, test } from "vitest";

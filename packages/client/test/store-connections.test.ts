@@ -1,3 +1,4 @@
+// @module-tag long
 import type { ServerResponse } from "node:http";
 import { prefixRange, type RawStore, type RawWatch } from "@quorate/store";
 import { afterEach, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { AsyncLocalStorage } from "node:async_hooks";
 import { RaftError } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";

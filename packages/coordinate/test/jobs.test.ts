@@ -1,3 +1,4 @@
+// @module-tag long
 import { RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";

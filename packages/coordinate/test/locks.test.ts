@@ -1,3 +1,4 @@
+// @module-tag long
 import { at, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { CompactedError } from "@quorate/store";

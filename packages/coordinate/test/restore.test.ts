@@ -1,3 +1,4 @@
+// @module-tag long
 import { at, hasCode, RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { RawStore, RawWatch } from "@quorate/store";

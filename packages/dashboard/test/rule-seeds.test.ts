@@ -1,3 +1,4 @@
+// @module-tag long
 import { at, type Message, type NodeId, type Status } from "@quorate/core";
 import { drawPlan, type Stage, World } from "@quorate/sim";
 import { expect, test } from "vitest";

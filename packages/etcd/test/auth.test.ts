@@ -1,3 +1,4 @@
+// @module-tag long
 import { blankAdmin } from "@quorate/store";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { once } from "node:events";
 import { gzipSync } from "node:zlib";
 import { create, toBinary } from "@bufbuild/protobuf";

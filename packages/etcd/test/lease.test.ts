@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { WatchCreateRequest_FilterType as Filter, KV, Lease } from "../src/proto/rpc_pb.ts";

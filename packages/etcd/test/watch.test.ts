@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { WatchCreateRequest_FilterType as Filter, KV } from "../src/proto/rpc_pb.ts";

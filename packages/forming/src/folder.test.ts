@@ -1,3 +1,4 @@
+// @module-tag long
 import { hasCode, newEntry } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { inspectLog, openWal, parseFileName, type ReadableDisk } from "@quorate/wal";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { assert, at } from "@quorate/core";
 import type { Companion } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";

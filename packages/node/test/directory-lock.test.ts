@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdir, readdir, rmdir, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";

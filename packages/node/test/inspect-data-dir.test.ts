@@ -1,3 +1,4 @@
+// @module-tag long
 import { open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { confStateOf, newEntry } from "@quorate/core";

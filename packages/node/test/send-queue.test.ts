@@ -1,3 +1,4 @@
+// @module-tag long
 import { Writable } from "node:stream";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { setTimeout as pause } from "node:timers/promises";
 import { at, type NodeId, RaftError, SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import net from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { confirmMs } from "@quorate/runtime";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { RaftError, RaftNode, SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";

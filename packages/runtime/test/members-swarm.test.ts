@@ -1,3 +1,4 @@
+// @module-tag long
 import { at, isMember, type LogIndex, type NodeId, sameConfState } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { assert, isUpToDate, type Message, type NodeId, type Storage } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { openWal } from "@quorate/wal";

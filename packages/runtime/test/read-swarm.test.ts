@@ -1,3 +1,4 @@
+// @module-tag long
 import { type NodeId, none, RaftError, SeededRandom } from "@quorate/core";
 import type { Answered, ReadOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import type { Entry, NodeId } from "@quorate/core";
 import type { Clock, MemberWish, ReadOptions, ReplicaEvent } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";

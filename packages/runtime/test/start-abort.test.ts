@@ -1,3 +1,4 @@
+// @module-tag long
 import type { AbortSignalLike, Missing } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";
 import { group, served } from "./served-store.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { Client } from "@quorate/client";
 import { blankAdmin } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { SeededRandom } from "@quorate/core";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { type Flaw, nameFailure, parseScenario, play, shrink, simulate } from "@quorate/sim";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { type AppDefect, AppFailure, simulateApp, type SimulateAppOptions } from "@quorate/sim";
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { simulateWhole, wholeCoverageKinds } from "@quorate/sim";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 // More keys are due than one step may end. They are deleted in bulk, and leave the tree of keys later.
 import { Readable } from "node:stream";
 import { at } from "@quorate/core";

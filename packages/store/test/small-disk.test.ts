@@ -1,3 +1,4 @@
+// @module-tag long
 import { at, type NodeId } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";

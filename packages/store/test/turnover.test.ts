@@ -1,3 +1,4 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import type { NodeId } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk, type UnsyncedPart } from "../src/testing.ts";

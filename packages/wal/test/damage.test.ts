@@ -1,3 +1,4 @@
+// @module-tag long
 import { RaftError } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { expect, test } from "vitest";

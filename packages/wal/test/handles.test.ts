@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { type DiskFile, openWal } from "../src/index.ts";

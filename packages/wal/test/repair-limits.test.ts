@@ -1,3 +1,4 @@
+// @module-tag long
 import { type Entry, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";

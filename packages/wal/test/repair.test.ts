@@ -1,3 +1,4 @@
+// @module-tag long
 import { type Entry, newEntry, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";

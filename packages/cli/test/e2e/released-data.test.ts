@@ -1,3 +1,4 @@
+// @module-tag long
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts, replicated, startReplica } from "@quorate/node";

@@ -1,3 +1,4 @@
+// @module-tag long
 // What releases have stored besides the data of three fixed members: see ../released/README.md.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";

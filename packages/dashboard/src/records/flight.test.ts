@@ -1,3 +1,4 @@
+// @module-tag long
 import { assert, at, type Message, RaftNode, SeededRandom } from "@quorate/core";
 import {
   decodeFlight,

@@ -1,3 +1,4 @@
+// @module-tag long
 import { readdirSync, readFileSync } from "node:fs";
 import { RaftNode } from "@quorate/core";
 import { playWhole, ScenarioError, wholeServiceOf } from "@quorate/sim";

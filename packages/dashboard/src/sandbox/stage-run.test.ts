@@ -1,3 +1,4 @@
+// @module-tag long
 import { readdirSync, readFileSync } from "node:fs";
 import { describeStatus, SeededRandom } from "@quorate/core";
 import { parseScenario, SimFailure, simulate } from "@quorate/sim";

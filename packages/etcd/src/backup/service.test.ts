@@ -1,3 +1,4 @@
+// @module-tag long
 import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { jobSettingsOf, type JobOptions } from "@quorate/coordinate";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { CronTime } from "cron";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { ApiError } from "@quorate/client";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { keyBytesMax, valueBytesMax } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
 import fc from "fast-check";

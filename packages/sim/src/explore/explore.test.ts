@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { type Message, RaftNode } from "@quorate/core";
 import { sized } from "../../../../scripts/suite/effort.ts";

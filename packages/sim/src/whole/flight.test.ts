@@ -1,3 +1,4 @@
+// @module-tag long
 import { FlightReplay } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp, type KvQuery } from "./apps/kv-app.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 // The numbers are those of the table of scenarios in docs/internals/simulator.md.
 import { at, expected } from "@quorate/core";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, test } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
 import { poll, traceWriter } from "../platforms.ts";

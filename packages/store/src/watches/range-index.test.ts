@@ -1,3 +1,4 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { longTest, sampled } from "../../../../../scripts/suite/effort.ts";
 import { callOf } from "../apps/app.ts";

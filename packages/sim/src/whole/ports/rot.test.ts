@@ -1,3 +1,4 @@
+// @module-tag long
 import { newEntry } from "@quorate/core";
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";

@@ -1,3 +1,4 @@
+// @module-tag long
 import { RaftError } from "@quorate/core";
 import { type KvAnswer, type KvQuery, StoreMember } from "@quorate/store";
 import { afterEach, expect, test, vi } from "vitest";

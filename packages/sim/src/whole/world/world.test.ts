@@ -1,3 +1,4 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test, vi } from "vitest";
