@@ -52,8 +52,9 @@ const preloads = ["bytecode-cache.cjs", "late-optimizer.cjs"]
 const withProcesses: Options = {
   pool: "forks",
   env: childEnv,
-  // These tests often wait, for elections, retries and exits, and the long ones more.
-  maxWorkers: isLong ? 4 : 3,
+  // These tests often wait, for elections, retries and exits, and the long ones more. Further workers
+  // would only make each test last longer, and its nodes use the processors for as long as it lasts.
+  maxWorkers: (availableParallelism() > 2 ? 3 : 2) + (isLong ? 1 : 0),
   sequence: { groupOrder: 1 },
 };
 
