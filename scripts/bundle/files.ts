@@ -187,10 +187,18 @@ function toCommonJs(): Plugin {
       for (const chunk of chunks) {
         chunk.code = asCommonJs(chunk.code);
         if (!chunk.isEntry || !(chunk.name in sources)) continue;
-        const source = `export { ${chunk.exports.join(", ")} } from "./${chunk.fileName}";\n`;
-        this.emitFile({ type: "asset", fileName: `${chunk.name}.mjs`, source });
-        if (chunk.name !== "index") continue;
-        this.emitFile({ type: "asset", fileName: "edge.js", source: forEdge(chunk.exports) });
+        const emit = (fileName: string, source: string): string =>
+          this.emitFile({ type: "asset", fileName, source });
+        const [names, isMain] = [chunk.exports.join(", "), chunk.name === "index"];
+        // Node.js scans the text of an imported CommonJS file for its names, which is slow for a large one.
+        const imported = isMain ? "names.cjs" : chunk.fileName;
+        emit(`${chunk.name}.mjs`, `export { ${names} } from "./${imported}";\n`);
+        if (!isMain) continue;
+        emit(
+          imported,
+          `const { ${names} } = require("./index.cjs");\nmodule.exports = { ${names} };\n`,
+        );
+        emit("edge.js", forEdge(chunk.exports));
       }
     },
   };
