@@ -1,4 +1,4 @@
-import { test, type TestAPI, type TestFunction, TestRunner } from "vitest";
+import { test, type TestAPI, type TestFunction, type TestOptions, TestRunner } from "vitest";
 
 // How much a test does. `npm run test:all` sets `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of
 // time.
@@ -33,11 +33,12 @@ export function sampled<Case>(
 
 type Definer = ((name: string, run: TestFunction) => void) & Pick<TestAPI, "each" | "for">;
 
-type Define = (name: string, options: { tags: string[] }, run: never) => void;
+type Define = (name: string, options: TestOptions, run: never) => void;
 
-function onlyLong(define: Define): (name: string, run: never) => void {
-  return (name, run) => {
-    if (isLong) define(name, { tags: ["long"] }, run);
+function onlyLong(define: Define) {
+  return (name: string, ...rest: [run: never] | [options: TestOptions, run: never]): void => {
+    const [options, run] = rest.length === 1 ? [{}, ...rest] : rest;
+    if (isLong) define(name, { ...options, tags: ["long"] }, run);
   };
 }
 
