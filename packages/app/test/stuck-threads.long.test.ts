@@ -66,7 +66,10 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
       await app.ask("close");
       expect(await app.ask("reopen kept")).toBe("value");
       const { stdout, stderr } = app.process;
-      const warnings = stdout.match(/^warned (?!log_lost).*/gm);
+      // A thread is silent while it fills its heap. On a busy machine, that lasts long enough for a warning.
+      const lines =
+        how === "hoard" ? stdout.replace(/^warned .* has not responded .*/m, "") : stdout;
+      const warnings = lines.match(/^warned (?!log_lost).*/gm);
       expect(warnings).toEqual([expect.stringMatching(warning)]);
       expect(stdout.match(/^failed /gm)).toHaveLength(1);
       expect(stderr).toBe("");

@@ -8,7 +8,7 @@ const listener = `
 new (require("node:worker_threads").BroadcastChannel)("faults").onmessage = ({ data }) => {
   if (data === "throw") throw new Error("the thread has a bug");
   if (data === "exit") process.exit(9);
-  for (const kept = []; ; ) kept.push(Array.from({ length: 1024 }, () => 0.5));
+  for (const kept = []; ; ) kept.push(new Array(1024).fill(0.5));
 };`;
 
 threads.Worker = class extends threads.Worker {
