@@ -46,3 +46,11 @@ export function checkInteger(name: string, value: unknown, least: number): void 
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= least) return;
   throw invalid(`${name} must be an integer of at least ${least}: got ${shownForNumber(value)}`);
 }
+
+/** Throws `invalid_argument` unless `value` is the tolerance of a rate limit. */
+export function checkTolerance(value: unknown): void {
+  if (typeof value === "number" && value >= 0 && value <= 1) return;
+  throw invalid(
+    `tolerance must be a fraction from 0 to 1, such as 0.1 for 10 %: got ${shownForNumber(value)}`,
+  );
+}

@@ -13,6 +13,7 @@ import {
   callFields,
   checkFields,
   checkInteger,
+  checkTolerance,
   type Fields,
   invalid,
   writeFields,
@@ -38,6 +39,14 @@ export interface RateLimitOptions extends CallOptions {
   readonly windowMs: number;
   /** How many calls this call counts as, at most `limit`. @default 1 */
   readonly cost?: number | undefined;
+  /**
+   * The fraction of `limit`, from 0 to 1, by which a window may exceed it. With 0.1, a limit of 1,000 lets
+   * between 1,000 and 1,100 calls pass. In return, most calls are answered in this process, and counted in
+   * the group afterwards. The numbers in their answers are then estimates.
+   *
+   * @default 0: the limit is exact, and every call waits for the group
+   */
+  readonly tolerance?: number | undefined;
 }
 
 /** The answer of `rateLimit`. Times are in milliseconds. */
@@ -68,7 +77,13 @@ interface Window {
 }
 
 const incrementFields: Fields = { ttlMs: "positive", ...writeFields };
-const limitFields: Fields = { limit: "other", windowMs: "other", cost: "positive", ...callFields };
+const limitFields: Fields = {
+  limit: "other",
+  windowMs: "other",
+  cost: "positive",
+  tolerance: "other",
+  ...callFields,
+};
 /** How many windows a store remembers. */
 const windowCountMax = 10_000;
 /** A call waits for the next window if this one has no more than so many milliseconds left. */
@@ -107,7 +122,8 @@ export class Counters {
 
   async rateLimit(given: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
     checkFields("the options of rateLimit", options, limitFields);
-    const { limit, windowMs, cost = 1 } = options;
+    const { limit, windowMs, cost = 1, tolerance = 0 } = options;
+    checkTolerance(tolerance);
     checkInteger("limit", limit, 1);
     checkWhole("windowMs", windowMs, 1, ttlMsMax);
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
