@@ -16,7 +16,7 @@ export { checkFields, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { Connection, type StoreWriteOptions } from "./front/connection.ts";
-export type { RateLimit } from "./front/counters.ts";
+export type { RateLimit } from "./limits/counters.ts";
 export type { StoreEntry, Untyped } from "./front/entries.ts";
 export type { KeySelection, StoreKey } from "./front/keys.ts";
 export type { Lease, LeaseOptions } from "./front/lease.ts";

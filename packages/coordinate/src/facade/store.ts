@@ -2,7 +2,7 @@ import type { ArgumentSchema, CallOptions } from "@quorate/runtime";
 import type { HistoryLimits, RawStore, Revision } from "@quorate/store";
 import type { ValueCodec } from "../front/codec.ts";
 import type { StoreWriteOptions } from "../front/connection.ts";
-import type { IncrementOptions, RateLimit, RateLimitOptions } from "../front/counters.ts";
+import type { IncrementOptions, RateLimit, RateLimitOptions } from "../limits/counters.ts";
 import type { StoreEntry, Untyped } from "../front/entries.ts";
 import type { KeySelection, StoreKey } from "../front/keys.ts";
 import type { Lease, LeaseOptions } from "../front/lease.ts";

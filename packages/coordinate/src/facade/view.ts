@@ -10,7 +10,7 @@ import {
   type RateLimit,
   type RateLimitOptions,
   type RateWindows,
-} from "../front/counters.ts";
+} from "../limits/counters.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
 import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";

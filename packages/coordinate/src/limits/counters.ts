@@ -17,10 +17,10 @@ import {
   type Fields,
   invalid,
   writeFields,
-} from "./checks.ts";
-import { CallScope, type Connection, type StoreWriteOptions } from "./connection.ts";
-import type { Entries } from "./entries.ts";
-import { keyOf, type StoreKey } from "./keys.ts";
+} from "../front/checks.ts";
+import { CallScope, type Connection, type StoreWriteOptions } from "../front/connection.ts";
+import type { Entries } from "../front/entries.ts";
+import { keyOf, type StoreKey } from "../front/keys.ts";
 
 /** Options of `increment`. */
 export interface IncrementOptions extends StoreWriteOptions {
