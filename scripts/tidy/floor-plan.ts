@@ -44,7 +44,17 @@ export const floorPlan: FloorPlan = {
     "leases/",
     "member/",
   ],
-  coordinate: ["front/", "mirror/", "locks/", "jobs/", "facade/", "assembly/", "link/", "remote/"],
+  coordinate: [
+    "front/",
+    "limits/",
+    "mirror/",
+    "locks/",
+    "jobs/",
+    "facade/",
+    "assembly/",
+    "link/",
+    "remote/",
+  ],
   sim: [
     "engine/",
     "checking/",

@@ -127,6 +127,7 @@ async function serve() {
     ...holdingCommands(store),
     ...failingCommands(store),
     ...workingCommands(store),
+    ...limitingCommands(store),
   };
   const lines = createInterface({ input: process.stdin });
   if (!has("stays")) process.stdin.unref();
@@ -135,6 +136,28 @@ async function serve() {
     say(`${number}: ${await commands[name](word)}`);
     if (name === "close" && !has("stays")) break;
   }
+}
+
+function limitingCommands(store) {
+  const limit = { limit: 1e6, windowMs: 3_600_000, tolerance: 0.1, ...patiently };
+  return {
+    /** Ends the process right after a call that it has answered without the group. */
+    async limitUntil(how) {
+      for (let count = 1; ; count++) {
+        const call = store.rateLimit("hits", limit);
+        if (await Promise.race([call, Promise.resolve(false)])) {
+          // oxlint-disable-next-line unicorn/no-process-exit -- this exit is what is tested
+          process.nextTick(() => (how === "exit" ? process.exit() : process.kill(process.pid)));
+          return count;
+        }
+        await call;
+      }
+    },
+    async limited() {
+      const shareCount = await store.count("_quorate/limits/", patiently);
+      return `${(await store.get("hits", patiently)).value} calls, ${shareCount} shares`;
+    },
+  };
 }
 
 function ownTarget(directory) {

@@ -12,11 +12,12 @@ export {
 export type { QuorateStore, Store } from "./facade/store.ts";
 export { type Oversight, oversightOn } from "./facade/oversight.ts";
 export { storeOn } from "./facade/view.ts";
-export { checkFields, invalid } from "./front/checks.ts";
+export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { Connection, type StoreWriteOptions } from "./front/connection.ts";
-export type { RateLimit } from "./limits/counters.ts";
+export type { AdapterCounters } from "./limits/tolerance.ts";
+export type { RateLimit } from "./limits/rate-limit.ts";
 export type { StoreEntry, Untyped } from "./front/entries.ts";
 export type { KeySelection, StoreKey } from "./front/keys.ts";
 export type { Lease, LeaseOptions } from "./front/lease.ts";

@@ -1,3 +1,4 @@
+import type { RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { RawStore } from "@quorate/store";
 import type { Members } from "../../store/test/members.ts";
@@ -8,6 +9,7 @@ import { storeOn } from "../src/facade/view.ts";
 export function storeOfMember(
   { clock }: Members,
   { id, store }: { id: number; store: RawStore },
+  warn?: (error: RaftError) => void,
 ): QuorateStore {
   const random = new SeededRandom(id + clock.now());
   const newAbortController = (): AbortController => new AbortController();
@@ -18,6 +20,7 @@ export function storeOfMember(
       encodeText: String,
       decodeText: (bytes) => Buffer.from(bytes).toString(),
       newAbortController,
+      ...(warn && { warn }),
     },
     store,
   );

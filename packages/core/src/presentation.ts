@@ -19,6 +19,7 @@ export type Section =
   | "a-lock-is-stuck-or-was-lost"
   | "a-watch-fails-or-a-mirror-is-out-of-date"
   | "a-rate-limiter-counts-wrongly"
+  | "a-tolerance-has-no-effect"
   | "the-store-refuses-writes-because-memory-is-full"
   | "the-disk-is-full"
   | "the-disk-is-slow"

@@ -77,6 +77,7 @@ export {
   type KeyValue,
   type LeaseId,
   noLease,
+  isInRange,
   prefixRange,
   type Revision,
 } from "./model/keys.ts";

@@ -1,8 +1,10 @@
+import { checkFields } from "@quorate/coordinate";
 import { messageOf, RaftError, shown } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import {
   countMax,
   type LimitSource,
+  type LimitStoreOptions,
   segmentOf,
   warnOfMiscount,
   type Window,
@@ -56,10 +58,16 @@ interface ExpressLimitStore {
  * express().use(rateLimit({ limit: 100, windowMs: 60_000, store })).listen(3000);
  * ```
  */
-export function expressLimitStore(store: LimitSource, prefix: string): ExpressLimitStore {
-  const windows = new Windows(store, prefix);
+export function expressLimitStore(
+  store: LimitSource,
+  prefix: string,
+  options: LimitStoreOptions = {},
+): ExpressLimitStore {
+  checkFields("the options of expressLimitStore", options, { tolerance: "other" });
+  const windows = new Windows(store, prefix, options.tolerance);
   let windowMs = 60_000;
   let countedMax: number | undefined;
+  let allowedMax: number | undefined;
   const failures = new Alerts();
   /** Warns if `call` fails, which also keeps its rejection from ending the process if nobody awaits it. */
   const watched = (action: string, call: Promise<void>): Promise<void> => {
@@ -73,14 +81,22 @@ export function expressLimitStore(store: LimitSource, prefix: string): ExpressLi
   };
   return {
     prefix,
-    init(options) {
-      windowMs = options.windowMs;
+    init(limiter) {
+      windowMs = limiter.windowMs;
       // The library advises against one store for several limiters, but lets it pass.
-      countedMax = Math.max(countedMax ?? 0, countedMaxOf(options));
+      countedMax = Math.max(countedMax ?? 0, countedMaxOf(limiter));
+      allowedMax = Math.min(allowedMax ?? countMax, ...limitsOf(limiter));
       windows.declare("", windowMs);
     },
     async increment(key) {
-      return hitsOf(await windows.hit(segmentOf(key), windowMs, countedMax ?? countMax));
+      return hitsOf(
+        await windows.hit(
+          segmentOf(key),
+          windowMs,
+          countedMax ?? countMax,
+          allowedMax === 0 ? undefined : allowedMax,
+        ),
+      );
     },
     async get(key) {
       const window = await windows.read(segmentOf(key));
@@ -99,13 +115,16 @@ export function expressLimitStore(store: LimitSource, prefix: string): ExpressLi
  * have the limit 0. The first refusal always counts, since handlers recognize it by `used === limit + 1`.
  */
 function countedMaxOf(options: ExpressLimitOptions): number {
-  const { max, limit = max, skipFailedRequests, skipSuccessfulRequests } = options;
-  if (skipFailedRequests || skipSuccessfulRequests) return countMax;
-  // If both names are given, the library's version decides which one applies.
-  const counts = [limit, max ?? limit].map((one) =>
-    typeof one === "number" && one >= 1 ? one + 1 : countMax,
-  );
-  return Math.max(...counts);
+  if (options.skipFailedRequests || options.skipSuccessfulRequests) return countMax;
+  return Math.max(...limitsOf(options).map((limit) => (limit > 0 ? limit + 1 : countMax)));
+}
+
+/**
+ * The limits that may apply, with 0 for one that is not a fixed number. If both names of the option are
+ * given, the library's version decides between them.
+ */
+function limitsOf({ max, limit = max }: ExpressLimitOptions): number[] {
+  return [limit, max ?? limit].map((one) => (typeof one === "number" && one >= 1 ? one : 0));
 }
 
 function uncorrected(prefix: string, action: string, cause: unknown): RaftError {

@@ -1,5 +1,13 @@
+import { checkFields } from "@quorate/coordinate";
 import { asError } from "@quorate/core";
-import { countMax, type LimitSource, segmentOf, type Window, Windows } from "./windows.ts";
+import {
+  countMax,
+  type LimitSource,
+  type LimitStoreOptions,
+  segmentOf,
+  type Window,
+  Windows,
+} from "./windows.ts";
 
 /** A call of `@fastify/rate-limit` to its store. Version 9 passes `max` and `ban` as the numbers. */
 type FastifyLimitCall = (
@@ -49,11 +57,13 @@ interface Settings {
 export function fastifyLimitStore(
   store: LimitSource,
   prefix: string,
+  options: LimitStoreOptions = {},
 ): new (options: object) => FastifyLimitStore {
-  const windows = new Windows(store, prefix);
+  checkFields("the options of fastifyLimitStore", options, { tolerance: "other" });
+  const windows = new Windows(store, prefix, options.tolerance);
   return class extends Limiter {
-    constructor(options: object) {
-      super(windows, options, "", new Map());
+    constructor(settings: object) {
+      super(windows, settings, "", new Map());
       windows.prepare();
     }
   };
@@ -121,7 +131,7 @@ class Limiter implements FastifyLimitStore {
     const { ban = -1, continueExceeding, exponentialBackoff } = this.#settings;
     const punishes = continueExceeding || exponentialBackoff;
     const countedMax = this.#countsAll || punishes ? countMax : max + Math.max(0, ban);
-    const window = await this.#windows.hit(path, windowMs, countedMax);
+    const window = await this.#windows.hit(path, windowMs, countedMax, max);
     const { count } = window;
     if (!punishes || count <= max || count === 1) return window;
     const restart = await this.#windows.restart(path, windowMs, { by: 0, min: 1, max: countMax });

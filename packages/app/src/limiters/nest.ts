@@ -2,7 +2,14 @@ import { checkFields, invalid } from "@quorate/coordinate";
 import { inSection, RaftError, shown } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import { onError } from "../shared.ts";
-import { countMax, type LimitSource, segmentOf, warnOfMiscount, Windows } from "./windows.ts";
+import {
+  countMax,
+  type LimitSource,
+  type LimitStoreOptions,
+  segmentOf,
+  warnOfMiscount,
+  Windows,
+} from "./windows.ts";
 
 /** The hits of a visitor, as `@nestjs/throttler` takes them. Times are in seconds. */
 interface NestHits {
@@ -51,7 +58,7 @@ const blockMark = 2 * countMax;
 export function nestLimitStore(
   store: LimitSource,
   prefix: string,
-  options: {
+  options: LimitStoreOptions & {
     /**
      * Lets requests pass while the store fails, as when its group is out of reach, and warns of that
      * once. Otherwise they fail with the store's error.
@@ -71,12 +78,13 @@ export function nestLimitStore(
   checkFields("the options of nestLimitStore", options, {
     passOnStoreError: "boolean",
     ttlUnit: "other",
+    tolerance: "other",
   });
-  const { ttlUnit } = options;
+  const { ttlUnit, tolerance = 0 } = options;
   if (![undefined, "milliseconds", "seconds"].includes(ttlUnit)) {
     throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
   }
-  const windows = new Windows(store, prefix);
+  const windows = new Windows(store, prefix, tolerance);
   const failures = new Alerts();
   return {
     onModuleInit: () => windows.prepare(),
@@ -111,7 +119,7 @@ async function hit(
   limit: number,
   blockMs: number,
 ): Promise<NestHits> {
-  const { count, leftMs } = await windows.hit(path, windowMs, limit);
+  const { count, leftMs } = await windows.hit(path, windowMs, limit, limit);
   const isBlocked = count > blockMark;
   if (count <= limit && !isBlocked) return hitsOf(count, leftMs, false);
   const totalHits = limit < 1 ? 1 : count % blockMark;

@@ -1,5 +1,11 @@
 import { createHash } from "node:crypto";
-import { invalid, type Store } from "@quorate/coordinate";
+import {
+  type AdapterCounters,
+  checkTolerance,
+  invalid,
+  type RateLimit,
+  type Store,
+} from "@quorate/coordinate";
 import { hasCode, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
 import { Alerts } from "@quorate/runtime";
@@ -9,6 +15,7 @@ import {
   type Incremented,
   type LeaseId,
   noLease,
+  type RawStore,
   ttlMsMax,
 } from "@quorate/store";
 import type { MemberStore } from "../open-store.ts";
@@ -17,6 +24,17 @@ import { Breaker, type Target } from "./breaker.ts";
 
 /** A store, the promise of one, or a function that gives either, such as `defaultStore`. */
 export type LimitSource = Store | PromiseLike<Store> | (() => Store | PromiseLike<Store>);
+
+/** The options that all adapters have. */
+export interface LimitStoreOptions {
+  /**
+   * The fraction of a limit, from 0 to 1, by which a visitor may exceed it. In return, most requests do not
+   * wait for the group.
+   *
+   * @default 0: limits are exact
+   */
+  readonly tolerance?: number | undefined;
+}
 
 /** The state of one visitor's window. */
 export interface Window {
@@ -32,13 +50,15 @@ export const countMax = 1e15;
 const prefixBytesMax = 512;
 const segmentLengthMax = 200;
 
+const countersKey = Symbol.for("quorate.counters");
+
 /** Limiters with one source share a breaker, so that a request does not wait for each in turn. */
 const breakers = new WeakMap<LimitSource, Breaker>();
 
 /** The length of the windows that this process keeps in each raw store, by the prefix of their keys. */
 const lengths = new WeakMap<object, Map<string, number>>();
 /** By how many milliseconds a member may overestimate the time that a window has left. */
-const toleranceMs = 2000;
+const overestimateMs = 2000;
 
 /**
  * Returns `name`, which a visitor may have chosen, as a short part of a key that has no slash.
@@ -59,12 +79,13 @@ export function segmentOf(name: unknown): string {
 export class Windows {
   readonly #source: LimitSource;
   readonly #prefix: string;
+  readonly #tolerance: number;
   readonly #breaker: Breaker;
   /** The refunds and resets that are under way, by path. These promises never reject. */
   readonly #corrections = new Map<string, Promise<unknown>>();
   /** The lengths that `declare` was given, by folder. */
   readonly #lengths = new Map<string, number>();
-  readonly #clashes = new Alerts();
+  readonly #alerts = new Alerts();
   #opening: Promise<Store> | undefined;
   #store: (Store & Partial<Pick<MemberStore, "replica">>) | undefined;
 
@@ -77,7 +98,8 @@ export class Windows {
   };
 
   /** Throws `invalid_argument`. */
-  constructor(source: LimitSource, prefix: string) {
+  constructor(source: LimitSource, prefix: string, tolerance = 0) {
+    checkTolerance(tolerance);
     const isSource =
       typeof source === "function" ||
       (typeof source === "object" && source !== null && ("then" in source || "get" in source));
@@ -89,6 +111,7 @@ export class Windows {
     }
     this.#source = source;
     this.#prefix = prefix;
+    this.#tolerance = tolerance;
     this.#breaker = breakers.get(source) ?? new Breaker(new UnfakedClock());
     breakers.set(source, this.#breaker);
     if (typeof source !== "function") this.prepare();
@@ -120,17 +143,35 @@ export class Windows {
   /**
    * Counts a hit, and returns the count that includes it. Only the first `countedMax` hits of a window
    * are written, and at least one, so each later hit has the count that follows the last of those.
+   * The tolerance is a fraction of `allowedMax`, so it does not apply if that is unknown, or `countMax`.
    */
-  async hit(path: string, windowMs: number, countedMax: number): Promise<Window> {
+  async hit(
+    path: string,
+    windowMs: number,
+    countedMax: number,
+    allowedMax: number = countMax,
+  ): Promise<Window> {
     if (windowMs <= 0) return { count: 1, leftMs: 0 };
-    const limit = countedMax < countMax ? Math.max(1, Math.floor(countedMax)) : countMax;
-    const options = { limit, windowMs: ttlOf(windowMs) };
-    const { count, resetMs } = await this.#call(path, (store) =>
-      store.rateLimit(this.#prefix + path, options),
+    const key = this.#prefix + path;
+    const tolerance = allowedMax === countMax ? 0 : this.#tolerance;
+    if (tolerance < this.#tolerance) this.#warnOfUnknownLimit();
+    const exact = { limit: limitOf(countedMax), windowMs: ttlOf(windowMs) };
+    const tolerantly = async (store: Store): Promise<RateLimit> => {
+      const answer = await store.rateLimit(key, {
+        limit: limitOf(allowedMax),
+        windowMs: exact.windowMs,
+        tolerance,
+      });
+      // A refusal has not been written, and some limiters need it to be.
+      return answer.allowed || answer.count > exact.limit ? answer : store.rateLimit(key, exact);
+    };
+    const { count, resetMs } = await this.#call(
+      path,
+      allowedMax * tolerance >= 1 ? tolerantly : (store) => store.rateLimit(key, exact),
     );
     // A limiter of another process shows only by the windows that it has begun.
     if (
-      resetMs > windowMs + toleranceMs &&
+      resetMs > windowMs + overestimateMs &&
       this.#lengths.has(path.slice(0, path.indexOf("/") + 1))
     ) {
       this.#warnOfClash(windowMs, `at least ${resetMs}`);
@@ -141,7 +182,9 @@ export class Windows {
   /** Reads a window. Resolves with undefined if there is none. */
   read(path: string): Promise<Window | undefined> {
     return this.#call(path, async (store) => {
-      const [entry] = (await store.raw.range({ key: this.#bytesOf(path) })).entries;
+      const key = this.#bytesOf(path);
+      await countersOf(store.raw).report(key);
+      const [entry] = (await store.raw.range({ key })).entries;
       return entry && windowOf(store, { value: counterIn(entry.value), lease: entry.lease });
     });
   }
@@ -150,7 +193,9 @@ export class Windows {
   async refund(path: string, windowMs: number): Promise<void> {
     const key = this.#bytesOf(path);
     await this.#correct(path, async ({ raw }) => {
-      if (await unlessTooOld(raw.increment({ key, by: -1, min: 0 }))) return;
+      const counters = countersOf(raw);
+      if (counters.takeBack(key)) return;
+      if (await unlessTooOld(counters.change({ key, by: -1, min: 0 }))) return;
       const [entry] = (await raw.range({ key })).entries;
       if (entry === undefined || (counterIn(entry.value) ?? 0) <= 0) return;
       // Another refund, or the end of the window, may come between that read and this write.
@@ -170,7 +215,10 @@ export class Windows {
     change: Required<Pick<Increment, "by" | "min" | "max">>,
   ): Promise<Incremented | undefined> {
     const step = { key: this.#bytesOf(path), ttlMs: ttlOf(ttlMs), restarts: true, ...change };
-    return this.#call(path, async ({ raw }) => (await unlessTooOld(raw.increment(step)))?.result);
+    return this.#call(
+      path,
+      async (store) => (await unlessTooOld(countersOf(store.raw).change(step)))?.result,
+    );
   }
 
   /** Ends a window. */
@@ -183,8 +231,16 @@ export class Windows {
     await this.#call("", (store) => store.as("bytes").delete({ prefix: this.#prefix }));
   }
 
+  #warnOfUnknownLimit(): void {
+    if (!this.#alerts.note("limit")) return;
+    const reason =
+      `the limiter ${shown(this.#prefix)} is exact in spite of its tolerance, because it does not tell ` +
+      "the adapter its limit. In Express, give the limit as a number. NestJS needs throttler 6 or later";
+    onError(inSection("a-tolerance-has-no-effect", new RaftError("invalid_options", reason)));
+  }
+
   #warnOfClash(windowMs: number, otherMs: string): void {
-    if (!this.#clashes.note("length")) return;
+    if (!this.#alerts.note("length")) return;
     const reason =
       `limiters with windows of ${windowMs} ms and of ${otherMs} ms share the prefix ` +
       `${shown(this.#prefix)}, so both count wrongly. Give each limiter its own adapter and prefix. ` +
@@ -238,6 +294,21 @@ export function warnOfMiscount(warning: RaftError): void {
 
 function noStore(given: unknown): RaftError {
   return invalid(`a limiter takes a store, or a function that gives one: got ${shown(given)}`);
+}
+
+/** Until a store has had a call with a tolerance, none of its counts is late. */
+function countersOf(raw: RawStore & { readonly [countersKey]?: AdapterCounters }): AdapterCounters {
+  return (
+    raw[countersKey] ?? {
+      change: (increment) => raw.increment(increment),
+      report: () => undefined,
+      takeBack: () => false,
+    }
+  );
+}
+
+function limitOf(count: number): number {
+  return count < countMax ? Math.max(1, Math.floor(count)) : countMax;
 }
 
 /** The libraries take fractions and `Infinity` for times, and the store does not. */

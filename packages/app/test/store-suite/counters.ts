@@ -53,4 +53,29 @@ export function counterCases(check: Check): void {
     await store.put("hits", 3);
     await refused(take(), "malformed", "never expires");
   });
+
+  toleranceCases(check);
+}
+
+function toleranceCases(check: Check): void {
+  check("limits a rate with a tolerance", ["rateLimit"], async (store) => {
+    const take = (more = {}) =>
+      store.rateLimit("hits", { limit: 30, windowMs: hour, tolerance: 0.5, ...more });
+    let allowed = 0;
+    for (let count = 0; count < 60; count++) if ((await take()).allowed) allowed += 1;
+    expect(allowed).toBeGreaterThanOrEqual(30);
+    expect(allowed).toBeLessThanOrEqual(45);
+    await store.delete("hits");
+    expect(await take()).toMatchObject({ allowed: true, remaining: 29 });
+    for (const tolerance of [-0.1, 10, NaN, "0.1", null]) {
+      await refused(
+        take({ tolerance }),
+        "invalid_argument",
+        "tolerance must be a fraction from 0 to 1",
+      );
+    }
+    await refused(take({ signal: AbortSignal.abort() }), "aborted");
+    await store.put("hits", "text");
+    await refused(take(), "malformed");
+  });
 }

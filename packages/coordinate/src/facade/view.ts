@@ -4,13 +4,6 @@ import type { HistoryLimits, RawStore, Revision } from "@quorate/store";
 import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
-import {
-  Counters,
-  type IncrementOptions,
-  type RateLimit,
-  type RateLimitOptions,
-  type RateWindows,
-} from "../limits/counters.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
 import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
@@ -35,6 +28,9 @@ import {
 import type { Job } from "../jobs/job.ts";
 import { Scheduler } from "../jobs/scheduler.ts";
 import type { JobDefinition } from "../jobs/settings.ts";
+import { Counters, type IncrementOptions, type RateWindows } from "../limits/counters.ts";
+import type { RateLimit, RateLimitOptions } from "../limits/rate-limit.ts";
+import { Tolerance } from "../limits/tolerance.ts";
 import { Claims } from "../locks/claims.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { Leaders } from "../locks/leaders.ts";
@@ -54,6 +50,7 @@ interface SharedParts {
   readonly rounds: Rounds;
   readonly updates: Updates;
   readonly windows: RateWindows;
+  readonly tolerance: Tolerance;
 }
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
@@ -66,6 +63,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
     rounds: new Rounds(connection),
     updates: { queues: new Map(), aloneUntil: -Infinity },
     windows: new Map(),
+    tolerance: new Tolerance(connection),
   };
   return viewOf(parts, "json");
 }
@@ -94,7 +92,7 @@ class StoreView {
     this.#parts = parts;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writer = new KeyWriter(connection, this.#entries);
-    this.#counters = new Counters(connection, this.#entries, parts.windows);
+    this.#counters = new Counters(connection, this.#entries, parts.windows, parts.tolerance);
   }
 
   /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
@@ -144,7 +142,11 @@ class StoreView {
   }
 
   rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
-    return this.#counters.rateLimit(key, options);
+    try {
+      return Promise.resolve(this.#counters.rateLimit(key, options));
+    } catch (error) {
+      return Promise.reject(asError(error));
+    }
   }
 
   list(keys: StoreKey | KeySelection = "", options: StoreListOptions = noOptions): Listing {

@@ -43,6 +43,13 @@ export interface OpenMirror {
   show(revision: Revision, options: CallOptions): Promise<void>;
 }
 
+/** Writes that a process has put off, and that its other writes to the same keys must not overtake. */
+interface DeferredWrites {
+  /** Sends those whose keys `operation` may change. Returns undefined if there is nothing to wait for. */
+  report(operation: Operation): Promise<unknown> | undefined;
+  onWritten(operation: Operation, revision: Revision): void;
+}
+
 /** What all views of a store share: the raw store, and what is in progress on it. */
 export class Connection {
   readonly raw: RawStore;
@@ -52,6 +59,8 @@ export class Connection {
   readonly leaseIds: LeaseIds;
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
+  /** The counts of rate limits with a tolerance, while the store has such calls. */
+  deferredWrites: DeferredWrites | undefined;
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -74,7 +83,7 @@ export class Connection {
     return { signal, timeoutMs, idempotency: { kind: "once", key } };
   }
 
-  /** Makes the writes from now on wait until `beginning` has settled, so that its watch sees them. */
+  /** Makes the writes from now on wait until `beginning` has settled, as for a watch that must see them. */
   holdWrites(beginning: Promise<unknown>): void {
     const held = Promise.allSettled([this.#held, beginning]).then(() => {
       if (this.#held === held) this.#held = undefined;
@@ -83,12 +92,34 @@ export class Connection {
   }
 
   write(operation: Operation, options: RawWriteOptions): ReturnType<RawStore["write"]> {
-    return this.#submit(operation, options, (left) => this.raw.write(operation, left));
+    return this.#submitInOrder(operation, options, (left) => this.raw.write(operation, left));
   }
 
   increment(increment: Increment, options: RawWriteOptions): ReturnType<RawStore["increment"]> {
     const effect = { kind: "put", key: increment.key, value: "" } as const;
+    return this.#submitInOrder(effect, options, (left) => this.raw.increment(increment, left));
+  }
+
+  /** Makes the increment of a rate limit, which does not wait for the deferred writes. */
+  count(increment: Increment, options: RawWriteOptions): ReturnType<RawStore["increment"]> {
+    const effect = { kind: "put", key: increment.key, value: "" } as const;
     return this.#submit(effect, options, (left) => this.raw.increment(increment, left));
+  }
+
+  /** Submits a write after the deferred writes to its keys. */
+  #submitInOrder<Written extends { readonly revision: Revision }>(
+    effect: Operation,
+    options: RawWriteOptions,
+    send: (left: RawWriteOptions) => Promise<Written>,
+  ): Promise<Written> {
+    const deferred = this.deferredWrites;
+    if (deferred === undefined) return this.#submit(effect, options, send);
+    const reported = deferred.report(effect);
+    if (reported !== undefined) this.holdWrites(reported);
+    return this.#submit(effect, options, send).then((written) => {
+      deferred.onWritten(effect, written.revision);
+      return written;
+    });
   }
 
   /**
@@ -118,7 +149,7 @@ export class Connection {
   async afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
     if (this.#held === undefined) return options;
     const scope = new CallScope(this.platform, options);
-    await scope.wait("an earlier watch to begin", this.#held);
+    await scope.wait("an earlier watch to begin, or an earlier count to arrive", this.#held);
     return { ...options, ...scope.nextWrite() };
   }
 

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import { checkCallOptions } from "@quorate/runtime";
 import {
   type ByteString,
   checkWhole,
@@ -7,6 +7,7 @@ import {
   type Incremented,
   type LeaseId,
   noLease,
+  type Revision,
   ttlMsMax,
 } from "@quorate/store";
 import {
@@ -21,6 +22,10 @@ import {
 import { CallScope, type Connection, type StoreWriteOptions } from "../front/connection.ts";
 import type { Entries } from "../front/entries.ts";
 import { keyOf, type StoreKey } from "../front/keys.ts";
+import { answerTo, type LimitCall, type RateLimit, type RateLimitOptions } from "./rate-limit.ts";
+import { shareCountMin } from "./share.ts";
+import type { Reading } from "./tallies.ts";
+import type { Tolerance } from "./tolerance.ts";
 
 /** Options of `increment`. */
 export interface IncrementOptions extends StoreWriteOptions {
@@ -29,41 +34,6 @@ export interface IncrementOptions extends StoreWriteOptions {
    * the key already has a lease, so the time counts from the first increment.
    */
   readonly ttlMs?: number | undefined;
-}
-
-/** Options of `rateLimit`. Give all callers of a key the same `windowMs`. */
-export interface RateLimitOptions extends CallOptions {
-  /** How many calls a window allows. */
-  readonly limit: number;
-  /** How long a window lasts from its first call, in milliseconds. */
-  readonly windowMs: number;
-  /** How many calls this call counts as, at most `limit`. @default 1 */
-  readonly cost?: number | undefined;
-  /**
-   * The fraction of `limit`, from 0 to 1, by which a window may exceed it. With 0.1, a limit of 1,000 lets
-   * between 1,000 and 1,100 calls pass. In return, most calls are answered in this process, and counted in
-   * the group afterwards. The numbers in their answers are then estimates.
-   *
-   * @default 0: the limit is exact, and every call waits for the group
-   */
-  readonly tolerance?: number | undefined;
-}
-
-/** The answer of `rateLimit`. Times are in milliseconds. */
-export interface RateLimit {
-  /** Whether the call is allowed. A call that is refused uses up nothing of the limit. */
-  readonly allowed: boolean;
-  /**
-   * The cost of this call plus that of the calls which the window has allowed. The count is above
-   * `limit` if this call is refused.
-   */
-  readonly count: number;
-  /** How many more calls the window allows. */
-  readonly remaining: number;
-  /** How long to wait before a call like this one may be allowed, or 0 if this call is allowed. */
-  readonly retryAfterMs: number;
-  /** How long it is until the current window ends. */
-  readonly resetMs: number;
 }
 
 /** What a store remembers of the window of a key. It saves round trips, and decides nothing. */
@@ -97,11 +67,18 @@ export class Counters {
   readonly #connection: Connection;
   readonly #entries: Entries;
   readonly #windows: RateWindows;
+  readonly #tolerance: Tolerance;
 
-  constructor(connection: Connection, entries: Entries, windows: RateWindows) {
+  constructor(
+    connection: Connection,
+    entries: Entries,
+    windows: RateWindows,
+    tolerance: Tolerance,
+  ) {
     this.#connection = connection;
     this.#entries = entries;
     this.#windows = windows;
+    this.#tolerance = tolerance;
   }
 
   async increment(given: StoreKey, by: number, options: IncrementOptions): Promise<number> {
@@ -120,36 +97,53 @@ export class Counters {
     throw new RaftError("too_large", reason);
   }
 
-  async rateLimit(given: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
+  /** Returns the answer itself if this process can decide the call. Throws if an argument is wrong. */
+  rateLimit(given: StoreKey, options: RateLimitOptions): RateLimit | Promise<RateLimit> {
     checkFields("the options of rateLimit", options, limitFields);
     const { limit, windowMs, cost = 1, tolerance = 0 } = options;
     checkTolerance(tolerance);
     checkInteger("limit", limit, 1);
     checkWhole("windowMs", windowMs, 1, ttlMsMax);
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
+    const { platform } = this.#connection;
+    const tolerated = Math.floor(limit * tolerance);
+    const excess = tolerated < shareCountMin ? 0 : tolerated;
+    const call = { key: keyOf(platform, given), limit, windowMs, cost, excess };
+    if (excess > 0 && checkCallOptions(options) === undefined) {
+      const answer = this.#tolerance.use(windowMs)?.decide(call);
+      if (answer !== undefined) return answer;
+    }
+    const scope = new CallScope(platform, options);
+    const { limiter } = this.#tolerance;
+    if (limiter === undefined) return this.#askGroup(call, scope);
+    return limiter.ask(call, scope, (learn) => this.#askGroup(call, scope, learn));
+  }
+
+  /** Lets the group decide a call, and passes the state of its window to `learn`. */
+  async #askGroup(
+    call: LimitCall,
+    scope: CallScope,
+    learn?: (reading: Reading) => void,
+  ): Promise<RateLimit> {
+    const { key, limit, windowMs, cost } = call;
     const connection = this.#connection;
-    const key = keyOf(connection.platform, given);
-    const scope = new CallScope(connection.platform, options);
     const increment = { key, by: cost, max: limit, ttlMs: windowMs };
     for (let firstLease: LeaseId | undefined; ;) {
-      const result =
+      const { result, revision } =
         (this.#mayBeFull(key, limit - cost)
           ? await this.#refusal(key, limit - cost, scope)
-          : undefined) ?? (await connection.increment(increment, scope.nextWrite())).result;
+          : undefined) ?? (await connection.count(increment, scope.nextWrite()));
       const value = this.#valueOf(key, result);
-      const remaining = Math.min(limit, Math.max(0, limit - value));
       let resetMs = result.leftMs;
       // Only a window that may refuse the next call, or whose end takes a question, is worth remembering.
-      if (resetMs !== undefined && remaining >= cost) this.#windows.delete(key);
+      if (resetMs !== undefined && value + cost <= limit) this.#windows.delete(key);
       else resetMs = await this.#timeLeft(key, { ...result, value }, windowMs, scope);
-      if (result.succeeded) {
-        return { allowed: true, count: value, remaining, retryAfterMs: 0, resetMs };
-      }
+      learn?.({ revision, value, lease: result.lease, leftMs: resetMs });
+      if (result.succeeded) return answerTo(call, true, value, resetMs);
       // Who has waited as long as they were told must not be refused because the key is not deleted yet.
       firstLease ??= result.lease;
       if (resetMs > endingMs || result.lease !== firstLease || scope.leftMs <= 2 * endingMs) {
-        const retryAfterMs = Math.max(1, resetMs);
-        return { allowed: false, count: value + cost, remaining, retryAfterMs, resetMs };
+        return answerTo(call, false, value, resetMs);
       }
       await connection.pause(scope, "the next window", endingMs);
     }
@@ -172,11 +166,12 @@ export class Counters {
     key: ByteString,
     room: number,
     scope: CallScope,
-  ): Promise<Incremented | undefined> {
-    const [entry] = (await this.#connection.raw.range({ key }, scope.next)).entries;
+  ): Promise<{ result: Incremented; revision: Revision } | undefined> {
+    const { entries, revision } = await this.#connection.raw.range({ key }, scope.next);
+    const [entry] = entries;
     const value = entry && counterIn(entry.value);
     if (entry === undefined || value === undefined || value <= room) return undefined;
-    return { succeeded: false, value, lease: entry.lease, isNewLease: false };
+    return { revision, result: { succeeded: false, value, lease: entry.lease, isNewLease: false } };
   }
 
   /**

@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { Tallies, Tally, tallyCountMax } from "./tallies.ts";
+
+test("a flood of keys displaces only tallies that the group has counted, and that no call waits for", () => {
+  const tallies = new Tallies();
+  const needs = [{ unsent: 1 }, { sending: 1 }, { callCount: 1 }];
+  const kept = needs.map((need, at) => Object.assign(tallies.add(`kept/${at}`, 0) ?? {}, need));
+  for (let key = 0; key < 2 * tallyCountMax; key++) tallies.add(`${key}`, 0);
+  expect(tallies.changedBy({ kind: "delete", key: "0", end: "z" }).length).toBeLessThanOrEqual(
+    tallyCountMax,
+  );
+  expect(tallies.changedBy({ kind: "delete", key: "k", end: "l" })).toEqual(kept);
+  expect(tallies.get(`${2 * tallyCountMax - 1}`)).toBeDefined();
+});
+
+test("there is no room while all tallies have lost counts, until their windows are over", () => {
+  const tallies = new Tallies();
+  for (let key = 0; key < tallyCountMax; key++) {
+    const tally = tallies.add(`${key}`, 0);
+    if (tally !== undefined) tally.windowMs = 60_000;
+    tally?.lose(1, 0);
+  }
+  expect(tallies.add("next", 60_000)).toBeUndefined();
+  expect(tallies.add("next", 70_000)).toBeDefined();
+});
+
+test("an answer that was overtaken changes nothing", () => {
+  const tally = new Tally("key");
+  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 500 }, 0, 0);
+  tally.learn({ revision: 8, value: 1, lease: "a", leftMs: 900 }, 0, 0);
+  expect(tally).toMatchObject({ revision: 9, value: 100, endMs: 500 });
+});
