@@ -2,8 +2,8 @@
 export interface Figure extends CallCosts {
   /**
    * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
-   * comparison of the store's own thread with the caller's or of the store with Redis, or about keys that
-   * expire together.
+   * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
+   * servers with a rate limit, or about keys that expire together.
    */
   readonly group:
     | "elections"
@@ -15,6 +15,7 @@ export interface Figure extends CallCosts {
     | "growth"
     | "thread"
     | "redis"
+    | "requests"
     | "expiry";
   /** What was measured, in which setting. */
   readonly name: string;

@@ -27,7 +27,7 @@ import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log, measureInOrder } from "./progress.ts";
 import { measureRedis, type RedisPlan, redisRows } from "./redis/measure-redis.ts";
 import { buildIn } from "./redis/systems.ts";
-import { formatExpiry, formatRedis } from "./redis/table.ts";
+import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
@@ -53,7 +53,8 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --failover   how long a group cannot write after it has lost its leader, with default options
   --counts     what an entry costs in allocations, copies, syncs, calls and frames
   --redis      rate limits, locks, expiring keys and reads of three instances, beside plain and replicated
-               Redis; starts redis-server from the PATH, or the program in REDIS_BIN
+               Redis, and HTTP servers that limit their requests; starts redis-server from the PATH, or the
+               program in REDIS_BIN
   --catch-up   followers that are up to 10,000,000 entries, 200 terms or a snapshot of 1 GiB behind
   --growth     cost per entry as the log and the group grow, and memory as time goes by
   --store      the store beside a bare replica; its reads and watches; 1,000,000 keys and leases
@@ -195,7 +196,12 @@ async function main(): Promise<void> {
 
 /** A table for the figures that have floors, and one for each group that has its own form. */
 function formatAlone(figures: readonly Figure[]): string {
-  const own = { thread: formatThread, redis: formatRedis, expiry: formatExpiry };
+  const own = {
+    thread: formatThread,
+    redis: formatRedis,
+    requests: formatRequests,
+    expiry: formatExpiry,
+  };
   const tables = [
     { format: formatFigures, rows: figures.filter(({ group }) => !(group in own)) },
     ...Object.entries(own).map(([name, format]) => ({

@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { assert } from "@quorate/core";
 import { Redis } from "ioredis";
 import type { Answer } from "../task-process.ts";
+import type { Limiter } from "./limited-server.ts";
 import { type LoadTask, loadTasks } from "./loads.ts";
 
 /** The first message to a process. */
@@ -15,7 +16,7 @@ export interface RedisLaunch {
 
 /** The methods that ioredis adds to a client for `scripts`. */
 interface Scripted {
-  limit(key: string, windowMs: number): Promise<unknown>;
+  limit(key: string, windowMs: number): Promise<[count: number, leftMs: number]>;
   unlock(key: string, holder: string): Promise<unknown>;
 }
 
@@ -64,6 +65,11 @@ const tasks = loadTasks({
     } while (cursor !== "0");
     return count;
   },
+  limiters: {
+    none: async () => ({ allowed: true }),
+    pipelined: limiterOf(writer),
+    direct: limiterOf(connect({ enableAutoPipelining: false })),
+  },
 });
 
 process.on("message", ([name, ...given]: [LoadTask, ...number[]]) => {
@@ -73,8 +79,14 @@ await writer.set("ready", "true");
 await writer.wait(replicaCount, 0);
 say({ answer: [] });
 
-function connect(): Redis & Scripted {
-  const redis = new Redis({ host: "127.0.0.1", port, enableAutoPipelining: true, scripts });
+function limiterOf(redis: Scripted): Limiter {
+  return async (key, limit, windowMs) => ({
+    allowed: (await redis.limit(key, windowMs))[0] <= limit,
+  });
+}
+
+function connect({ enableAutoPipelining = true } = {}): Redis & Scripted {
+  const redis = new Redis({ host: "127.0.0.1", port, enableAutoPipelining, scripts });
   assert(isScripted(redis), "the client has a method for each script");
   return redis;
 }

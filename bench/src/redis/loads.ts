@@ -4,6 +4,7 @@ import { blockRepeatedly, callAtRate, callInLoops } from "../calling.ts";
 import { reasonOf } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";
 import type { Task } from "../store/tasks.ts";
+import { type Limiter, type LimiterName, serveTask } from "./limited-server.ts";
 
 /** What an application asks of Quorate, or of Redis in its place. */
 export interface Service {
@@ -14,6 +15,8 @@ export interface Service {
   get(key: string): Promise<unknown>;
   /** The number of keys that begin with `prefix`. */
   count(prefix: string): Promise<number>;
+  /** The ways in which an HTTP server can limit its requests. */
+  readonly limiters: Partial<Record<LimiterName, Limiter>>;
 }
 
 /** The calls that are measured. A task is given the place of a call in this list. */
@@ -23,9 +26,10 @@ export const callNames = ["limit", "visitor", "lock", "put", "get"] as const;
 export type CallName = (typeof callNames)[number];
 
 /** The names of the tasks that `loadTasks` returns. */
-export type LoadTask = "prepare" | "loop" | "paced" | "block" | "settle";
+export type LoadTask = "prepare" | "loop" | "paced" | "block" | "settle" | "serve";
 
 const value = { text: "x".repeat(200) };
+const keyCount = 10_000;
 
 /**
  * The tasks of an instance, which are the same for every service. `loop` and `paced` answer with the numbers
@@ -34,18 +38,25 @@ const value = { text: "x".repeat(200) };
 export function loadTasks(service: Service): Record<LoadTask, Task> {
   const { pid } = process;
   let number = 0;
-  // The step is a prime, so each instance goes through all 10,000 keys, from a start of its own.
-  const key = (): string => `k/${(number++ * 7919 + pid) % 10_000}`;
+  // The step is a prime, so each instance goes through all keys, from a start of its own.
+  const key = (): string => `k/${(number++ * 7919 + pid) % keyCount}`;
   const calls: Record<CallName, () => Promise<unknown>> = {
     limit: () => service.rateLimit(key(), 1e6, 60_000),
     visitor: () => service.rateLimit(`v/${pid}/${number++}`, 100, 1000),
     lock: () => service.lock(`l/${pid}${key()}`),
     put: () => service.put(`c/${key()}`, value, 60_000),
-    get: () => service.get("flag"),
+    get: () => service.get(`r/${key()}`),
   };
   const callAt = (place: number): (() => Promise<unknown>) => calls[at(callNames, place)];
   return {
-    prepare: () => service.put("flag", value).then(() => []),
+    /** Puts the keys that are read. */
+    async prepare() {
+      for (let count = 0; count < keyCount; count += 250) {
+        await Promise.all(Array.from({ length: 250 }, () => service.put(`r/${key()}`, value)));
+      }
+      return [];
+    },
+    serve: serveTask(service.limiters),
     loop: (place = 0, clients = 1, ms = 0) =>
       summarize((onFailure) => callInLoops(callAt(place), { clients, ms, onFailure })),
     paced: (place = 0, perSecond = 0, ms = 0) =>

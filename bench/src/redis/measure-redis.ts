@@ -5,6 +5,7 @@ import type { Figure } from "../figure.ts";
 import { type MissingPeer, type PeerFigures, reasonOf } from "../peers/peer-figures.ts";
 import { inSteps, log } from "../progress.ts";
 import { measureExpiry } from "./expiry.ts";
+import { measureRequests } from "./requests.ts";
 import { type Measure, measureRate, type Row, rows, type Turn } from "./rows.ts";
 import {
   type Build,
@@ -30,7 +31,7 @@ export interface RedisPlan {
 }
 
 /** The words of the rows that can be measured alone. */
-export const redisRows: readonly string[] = [...Object.keys(rows), "expiry"];
+export const redisRows: readonly string[] = [...Object.keys(rows), "requests", "expiry"];
 
 const roundCount = 3;
 /** Gives the disk time to finish the work of one system before the next one starts. */
@@ -45,29 +46,34 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
   let chosen = Object.entries(rows).flatMap(([word, row]) =>
     plan.only.includes(word) ? [row] : [],
   );
-  if (plan.redis !== undefined && chosen.length > 0) {
+  let hasRequests = plan.only.includes("requests");
+  if (plan.redis !== undefined && (chosen.length > 0 || hasRequests)) {
     try {
       log(`beside Redis ${await redisVersionOf(plan.redis)}`);
       systems.push(...redisSystems(plan.redis));
     } catch (error) {
       missing.push({ name: "Redis", reason: reasonOf(error) });
       log(`The comparison with Redis is left out: ${reasonOf(error)}`);
-      chosen = [];
+      [chosen, hasRequests] = [[], false];
     }
   }
   const expiring = plan.only.includes("expiry") ? builds : [];
-  const share = chosen.length / Math.max(1, chosen.length + expiring.length);
+  // The requests take about as long as six rows.
+  const stepCount = Math.max(1, chosen.length + (hasRequests ? 6 : 0) + expiring.length);
+  const [share, expiryShare] = [chosen.length / stepCount, 1 - expiring.length / stepCount];
   const figures: Figure[] = [];
   await ProcessGroup.with(async (processes) => {
     const field: Deployed[] = [];
     for (const system of chosen.length === 0 ? [] : systems) {
       const deployment = await system.start(processes, dir);
-      await at(deployment.instances, 0).ask("prepare");
       field.push({ name: system.name, deployment });
     }
     for (const row of inSteps(chosen, 0, share)) figures.push(await measureRow(row, field, ms));
   });
-  for (const build of inSteps(expiring, share)) {
+  if (hasRequests) {
+    figures.push(...(await measureRequests(dir, plan.redis, ms, [share, expiryShare])));
+  }
+  for (const build of inSteps(expiring, expiryShare)) {
     figures.push(...(await measureExpiry(dir, build, plan.keyCount, ms)));
   }
   return { figures, missing };
@@ -88,6 +94,7 @@ async function measureRow(row: Row, systems: readonly Deployed[], ms: number): P
     return turn;
   };
   for (const { name, deployment } of systems) {
+    if (row.call === "get") await at(deployment.instances, 0).ask("prepare");
     // Only many clients make enough calls for V8 to compile their path, and a light load has its own.
     const warmUps = [await takeTurn(deployment, measureRate)];
     if (row.measure !== measureRate) warmUps.push(await takeTurn(deployment, row.measure));

@@ -33,7 +33,7 @@ export const rows: Readonly<Record<string, Row>> = {
   visitors: { name: "rate limits of new visitors", call: "visitor", ratioMin: 1, ...rate },
   locks: { name: "locks, taken and released", call: "lock", ratioMin: 0.7, ...rate },
   puts: { name: "puts with a time to live", call: "put", ratioMin: 1, ...rate },
-  reads: { name: "reads", call: "get", ratioMin: 1, ...rate },
+  reads: { name: "reads of different keys", call: "get", ratioMin: 1, ...rate },
   "lone-limit": { name: "one rate limit", call: "limit", ratioMin: 0.7, ...lone },
   "lone-lock": { name: "one lock and its release", call: "lock", ratioMin: 0.7, ...lone },
   "lone-read": { name: "one read", call: "get", ...lone },

@@ -2,6 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MemberStore } from "@quorate/app";
 import { callAtRate } from "../calling.ts";
 import type { Task } from "../store/tasks.ts";
+import { tolerance } from "./limited-server.ts";
 import { type LoadTask, loadTasks, summarize } from "./loads.ts";
 
 /** The names of the tasks that `comparedTasks` returns. */
@@ -27,6 +28,10 @@ export function comparedTasks(store: MemberStore): Record<ComparedTask, Task> {
       put: (key, value, ttlMs) => store.put(key, value, ttlMs === undefined ? {} : { ttlMs }),
       get: (key) => store.get(key),
       count,
+      limiters: {
+        exact: (key, limit, windowMs) => store.rateLimit(key, { limit, windowMs }),
+        tolerant: (key, limit, windowMs) => store.rateLimit(key, { limit, windowMs, tolerance }),
+      },
     }),
     /** Puts the keys with the numbers from `first` to before `last`, all of which expire at `endMs`. */
     putUntil: (first = 0, last = 0, endMs = 0) =>

@@ -36,7 +36,10 @@ export interface Build {
   readonly library?: string;
 }
 
-/** The name of the system to which the targets refer. */
+/** The name of the system to which the targets for HTTP requests refer. */
+export const plainName = "plain Redis";
+
+/** The name of the system to which the other targets refer. */
 export const replicatedName = "replicated Redis";
 
 /** The build in the checkout at `path`. Throws if there is none. */
@@ -103,10 +106,7 @@ export function redisSystems(program: string): System[] {
     "--repl-diskless-sync-delay",
     "0",
   ];
-  return [
-    redisSystem("plain Redis", program, 0, []),
-    redisSystem(replicatedName, program, 2, syncs),
-  ];
+  return [redisSystem(plainName, program, 0, []), redisSystem(replicatedName, program, 2, syncs)];
 }
 
 function redisSystem(

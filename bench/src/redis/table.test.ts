@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assert } from "@quorate/core";
 import { rows } from "./rows.ts";
-import { figureOfRow, formatExpiry, formatRedis, type Turns } from "./table.ts";
+import { figureOfRow, formatExpiry, formatRedis, formatRequests, type Turns } from "./table.ts";
 
 function turns(name: string, values: readonly number[], failedCount = 0): Turns {
   const samples = values.map((value) => ({ value, failedCount, processorUs: 2 * value }));
@@ -44,7 +44,7 @@ test.each([
 ])("lists the failed calls of %s, also of the warm-up, and meets no target", (name, own, other) => {
   const table = tableOf("reads", turns("Quorate", [9], own), turns("replicated Redis", [1], other));
   expect(cellsOf(table)).toMatch(/9\.00; ≥ 1; calls failed$/);
-  expect(table.split("\n\n")[1]).toBe(`- Failed calls of ${name} in "reads": 4.`);
+  expect(table.split("\n\n")[1]).toBe(`- Failed calls of ${name} in "reads of different keys": 4.`);
 });
 
 test("has the processor time of a call in place of targets, without Redis", () => {
@@ -53,6 +53,23 @@ test("has the processor time of a call in place of targets, without Redis", () =
   expect(cellsOf(tableOf("locks", own, turns("the other checkout", [5])))).toBe(
     "20 (10–30); 5 (5–5); 4.00; 40; 10",
   );
+});
+
+test("compares both limiters of HTTP servers with plain Redis, and the tolerant one with its target", () => {
+  const exact = { name: "exact", value: 40, spread: [30, 50] } as const;
+  const redis = { name: "plain Redis", value: 10, spread: [9, 11], ratioMin: 5 } as const;
+  const wait = {
+    group: "requests",
+    name: "wait",
+    unit: "ms",
+    better: "less",
+    value: 2,
+    spread: [1, 3],
+  } as const;
+  expect(cellsOf(formatRequests([{ peers: [exact, redis], ...wait }]))).toBe(
+    "2 (1–3); 40 (30–50); 10 (9–11); 5.00; 0.25; ≥ 5; yes",
+  );
+  expect(cellsOf(formatRequests([{ peers: [exact], ...wait }]))).toBe("2 (1–3); 40 (30–50)");
 });
 
 test.each([

@@ -8,8 +8,9 @@ import {
   short,
 } from "../figure.ts";
 import { Samples } from "../samples.ts";
+import { exactName, tolerantName } from "./requests.ts";
 import { type Row, sum, type Turn } from "./rows.ts";
-import { replicatedName } from "./systems.ts";
+import { plainName, replicatedName } from "./systems.ts";
 
 /** The turns of one system in one row. */
 export interface Turns {
@@ -57,16 +58,31 @@ export function formatRedis(figures: readonly Figure[]): string {
     const others = figure.peers ?? [];
     const all = [figure, ...others];
     return [
-      `${figure.name}, ${figure.unit === "/s" ? "a second" : figure.unit}`,
-      ...all.map(({ value, spread }) =>
-        Number.isNaN(value) ? "–" : `${short(value)} (${rangeOf(spread)})`,
-      ),
+      ...valueCells(figure),
       ...others.map((peer) => ratioCell(peerRatioOf(figure, peer))),
       ...(hasTargets
-        ? verdictOf(figure)
+        ? verdictOf(figure, replicatedName)
         : all.map(({ processorUs = Number.NaN }) => short(processorUs))),
     ];
   });
+  return withFailures(formatTable(head, rows), figures);
+}
+
+/** The figures of HTTP servers as a table in Markdown. Beside Redis, it has the ratios and the targets. */
+export function formatRequests(figures: readonly Figure[]): string {
+  const peers = (at(figures, 0).peers ?? []).map(({ name }) => name);
+  const ratios = [tolerantName, exactName].map((name) => `${name}, to Redis`);
+  const last = peers.includes(plainName) ? [...ratios, "target", "met"] : [];
+  const rows = figures.map((figure) => {
+    const [redis, exact] = [peerOf(figure, plainName), peerOf(figure, exactName)];
+    if (redis === undefined || exact === undefined) return valueCells(figure);
+    return [
+      ...valueCells(figure),
+      ...[figure, exact].map(({ value }) => ratioCell(peerRatioOf({ ...figure, value }, redis))),
+      ...verdictOf(figure, plainName),
+    ];
+  });
+  const head = ["HTTP requests; above 1, Quorate is ahead", tolerantName, ...peers, ...last];
   return withFailures(formatTable(head, rows), figures);
 }
 
@@ -82,13 +98,27 @@ export function formatExpiry(figures: readonly Figure[]): string {
   return withFailures(formatTable(["Quorate alone", "one run", "target", "met"], rows), figures);
 }
 
+/** The cells with the name of a figure, its value, and those of its peers. */
+function valueCells(figure: Figure): string[] {
+  return [
+    `${figure.name}, ${figure.unit === "/s" ? "a second" : figure.unit}`,
+    ...[figure, ...(figure.peers ?? [])].map(({ value, spread }) =>
+      Number.isNaN(value) ? "–" : `${short(value)} (${rangeOf(spread)})`,
+    ),
+  ];
+}
+
+function peerOf({ peers }: Figure, peerName: string): PeerValue | undefined {
+  return peers?.find(({ name }) => name === peerName);
+}
+
 function ratioCell(ratio: number): string {
   return Number.isFinite(ratio) ? ratio.toFixed(2) : "–";
 }
 
 /** The cells that name the target, and say whether it is met. */
-function verdictOf(figure: Figure): string[] {
-  const peer = figure.peers?.find(({ name }) => name === replicatedName);
+function verdictOf(figure: Figure, peerName: string): string[] {
+  const peer = peerOf(figure, peerName);
   if (peer?.ratioMin === undefined) return ["", ""];
   const ratio = peerRatioOf(figure, peer);
   const met = metCell(ratio >= peer.ratioMin, [figure.failedCount, peer.failedCount]);
