@@ -139,6 +139,12 @@ async function serve() {
 }
 
 function limitingCommands(store) {
+  const endings = {
+    // oxlint-disable-next-line unicorn/no-process-exit -- this exit is what is tested
+    exit: () => process.exit(),
+    signal: () => process.kill(process.pid),
+    idle: () => process.stdin.unref(),
+  };
   const limit = { limit: 1e6, windowMs: 3_600_000, tolerance: 0.1, ...patiently };
   return {
     /** Ends the process right after a call that it has answered without the group. */
@@ -146,8 +152,7 @@ function limitingCommands(store) {
       for (let count = 1; ; count++) {
         const call = store.rateLimit("hits", limit);
         if (await Promise.race([call, Promise.resolve(false)])) {
-          // oxlint-disable-next-line unicorn/no-process-exit -- this exit is what is tested
-          process.nextTick(() => (how === "exit" ? process.exit() : process.kill(process.pid)));
+          process.nextTick(endings[how]);
           return count;
         }
         await call;

@@ -39,8 +39,8 @@ async function group(options?: Parameters<Members["start"]>[1]) {
       };
       return members.done(work());
     };
-    const cutOff = (): void => {
-      const error = new RaftError("deadline_exceeded", "cut off");
+    const cutOff = (code: RaftError["code"] = "deadline_exceeded"): void => {
+      const error = new RaftError(code, "cut off");
       for (const call of [raw.range, raw.write, raw.increment]) call.mockRejectedValue(error);
     };
     await take("first", first);
@@ -178,6 +178,15 @@ test("a share does not shrink or end while it covers calls that the group has no
   expect(await shares()).toContain(4);
 });
 
+test("a machine that was suspended does not use its share", async () => {
+  const { members, start } = await group();
+  const { passed, cutOff } = await start();
+  await passed(1);
+  cutOff();
+  vi.spyOn(members.clock, "wall").mockReturnValue(members.clock.wall() + 6000);
+  expect(await passed(1)).toBe(0);
+});
+
 test("a longer window is exact until the record of the share outlives it", async () => {
   const { members, start } = await group();
   const { take, raw } = await start({ ...limit, windowMs: 1000 });
@@ -196,8 +205,54 @@ test.for([
   const { passed, raw } = await start();
   raw.increment.mockRejectedValueOnce(new RaftError(code, "failed"));
   await passed(3);
-  await run(1500, []);
+  await run(2500, []);
   expect(await counted()).toBe(count);
+});
+
+longTest(
+  "a process that makes no calls during an outage keeps its counts and its one share",
+  async () => {
+    const { start, run, counted, shares } = await group();
+    const process = await start();
+    const { range, write, increment } = process.raw;
+    await process.passed(3);
+    process.cutOff("unavailable");
+    await run(30_000, []);
+    for (const call of [range, write, increment]) call.mockReset();
+    await run(4000, [process]);
+    expect([await counted(), await shares()]).toEqual([3, [4]]);
+  },
+);
+
+test("a count that fails is not sent after the reset that has waited for it", async () => {
+  const { members, start, run, counted, shares } = await group();
+  const { store, raw, passed } = await start();
+  await passed(5);
+  raw.increment.mockRejectedValueOnce(new RaftError("unavailable", "failed"));
+  await members.done(store.delete("ip"));
+  await run(2500, []);
+  await members.done(store.close());
+  expect([await counted(), await shares()]).toEqual([undefined, [2]]);
+});
+
+test("a reset that waits for a count does not delay other keys", async () => {
+  const { members, start, counted } = await group();
+  const { store, raw, passed } = await start();
+  await passed(1);
+  raw.increment.mockReturnValueOnce(new Promise(() => {}));
+  const reset = store.delete("ip", { timeoutMs: 500 }).catch(String);
+  await members.done(store.put("other", 1, { timeoutMs: 100 }));
+  expect(await counted("other")).toBe(1);
+  expect(await members.done(reset)).toContain("waited 500 ms for earlier counts of the key");
+});
+
+test("a count that is refused for good fails the key's next call", async () => {
+  const { members, start } = await group();
+  const { raw, take } = await start();
+  raw.increment.mockRejectedValue(new RaftError("invalid_argument", "refused"));
+  await take();
+  await members.run(200);
+  await expect(take()).rejects.toThrow("refused");
 });
 
 test("a process's own refunds and resets follow its counts, and its next call sees them", async () => {

@@ -143,7 +143,7 @@ export class Windows {
   /**
    * Counts a hit, and returns the count that includes it. Only the first `countedMax` hits of a window
    * are written, and at least one, so each later hit has the count that follows the last of those.
-   * The tolerance is a fraction of `allowedMax`, so it does not apply if that is unknown, or `countMax`.
+   * The tolerance is a fraction of `allowedMax`, so it does not apply if that is missing, or `countMax`.
    */
   async hit(
     path: string,
@@ -154,7 +154,7 @@ export class Windows {
     if (windowMs <= 0) return { count: 1, leftMs: 0 };
     const key = this.#prefix + path;
     const tolerance = allowedMax === countMax ? 0 : this.#tolerance;
-    if (tolerance < this.#tolerance) this.#warnOfUnknownLimit();
+    if (tolerance < this.#tolerance) this.#warnOfExactness();
     const exact = { limit: limitOf(countedMax), windowMs: ttlOf(windowMs) };
     const tolerantly = async (store: Store): Promise<RateLimit> => {
       const answer = await store.rateLimit(key, {
@@ -231,11 +231,11 @@ export class Windows {
     await this.#call("", (store) => store.as("bytes").delete({ prefix: this.#prefix }));
   }
 
-  #warnOfUnknownLimit(): void {
+  #warnOfExactness(): void {
     if (!this.#alerts.note("limit")) return;
     const reason =
-      `the limiter ${shown(this.#prefix)} is exact in spite of its tolerance, because it does not tell ` +
-      "the adapter its limit. In Express, give the limit as a number. NestJS needs throttler 6 or later";
+      `the limiter ${shown(this.#prefix)} is exact in spite of its tolerance. A tolerance needs a number ` +
+      "as the limit in Express, no ban or exponentialBackoff in Fastify, and throttler 6 or later in NestJS";
     onError(inSection("a-tolerance-has-no-effect", new RaftError("invalid_options", reason)));
   }
 

@@ -1,10 +1,11 @@
 // A process that ends sends the counts of its rate limits, which it would otherwise send a moment later.
+import { freePorts } from "@quorate/node";
 import { describe, test } from "vitest";
 import { newMachine } from "../instances.ts";
 
 const local = { QUORATE_DISCOVER: "local" };
 
-describe.concurrent("an instance with a tolerance", { timeout: 360_000 }, () => {
+describe.concurrent("a process with a tolerance", { timeout: 360_000 }, () => {
   test.for([
     { how: "signal", thread: "1", shareCount: 0 },
     { how: "signal", thread: "0", shareCount: 0 },
@@ -20,4 +21,14 @@ describe.concurrent("an instance with a tolerance", { timeout: 360_000 }, () => 
       context.expect(await staying.ask("limited")).toBe(`${allowed} calls, ${shareCount} shares`);
     },
   );
+
+  test("that is a client does so when it runs out of work, and returns its share", async (context) => {
+    const { start } = await newMachine(context);
+    const address = `127.0.0.1:${(await freePorts(1)).join()}`;
+    const member = await start({ ...local, QUORATE_HTTP: address }).ready();
+    const client = await start({ QUORATE_ENDPOINTS: `http://${address}` }, "stays").ready();
+    const allowed = await client.ask("limitUntil idle");
+    await client.process.exited;
+    context.expect(await member.ask("limited")).toBe(`${allowed} calls, 0 shares`);
+  });
 });

@@ -79,6 +79,35 @@ test("a limiter that does not tell its limit stays exact, and says so once", asy
   expect(warned).toEqual([warning, warning]);
 });
 
+longTest.for([{ ban: 2 }, { exponentialBackoff: true }])(
+  "Fastify stays exact with %o",
+  async (options) => {
+    const warned = warnings();
+    const [store] = (await groupWithDate()).stores;
+    await visit(
+      await fastifyApp({
+        max: limit,
+        ...options,
+        store: fastifyLimitStore(store, "hits/", tolerant),
+      }),
+    );
+    expect(await store.count("_quorate/limits/")).toBe(0);
+    expect(warned).toEqual([expect.stringContaining("no ban or exponentialBackoff")]);
+  },
+);
+
+test("closing the raw store sends the counts too", async () => {
+  const group = await groupWithDate();
+  const [store, other] = group.stores;
+  for (const pauseMs of [200, 0, 0]) {
+    await store.rateLimit("ann", { limit: 100, windowMs, ...tolerant });
+    await group.advance(pauseMs);
+  }
+  expect(await other.get("ann")).toMatchObject({ value: 1 });
+  await Promise.all([store.raw.close(), group.advance("5s")]);
+  expect([(await other.get("ann"))?.value, await other.count("_quorate/limits/")]).toEqual([3, 0]);
+});
+
 test.for([expressLimitStore, fastifyLimitStore, nestLimitStore])(
   "$name checks its tolerance",
   (adapter) => {

@@ -83,7 +83,7 @@ export class Connection {
     return { signal, timeoutMs, idempotency: { kind: "once", key } };
   }
 
-  /** Makes the writes from now on wait until `beginning` has settled, as for a watch that must see them. */
+  /** Makes the writes from now on wait until `beginning` has settled, so that its watch sees them. */
   holdWrites(beginning: Promise<unknown>): void {
     const held = Promise.allSettled([this.#held, beginning]).then(() => {
       if (this.#held === held) this.#held = undefined;
@@ -115,8 +115,13 @@ export class Connection {
     const deferred = this.deferredWrites;
     if (deferred === undefined) return this.#submit(effect, options, send);
     const reported = deferred.report(effect);
-    if (reported !== undefined) this.holdWrites(reported);
-    return this.#submit(effect, options, send).then((written) => {
+    const writing =
+      reported === undefined
+        ? this.#submit(effect, options, send)
+        : this.#after("earlier counts of the key", reported, options).then((left) =>
+            this.#submit(effect, left, send),
+          );
+    return writing.then((written) => {
       deferred.onWritten(effect, written.revision);
       return written;
     });
@@ -146,10 +151,18 @@ export class Connection {
   }
 
   /** Waits for the watches that are beginning, and returns what is left of `options`. */
-  async afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
-    if (this.#held === undefined) return options;
+  afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
+    if (this.#held === undefined) return Promise.resolve(options);
+    return this.#after("an earlier watch to begin", this.#held, options);
+  }
+
+  async #after(
+    what: string,
+    step: Promise<unknown>,
+    options: RawWriteOptions,
+  ): Promise<RawWriteOptions> {
     const scope = new CallScope(this.platform, options);
-    await scope.wait("an earlier watch to begin, or an earlier count to arrive", this.#held);
+    await scope.wait(what, step);
     return { ...options, ...scope.nextWrite() };
   }
 

@@ -51,6 +51,13 @@ export interface StorePlatform {
    * @internal
    */
   readonly onExit?: ((stage: ExitStage, lastCalls: () => void) => () => void) | undefined;
+  /**
+   * Calls `tidy` if the process runs out of work before the returned function is called. The process ends
+   * after the calls that `tidy` makes.
+   *
+   * @internal
+   */
+  readonly onIdle?: ((tidy: () => void) => () => void) | undefined;
 }
 
 /**

@@ -40,7 +40,7 @@ export class LocalLimiter {
     const { key, limit, cost, windowMs } = call;
     const tally = this.#tallies.get(key);
     const nowMs = this.#clock.now();
-    if (tally?.value === undefined || !this.#isOpen || !this.#isCurrent(tally, nowMs)) {
+    if (tally?.value === undefined || !this.#mayDecide(nowMs) || !this.#isCurrent(tally, nowMs)) {
       return undefined;
     }
     const leftMs = Math.ceil(tally.endMs - nowMs);
@@ -48,7 +48,7 @@ export class LocalLimiter {
       return nowMs < tally.refusesUntilMs ? answerTo(call, false, tally.value, leftMs) : undefined;
     }
     const count = tally.value + tally.unsent + tally.sending + cost;
-    const share = this.share.of(call.excess, windowMs, nowMs);
+    const share = this.share.of(call.excess, windowMs);
     if (count > limit || tally.uncounted(nowMs) + cost > share) return undefined;
     if (tally.unsent === 0 && this.#outbox.isFull) return undefined;
     tally.unsent += cost;
@@ -81,7 +81,7 @@ export class LocalLimiter {
     tally.windowMs = windowMs;
     tally.callCount += 1;
     try {
-      if (call.cost <= this.share.of(excess, windowMs, nowMs) && !this.#isCurrent(tally, nowMs)) {
+      if (call.cost <= this.share.of(excess, windowMs) && !this.#isCurrent(tally, nowMs)) {
         const reading = await this.#read(key, scope);
         if (reading !== undefined) learn(reading);
         const answer = reading && this.decide(call);
@@ -106,6 +106,7 @@ export class LocalLimiter {
   report(operation: Operation): Promise<unknown> | undefined {
     const answers = this.#tallies.changedBy(operation).flatMap((tally) => {
       this.#outbox.send(tally);
+      tally.isAwaited = true;
       return tally.sent ?? [];
     });
     return answers.length === 0 ? undefined : Promise.all(answers);
@@ -119,15 +120,21 @@ export class LocalLimiter {
     }
   }
 
+  /** Call this when the group has answered, so that counts which have failed are sent again. */
+  onReachable(): void {
+    this.#outbox.sendAgain();
+  }
+
   /** Decides no further call, and sends all counts. Resolves when they are answered, and never rejects. */
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#outbox.drain();
   }
 
-  get #isOpen(): boolean {
+  #mayDecide(nowMs: number): boolean {
+    if (this.#isStopped || !this.share.isValid(nowMs)) return false;
     const { stopped, instance } = this.#connection.platform;
-    return !this.#isStopped && stopped?.aborted !== true && instance?.isHeldBack !== true;
+    return stopped?.aborted !== true && instance?.isHeldBack !== true;
   }
 
   #isCurrent({ revision, changedAt, endMs }: Tally, nowMs: number): boolean {

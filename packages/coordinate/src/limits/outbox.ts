@@ -31,7 +31,8 @@ export class Outbox {
     this.#soon,
   ];
   readonly #sending = new Roster<Promise<void>>();
-  #isDraining = false;
+  /** The tallies whose counts wait until the group can be reached again. */
+  readonly #failed = new Set<Tally>();
 
   constructor({ raw, platform }: Connection, tallies: Tallies) {
     this.#raw = raw;
@@ -57,10 +58,13 @@ export class Outbox {
   send(tally: Tally): void {
     const { key, unsent: by, windowMs: ttlMs } = tally;
     tally.delayMs = undefined;
+    const isRepeated = this.#failed.delete(tally);
     if (by === 0) return;
+    if (tally.sending === 0) tally.isAwaited = false;
     tally.unsent = 0;
-    tally.sending += by;
     const sentMs = this.#clock.now();
+    if (isRepeated && sentMs >= tally.endMs) return tally.lose(by, sentMs);
+    tally.sending += by;
     const settle = (): void => {
       leave();
       tally.sending -= by;
@@ -83,9 +87,14 @@ export class Outbox {
     tally.sent = earlier === undefined ? sent : earlier.then(() => sent);
   }
 
+  /** Sends the counts that the group has not taken, unless their windows have ended. */
+  sendAgain(): void {
+    for (const tally of this.#failed) this.send(tally);
+  }
+
   /** Sends all counts for the last time, and waits for the answers. Never rejects. */
   async drain(): Promise<void> {
-    this.#isDraining = true;
+    this.sendAgain();
     for (const batch of this.#batches) this.#sendBatch(batch);
     await Promise.all(this.#sending.all());
   }
@@ -100,11 +109,13 @@ export class Outbox {
 
   /** A count that may have arrived is not sent again, since a call that counts twice refuses another. */
   #onFailed(tally: Tally, cost: number, error: unknown): void {
-    const nowMs = this.#clock.now();
-    const mayRepeat =
-      error instanceof RaftError && error.outcome === "not-applied" && isTransient(error);
-    if (!mayRepeat || this.#isDraining || nowMs >= tally.endMs) return tally.lose(cost, nowMs);
+    const isPassing = error instanceof RaftError && isTransient(error);
+    // The key's next call then asks the group, so that its caller hears of the error.
+    if (!isPassing) tally.value = undefined;
+    if (!isPassing || error.outcome !== "not-applied" || tally.isAwaited) {
+      return tally.lose(cost, this.#clock.now());
+    }
     tally.unsent += cost;
-    this.schedule(tally, tally.endMs - nowMs);
+    this.#failed.add(tally);
   }
 }

@@ -11,7 +11,7 @@ export interface RateLimitOptions extends CallOptions {
   readonly cost?: number | undefined;
   /**
    * The fraction of `limit`, from 0 to 1, by which a window may exceed it. With 0.1, a limit of 1,000 lets
-   * between 1,000 and 1,100 calls pass. In return, most calls are answered in this process, and counted in
+   * up to 1,100 calls pass. In return, most calls are answered in this process, and counted in
    * the group afterwards. The numbers in their answers are then estimates.
    *
    * @default 0: the limit is exact, and every call waits for the group

@@ -5,6 +5,7 @@ import {
   counterIn,
   type KeyValue,
   prefixRange,
+  type RawStore,
   type Revision,
   ttlMsMax,
 } from "@quorate/store";
@@ -42,7 +43,10 @@ export class Share {
   readonly #connection: Connection;
   /** How many parts may be used. The record never has fewer. */
   #parts = 0;
-  #validUntilMs = -Infinity;
+  /** How many parts the record has at least, if it exists. */
+  #recordedParts = 0;
+  /** When the last successful renewal was sent, by both clocks. */
+  #renewed = { nowMs: -Infinity, wallMs: -Infinity };
   /** The longest window that the record outlives, or 0 until the record has been written. */
   #windowMs = 0;
 
@@ -55,9 +59,15 @@ export class Share {
     return this.#parts === 0;
   }
 
-  /** How many of the `excess` calls that a window tolerates belong to this process at the time `nowMs`. */
-  of(excess: number, windowMs: number, nowMs: number): number {
-    if (nowMs >= this.#validUntilMs || windowMs > this.#windowMs) return 0;
+  /** Whether the share may be used. Only the time of day shows that a machine was suspended. */
+  isValid(nowMs: number): boolean {
+    const wallMs = this.#connection.platform.clock.wall();
+    return Math.max(nowMs - this.#renewed.nowMs, wallMs - this.#renewed.wallMs) < validMs;
+  }
+
+  /** How many of the `excess` calls that a window tolerates belong to this share. */
+  of(excess: number, windowMs: number): number {
+    if (windowMs > this.#windowMs) return 0;
     return Math.floor((excess * this.#parts) / wholeParts);
   }
 
@@ -91,26 +101,42 @@ export class Share {
     const target = "modRevision";
     const comparisons: Comparison[] = [{ key, target, is: "=", operand: own?.modRevision ?? 0 }];
     if (kept > recorded) comparisons.push({ ...records, target, is: "<", operand: revision + 1 });
-    // Doubling the time of validity allows for clocks that run at different rates.
-    const ttlMs = Math.min(ttlMsMax, 2 * validMs + (kept > 0 ? windowMs : 0));
-    const success = [{ kind: "put", key, value: String(kept), ttlMs }] as const;
-    const sentMs = platform.clock.now();
-    const written = await raw.write({ kind: "transaction", comparisons, success, failure: [] });
+    this.#recordedParts = Math.min(kept, recorded);
+    const sent = { nowMs: platform.clock.now(), wallMs: platform.clock.wall() };
+    const written = await this.#record(comparisons, kept, windowMs);
     if (written.result.kind !== "transaction" || !written.result.succeeded) return "contended";
 
     if (parts > this.#parts) this.grownAt = written.revision;
     this.#parts = parts;
+    this.#recordedParts = kept;
     this.#windowMs = windowMs;
-    this.#validUntilMs = sentMs + validMs;
+    this.#renewed = sent;
     return "renewed";
   }
 
   /**
-   * Deletes the record. The share must not be used again, and the group must have counted all that it has
-   * allowed. Never rejects, since the record also expires by itself.
+   * Gives up the share for good, except for the `usedFraction` that covers calls which the group has not
+   * counted. Never rejects, since the record also expires by itself.
    */
-  async release(): Promise<void> {
-    await this.#connection.raw.write({ kind: "delete", key: this.#key }).catch(() => {});
+  async release(usedFraction: number): Promise<void> {
+    const key = this.#key;
+    const kept = Math.min(this.#recordedParts, Math.ceil(usedFraction * wholeParts));
+    const releasing =
+      kept === 0
+        ? this.#connection.raw.write({ kind: "delete", key })
+        : this.#record([{ key, target: "version", is: ">", operand: 0 }], kept, this.#windowMs);
+    await releasing.catch(() => {});
+  }
+
+  #record(
+    comparisons: Comparison[],
+    parts: number,
+    windowMs: number,
+  ): ReturnType<RawStore["write"]> {
+    // Doubling the time of validity allows for clocks that run at different rates.
+    const ttlMs = Math.min(ttlMsMax, 2 * validMs + (parts > 0 ? windowMs : 0));
+    const success = [{ kind: "put", key: this.#key, value: String(parts), ttlMs }] as const;
+    return this.#connection.raw.write({ kind: "transaction", comparisons, success, failure: [] });
   }
 }
 

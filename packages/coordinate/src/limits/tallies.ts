@@ -1,5 +1,6 @@
 import {
   type ByteString,
+  endOfKeys,
   isInRange,
   type LeaseId,
   noLease,
@@ -49,6 +50,8 @@ export class Tally {
   delayMs: number | undefined;
   /** Resolves once all that has been sent is answered. */
   sent: Promise<unknown> | undefined;
+  /** Whether another write waits for `sent`. A count that fails must then not be sent again after it. */
+  isAwaited = false;
   /** How many calls wait for a reading. */
   callCount = 0;
 
@@ -97,6 +100,9 @@ export class Tallies {
    */
   revision: Revision = 0;
   readonly #byKey = new Map<ByteString, Tally>();
+  /** No tally has a key outside these two, which spares most deletions of a range a search. */
+  #firstKey: ByteString = endOfKeys;
+  #lastKey: ByteString = "";
   #crowdedUntilMs = -Infinity;
 
   get(key: ByteString): Tally | undefined {
@@ -111,6 +117,8 @@ export class Tallies {
     if (this.#byKey.size >= tallyCountMax) return undefined;
     const tally = new Tally(key);
     this.#byKey.set(key, tally);
+    if (key < this.#firstKey) this.#firstKey = key;
+    if (key > this.#lastKey) this.#lastKey = key;
     return tally;
   }
 
@@ -125,6 +133,7 @@ export class Tallies {
       return [...operation.success, ...operation.failure].flatMap((inner) => this.changedBy(inner));
     }
     if (operation.kind === "delete" && operation.end !== undefined) {
+      if (operation.end <= this.#firstKey || operation.key > this.#lastKey) return [];
       return [...this.#byKey.values()].filter(({ key }) => isInRange(operation, key));
     }
     const tally = this.#byKey.get(operation.key);

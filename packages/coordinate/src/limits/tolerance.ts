@@ -1,6 +1,7 @@
 import { hasCode, inSection, isTransient, RaftError } from "@quorate/core";
-import { Alerts, type Scope } from "@quorate/runtime";
+import { Alerts, retrying, type Scope } from "@quorate/runtime";
 import type { ByteString, Increment, RawStore } from "@quorate/store";
+import type { HookedRawStore } from "../front/close-hooks.ts";
 import type { Connection } from "../front/connection.ts";
 import { LocalLimiter } from "./local-limiter.ts";
 
@@ -41,7 +42,9 @@ export class Tolerance implements AdapterCounters {
   /** The longest window of the limiter's calls, and whether it has had one since the last renewal. */
   #windowMs = 0;
   #isUsed = false;
-  #isEnding = false;
+  /** Resolves once the last limiter has sent its counts and released its share. */
+  #life: Promise<void> | undefined;
+  #ending: Promise<unknown> | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -58,7 +61,7 @@ export class Tolerance implements AdapterCounters {
       this.#windowMs = windowMs;
       this.#scope?.wake();
     }
-    if (this.#limiter === undefined && !this.#isEnding) this.#start();
+    if (this.#limiter === undefined && this.#ending === undefined) this.#start();
     return this.#limiter;
   }
 
@@ -76,31 +79,40 @@ export class Tolerance implements AdapterCounters {
 
   #start(): void {
     const connection = this.#connection;
-    Reflect.defineProperty(connection.raw, Symbol.for("quorate.counters"), { value: this });
-    const { instance, onExit } = connection.platform;
+    if (this.#life === undefined) this.#attach(connection.raw);
+    const { instance, onExit, onIdle } = connection.platform;
     const limiter = new LocalLimiter(connection);
     const scope = connection.scope();
-    const end = async (): Promise<void> => {
-      this.#isEnding = true;
-      scope.stop();
-      await connection.scope().within(partingMs, Promise.all([limiter.stop(), life]));
-    };
-    const unlistenClose = connection.onClose(end);
     this.#limiter = connection.deferredWrites = limiter;
     this.#scope = scope;
-    const life = this.#live(limiter, scope);
-    void life
-      .finally(unlistenClose)
-      .finally(instance?.onEnding(end))
+    this.#life = this.#live(limiter, scope);
+    void this.#life
+      .finally(instance?.onEnding(this.#end))
+      .finally(onIdle?.(() => scope.stop()))
       .finally(onExit?.("work", () => leaveAtExit(limiter)));
   }
+
+  #attach(raw: RawStore & Partial<HookedRawStore>): void {
+    this.#connection.onClose(this.#end);
+    raw.closeHooks?.prepend(this.#end);
+    Reflect.defineProperty(raw, Symbol.for("quorate.counters"), { value: this });
+  }
+
+  /** Makes all further calls exact, and waits a while for the limiter to end. */
+  readonly #end = async (): Promise<void> => {
+    this.#scope?.stop();
+    this.#ending ??= this.#connection
+      .scope()
+      .within(partingMs, Promise.all([this.#limiter?.stop(), this.#life]));
+    await this.#ending;
+  };
 
   async #live(limiter: LocalLimiter, scope: Scope): Promise<void> {
     await this.#renewWhileUsed(limiter, scope);
     await limiter.stop();
     this.#limiter = this.#connection.deferredWrites = undefined;
     this.#windowMs = 0;
-    if (limiter.usedFraction === 0) await limiter.share.release();
+    await limiter.share.release(limiter.usedFraction);
   }
 
   async #renewWhileUsed(limiter: LocalLimiter, scope: Scope): Promise<void> {
@@ -108,19 +120,25 @@ export class Tolerance implements AdapterCounters {
     let usedMs = clock.now();
     let heldMs = usedMs;
     while (scope.isRunning) {
-      if (this.#isUsed) usedMs = clock.now();
-      else if (clock.now() - usedMs >= idleMs) return;
-      this.#isUsed = false;
       const windowMs = this.#windowMs;
       const renewal = await limiter.share
         .renew(windowMs, () => limiter.usedFraction)
         .catch((error: unknown) => this.#onFailed(error));
       if (renewal === "lost") return;
+      if (renewal !== "failed") limiter.onReachable();
+      if (this.#isUsed) usedMs = clock.now();
+      this.#isUsed = false;
+      // A share that cannot be released whole is kept for a window, since nobody else could use it either.
+      const unusedMs = clock.now() - usedMs;
+      if (unusedMs >= idleMs + windowMs) return;
+      if (unusedMs >= idleMs && renewal !== "failed" && limiter.usedFraction === 0) return;
       if (renewal === "failed" || !limiter.share.isEmpty) heldMs = clock.now();
       else if (clock.now() - heldMs >= emptyMs) this.#warn("busy", allTaken);
+      const routine = renewal === "failed" ? retrying : undefined;
       const isDue = renewal === "contended" || windowMs < this.#windowMs;
       await scope.sleep(isDue ? 1 + (random.uint32() % contendedMs) : renewalMs, {
         keepAlive: false,
+        routine,
       });
     }
   }
@@ -145,8 +163,8 @@ const allTaken =
   "other processes hold the whole tolerance. A process that was killed keeps its share for the length of " +
   "its longest window, so close the store before a process ends";
 
-/** An exiting process cannot learn whether its counts arrive, so it keeps its share if it has any to send. */
+/** An exiting process cannot learn whether its counts arrive, so it keeps what they take of its share. */
 function leaveAtExit(limiter: LocalLimiter): void {
   void limiter.stop();
-  if (limiter.usedFraction === 0) void limiter.share.release();
+  void limiter.share.release(limiter.usedFraction);
 }

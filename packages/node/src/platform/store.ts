@@ -32,6 +32,7 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
     jobs: { ...jobPlatform(), print: warn },
     warn,
     processes: nodeProcesses,
+    onIdle,
     ...parts,
   };
 }
@@ -42,6 +43,21 @@ export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): Quorate
   const activities = new Activities(clock);
   raw.closeHooks.append(() => activities.end());
   return storeOn(storePlatform({ ...parts, clock, hold: activities.hold }), raw);
+}
+
+/** All stores share one listener, since Node.js warns of more than ten. */
+const idleListeners = new Set<() => void>();
+
+function tellIdle(): void {
+  for (const listener of idleListeners) listener();
+}
+
+function onIdle(listener: () => void): () => void {
+  if (idleListeners.add(listener).size === 1) process.on("beforeExit", tellIdle);
+  return () => {
+    idleListeners.delete(listener);
+    if (idleListeners.size === 0) process.off("beforeExit", tellIdle);
+  };
 }
 
 function bytesOf(text: string): string {
