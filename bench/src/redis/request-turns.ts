@@ -18,6 +18,8 @@ export interface Site {
   readonly light: LimiterName;
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
+  /** If the site does its work at intervals, a measurement lasts a multiple of this time. */
+  readonly periodMs?: number;
 }
 
 /** Who sends the requests. None of these visitors reaches the limit. */

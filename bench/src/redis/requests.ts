@@ -52,13 +52,13 @@ export function measureRequests(
       await quorate.start(processes, dir),
     ];
     const sites: Site[] = [
-      // A tolerant limit sends its counts up to a second later.
+      // A tolerant limit sends its counts up to five seconds later. A quick look leaves that work out.
       {
         name: tolerantName,
         deployment: tolerant,
         busy: "tolerant",
         light: "tolerant",
-        lagMs: 6 * lagMs,
+        ...(ms < 1000 ? { lagMs } : { lagMs: 5200, periodMs: 5000 }),
       },
       { name: exactName, deployment: exact, busy: "exact", light: "exact", lagMs },
     ];
@@ -124,7 +124,8 @@ async function measurePart(
     // Another site goes first in each round.
     for (const place of field.keys()) {
       const { site, turns } = at(field, (round + place) % field.length);
-      turns.push(await load(site, audience, ms));
+      const { periodMs = ms } = site;
+      turns.push(await load(site, audience, Math.ceil(ms / periodMs) * periodMs));
     }
   }
   return columns.map(([name, unit, ratioMin], column): Figure => {

@@ -89,6 +89,20 @@ test("calls are answered before they are counted, and many keys share an entry o
   expect(index() - before).toBeLessThanOrEqual(2);
 });
 
+test("the more of a share a count fills, the sooner it is sent", async () => {
+  const { start, run, counted } = await group();
+  const { passed } = await start();
+  for (const count of [1, 2, 6]) await passed(1, `${count}`);
+  await run(200, []);
+  for (const count of [1, 2, 6]) await passed(count, `${count}`);
+  const seen = [];
+  for (const ms of [100, 1000, 4000]) {
+    await run(ms, []);
+    seen.push([await counted("1"), await counted("2"), await counted("6")].join());
+  }
+  expect(seen).toEqual(["1,1,7", "1,3,7", "2,3,7"]);
+});
+
 test("a process that is alone allows the limit, and more after the wait that it announces", async () => {
   const { members, start } = await group();
   const { passed, take } = await start();

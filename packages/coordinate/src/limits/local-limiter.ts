@@ -54,9 +54,7 @@ export class LocalLimiter {
     tally.unsent += cost;
     tally.excess = call.excess;
     tally.windowMs = windowMs;
-    // A new window begins only with its first count. Later counts must arrive before the window ends.
-    const withinMs = tally.isEndKnown ? leftMs / 2 : Math.min(100, windowMs / 100);
-    this.#outbox.schedule(tally, 2 * tally.unsent > share ? 0 : withinMs);
+    this.#outbox.schedule(tally, delayOf(tally, share, leftMs));
     return answerTo(call, true, count, leftMs);
   }
 
@@ -155,4 +153,12 @@ export class LocalLimiter {
       () => undefined,
     );
   }
+}
+
+/** How many milliseconds the unsent calls of `tally` may wait. The bound does not depend on that. */
+function delayOf({ unsent, isEndKnown, windowMs }: Tally, share: number, leftMs: number): number {
+  if (unsent > share / 2) return 0;
+  // A new window begins only with its first count. Later counts should arrive before the window ends.
+  if (!isEndKnown) return Math.min(100, windowMs / 100);
+  return Math.min(leftMs / 2, unsent > share / 10 ? 1000 : Infinity);
 }

@@ -26,6 +26,7 @@ export class Outbox {
   readonly #soon: Batch = { delayMs: 10, tallies: [] };
   /** The batches, from the one that waits longest. */
   readonly #batches: readonly Batch[] = [
+    { delayMs: 5000, tallies: [] },
     { delayMs: 1000, tallies: [] },
     { delayMs: 100, tallies: [] },
     this.#soon,
@@ -50,8 +51,11 @@ export class Outbox {
     const batch = this.#batches.find(({ delayMs }) => delayMs <= withinMs) ?? this.#soon;
     if (tally.delayMs !== undefined && tally.delayMs <= batch.delayMs) return;
     tally.delayMs = batch.delayMs;
-    if (batch.tallies.push(tally) >= batchCountMax) this.#sendBatch(batch);
-    else batch.timer ??= this.#clock.setTimer(batch.delayMs, () => this.#sendBatch(batch));
+    if (batch.tallies.push(tally) >= batchCountMax) return this.#sendBatch(batch);
+    if (batch.timer !== undefined) return;
+    batch.timer = this.#clock.setTimer(batch.delayMs, () => this.#sendBatch(batch));
+    // A process that runs out of work drains its outbox, and need not wait.
+    batch.timer.keepAlive?.(false);
   }
 
   /** Sends now what `tally` has not sent. Then `tally.sent` waits for the answer. */
