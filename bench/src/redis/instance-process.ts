@@ -3,7 +3,6 @@ import { setImmediate } from "node:timers/promises";
 import { assert } from "@quorate/core";
 import { Redis } from "ioredis";
 import type { Answer } from "../task-process.ts";
-import type { Limiter } from "./limited-server.ts";
 import { type LoadTask, loadTasks } from "./loads.ts";
 
 /** The first message to a process. */
@@ -40,6 +39,8 @@ const { port, replicaCount } = await new Promise<RedisLaunch>((resolve) =>
 const say = (said: Answer): void => void process.send?.(said);
 // A WAIT holds up its connection, so reads have their own.
 const [reader, writer] = [connect(), connect()];
+// For the calls of an HTTP server, automatic pipelining costs more than it saves.
+const direct = connect({ enableAutoPipelining: false });
 let sharedWait: Promise<number> | undefined;
 
 const tasks = loadTasks({
@@ -67,8 +68,9 @@ const tasks = loadTasks({
   },
   limiters: {
     none: async () => ({ allowed: true }),
-    pipelined: limiterOf(writer),
-    direct: limiterOf(connect({ enableAutoPipelining: false })),
+    redis: async (key, limit, windowMs) => ({
+      allowed: (await direct.limit(key, windowMs))[0] <= limit,
+    }),
   },
 });
 
@@ -78,12 +80,6 @@ process.on("message", ([name, ...given]: [LoadTask, ...number[]]) => {
 await writer.set("ready", "true");
 await writer.wait(replicaCount, 0);
 say({ answer: [] });
-
-function limiterOf(redis: Scripted): Limiter {
-  return async (key, limit, windowMs) => ({
-    allowed: (await redis.limit(key, windowMs))[0] <= limit,
-  });
-}
 
 function connect({ enableAutoPipelining = true } = {}): Redis & Scripted {
   const redis = new Redis({ host: "127.0.0.1", port, enableAutoPipelining, scripts });

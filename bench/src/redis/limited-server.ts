@@ -5,9 +5,9 @@ import { reasonOf } from "../peers/peer-figures.ts";
 import type { Task } from "../store/tasks.ts";
 
 /** The limiters. The task `serve` is given the place of one in this list. */
-export const limiterNames = ["none", "pipelined", "direct", "exact", "tolerant"] as const;
+export const limiterNames = ["none", "redis", "exact", "tolerant"] as const;
 
-/** The name of a limiter. Redis is called with automatic pipelining, or directly. */
+/** The name of a limiter. */
 export type LimiterName = (typeof limiterNames)[number];
 
 /** Counts a request of the visitor `key`. */

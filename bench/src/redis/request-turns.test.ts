@@ -9,7 +9,7 @@ function siteWith(exact: Limiter): Site {
   const serve = serveTask({ exact }, ending.signal);
   const instance = { pid: process.pid, ask: (_: string, ...given: number[]) => serve(...given) };
   const deployment = { instances: [instance], pids: [] };
-  return { name: "site", deployment, busy: "exact", light: "exact", lagMs: 0 };
+  return { name: "site", deployment, limiter: "exact", lagMs: 0 };
 }
 
 const audience = { limit: 5, nextPath: () => "/visitor" };

@@ -12,10 +12,7 @@ import { Visitors } from "./visitors.ts";
 export interface Site {
   readonly name: string;
   readonly deployment: Pick<Deployment, "instances" | "pids">;
-  /** The limiter under full load. */
-  readonly busy: LimiterName;
-  /** The limiter at 900 requests a second. */
-  readonly light: LimiterName;
+  readonly limiter: LimiterName;
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
   /** If the site does its work at intervals, a measurement lasts a multiple of this time. */
@@ -41,7 +38,7 @@ const clients = 3 * 64;
 
 /** Measures the requests a second under full load, and the microseconds of processor time for each. */
 export const fullLoad: SiteLoad = async (site, audience, ms) => {
-  const visitors = await visitorsOf(site, site.busy, audience.limit);
+  const visitors = await visitorsOf(site, audience.limit);
   const beforeUs = spentUs(site);
   const steady = await measureSteady(site, visitors, audience, (call, onFailure) =>
     callInLoops(call, { clients, ms: site.lagMs + ms, onFailure }),
@@ -53,7 +50,7 @@ export const fullLoad: SiteLoad = async (site, audience, ms) => {
 
 /** Measures the median and the 99th percentile of the wait at 900 a second, and the processor time. */
 export const lightLoad: SiteLoad = async (site, audience, ms) => {
-  const visitors = await visitorsOf(site, site.light, audience.limit);
+  const visitors = await visitorsOf(site, audience.limit);
   const isOver = (passedMs: number): boolean => passedMs >= site.lagMs + ms;
   const steady = await measureSteady(site, visitors, audience, (call, onFailure) =>
     callAtRate(call, { perSecond: 900, isOver, tickMs: 1, onFailure }),
@@ -63,7 +60,7 @@ export const lightLoad: SiteLoad = async (site, audience, ms) => {
 
 /** Counts the requests that pass when one visitor sends twice as many as the limit allows. */
 export const flood: SiteLoad = async (site, audience) => {
-  const visitors = await visitorsOf(site, site.busy, audience.limit);
+  const visitors = await visitorsOf(site, audience.limit);
   const [count = 0, failedCount = 0] = await summarize(async (onFailure) => {
     // Other visitors come first, since a tolerant limiter is exact for a moment after a pause.
     const other = (): Promise<unknown> => visitors.visit(audience.nextPath());
@@ -127,10 +124,10 @@ async function measureSteady(
   };
 }
 
-async function visitorsOf(site: Site, limiter: LimiterName, limit: number): Promise<Visitors> {
+async function visitorsOf(site: Site, limit: number): Promise<Visitors> {
   const answers = await Promise.all(
     site.deployment.instances.map((each) =>
-      each.ask("serve", limiterNames.indexOf(limiter), limit),
+      each.ask("serve", limiterNames.indexOf(site.limiter), limit),
     ),
   );
   return new Visitors(answers.map((answer) => at(answer, 0)));

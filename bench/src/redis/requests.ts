@@ -56,19 +56,17 @@ export function measureRequests(
       {
         name: tolerantName,
         deployment: tolerant,
-        busy: "tolerant",
-        light: "tolerant",
+        limiter: "tolerant",
         ...(ms < 1000 ? { lagMs } : { lagMs: 5200, periodMs: 5000 }),
       },
-      { name: exactName, deployment: exact, busy: "exact", light: "exact", lagMs },
+      { name: exactName, deployment: exact, limiter: "exact", lagMs },
     ];
     if (redis !== undefined) {
       const deployment = await at(redisSystems(redis), 0).start(processes, dir);
       const bare = { ...deployment, pids: deployment.instances.map(({ pid }) => pid) };
       sites.push(
-        // Automatic pipelining pays only if many calls are made at once.
-        { name: plainName, deployment, busy: "pipelined", light: "direct", lagMs },
-        { name: "no limiter", deployment: bare, busy: "none", light: "none", lagMs },
+        { name: plainName, deployment, limiter: "redis", lagMs },
+        { name: "no limiter", deployment: bare, limiter: "none", lagMs },
       );
     }
     const figures: Figure[] = [];
@@ -114,10 +112,7 @@ async function measurePart(
 ): Promise<Figure[]> {
   const field = sites.map((site) => ({ site, turns: new Array<SiteTurn>() }));
   for (const { site, turns } of field) {
-    // Only a full load makes enough calls for V8 to compile the path of a limiter.
-    if (load === lightLoad && site.light !== site.busy) {
-      await fullLoad({ ...site, busy: site.light }, audience, ms);
-    }
+    // Only a full load makes enough calls for V8 to compile the path of a limiter, so it warms up longer.
     turns.push(await load(site, audience, load === fullLoad ? 2 * ms : ms / 2));
   }
   for (let round = 0; round < roundCount; round++) {
