@@ -45,7 +45,7 @@ export class LocalLimiter {
     }
     const leftMs = Math.ceil(tally.endMs - nowMs);
     if (tally.value + cost > limit) {
-      return nowMs < tally.refusesUntilMs ? answerTo(call, false, tally.value, leftMs) : undefined;
+      return tally.mayRefuse(this.#clock) ? answerTo(call, false, tally.value, leftMs) : undefined;
     }
     const count = tally.value + tally.unsent + tally.sending + cost;
     const share = this.share.of(call.excess, windowMs);
@@ -74,7 +74,7 @@ export class LocalLimiter {
     if (tally === undefined) return askGroup();
     const learn = (reading: Reading): void => {
       this.#tallies.reach(reading.revision);
-      tally.learn(reading, nowMs, this.#clock.now());
+      tally.learn(reading, nowMs, this.#clock);
     };
     tally.windowMs = windowMs;
     tally.callCount += 1;

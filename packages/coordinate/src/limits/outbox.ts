@@ -79,7 +79,7 @@ export class Outbox {
       ({ revision, result: { value, lease, leftMs } }) => {
         settle();
         this.#tallies.reach(revision);
-        tally.learn({ revision, value, lease, leftMs }, sentMs, this.#clock.now());
+        tally.learn({ revision, value, lease, leftMs }, sentMs, this.#clock);
       },
       (error: unknown) => {
         settle();

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { Tallies, Tally, tallyCountMax } from "./tallies.ts";
 
+const at = (nowMs: number, wallMs: number) => ({ now: () => nowMs, wall: () => wallMs });
+
 test("a flood of keys displaces only tallies that the group has counted, and that no call waits for", () => {
   const tallies = new Tallies();
   const needs = [{ unsent: 1 }, { sending: 1 }, { callCount: 1 }];
@@ -26,7 +28,14 @@ test("there is no room while all tallies have lost counts, until their windows a
 
 test("an answer that was overtaken changes nothing", () => {
   const tally = new Tally("key");
-  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 500 }, 0, 0);
-  tally.learn({ revision: 8, value: 1, lease: "a", leftMs: 900 }, 0, 0);
+  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 500 }, 0, at(0, 0));
+  tally.learn({ revision: 8, value: 1, lease: "a", leftMs: 900 }, 0, at(0, 0));
   expect(tally).toMatchObject({ revision: 9, value: 100, endMs: 500 });
+});
+
+test("a count refuses calls for a second, by whichever clock is faster", () => {
+  const tally = new Tally("key");
+  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 60_000 }, 0, at(0, 5000));
+  const clocks = [at(999, 5999), at(1000, 5000), at(0, 6000)];
+  expect(clocks.map((clock) => tally.mayRefuse(clock))).toEqual([true, false, false]);
 });

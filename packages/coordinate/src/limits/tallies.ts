@@ -1,3 +1,4 @@
+import type { Clock } from "@quorate/runtime";
 import {
   type ByteString,
   endOfKeys,
@@ -14,6 +15,8 @@ export const tallyCountMax = 50_000;
 export const edgeMs = 20;
 /** For how long a process refuses calls by itself, before it asks whether the window has been reset. */
 const refusingMs = 1000;
+
+type Times = Pick<Clock, "now" | "wall">;
 
 /** What a read or a write has shown of a counter. */
 export interface Reading {
@@ -40,8 +43,6 @@ export class Tally {
   /** When the window ends. Unless `isEndKnown`, this is the latest time at which it may. */
   endMs = 0;
   isEndKnown = false;
-  /** Until when `value` is recent enough to refuse a call. */
-  refusesUntilMs = 0;
 
   /** The cost of the allowed calls that have not been sent to the group, and of those on their way. */
   unsent = 0;
@@ -56,6 +57,9 @@ export class Tally {
   callCount = 0;
 
   #lease: LeaseId = noLease;
+  /** Until when `value` is recent enough to refuse a call, by the monotonic clock and by the time of day. */
+  #refusesUntilMs = 0;
+  #refusesUntilWallMs = 0;
   /** The cost of the calls that the group may never count, and until when their window may last. */
   #lost = 0;
   #lostUntilMs = 0;
@@ -69,6 +73,11 @@ export class Tally {
     return this.unsent + this.sending + (nowMs < this.#lostUntilMs ? this.#lost : 0);
   }
 
+  /** Whether `value` may still refuse calls. Only the time of day shows that a machine was suspended. */
+  mayRefuse(clock: Times): boolean {
+    return clock.now() < this.#refusesUntilMs && clock.wall() < this.#refusesUntilWallMs;
+  }
+
   /** Gives up on reporting calls. They use up the share for as long as their window may last. */
   lose(cost: number, nowMs: number): void {
     this.#lost = cost + (nowMs < this.#lostUntilMs ? this.#lost : 0);
@@ -76,8 +85,9 @@ export class Tally {
   }
 
   /** Takes in a reading that was asked for at `askedMs`, unless a later one has overtaken it. */
-  learn({ revision, value, lease, leftMs }: Reading, askedMs: number, nowMs: number): void {
+  learn({ revision, value, lease, leftMs }: Reading, askedMs: number, clock: Times): void {
     if (revision < this.revision) return;
+    const nowMs = clock.now();
     if (leftMs !== undefined) {
       this.endMs = nowMs + leftMs;
       this.isEndKnown = true;
@@ -85,7 +95,8 @@ export class Tally {
       this.endMs = nowMs + this.windowMs;
       this.isEndKnown = false;
     }
-    this.refusesUntilMs = askedMs + Math.min(refusingMs, (leftMs ?? 0) - edgeMs);
+    this.#refusesUntilMs = askedMs + Math.min(refusingMs, (leftMs ?? 0) - edgeMs);
+    this.#refusesUntilWallMs = clock.wall() + this.#refusesUntilMs - nowMs;
     this.revision = revision;
     this.value = value;
     this.#lease = lease;
