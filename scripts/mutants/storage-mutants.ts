@@ -73,8 +73,8 @@ export const restartMutants: readonly Mutant[] = [
       },
       {
         file: handover,
-        find: "messagesAfterPersist: [...outbox.messagesAfterPersist],",
-        replace: "messagesAfterPersist: hardState ? [] : [...outbox.messagesAfterPersist],",
+        find: "messagesAfterPersist: sliceOf(outbox.messagesAfterPersist),",
+        replace: "messagesAfterPersist: hardState ? [] : sliceOf(outbox.messagesAfterPersist),",
       },
     ],
     why: "The hard state is written first, and the entries that its commit index names in a second write.",

@@ -31,6 +31,12 @@ export function at<T>(array: readonly T[], offset: number): T {
   throw new AssertionError("the offset is inside the array");
 }
 
+/** Like `slice`, for offsets inside the array. Most slices have one element or none, and need no call. */
+export function sliceOf<T>(array: readonly T[], start = 0, end: number = array.length): T[] {
+  if (start >= end) return [];
+  return start + 1 === end ? [at(array, start)] : array.slice(start, end);
+}
+
 /** Removes the first `count` elements. The array keeps its room, which `slice` and `length` would give up. */
 export function dropFirst(array: unknown[], count: number): void {
   if (count === 0) return;

@@ -1,4 +1,4 @@
-import { assert, at } from "./assert.ts";
+import { assert, at, sliceOf } from "./assert.ts";
 import {
   type Entry,
   entryBytes,
@@ -183,7 +183,7 @@ export class EntryList {
   slice(from: LogIndex, to: LogIndex): Entry[] {
     if (from > to) return [];
     const start = this.#recentStart;
-    if (from >= this.#oldEnd) return this.#recent.slice(from - start, to + 1 - start);
+    if (from >= this.#oldEnd) return sliceOf(this.#recent, from - start, to + 1 - start);
     const entries: Entry[] = [];
     for (let index = from; index <= to; index++) entries.push(this.at(index));
     return entries;

@@ -1,4 +1,4 @@
-import { at, dropFirst } from "./assert.ts";
+import { at, dropFirst, sliceOf } from "./assert.ts";
 import { countOwnVote } from "./election.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -116,9 +116,9 @@ export class Handover {
       hardState,
       entries,
       mustSync: entries.length > 0 || snapshot !== undefined || bindsSoon(state, current),
-      messagesAfterPersist: [...outbox.messagesAfterPersist],
+      messagesAfterPersist: sliceOf(outbox.messagesAfterPersist),
       committed: nextCommitted(state),
-      reads: [...outbox.reads],
+      reads: sliceOf(outbox.reads),
     };
     this.#offer = { ready, outboxCount: outbox.messages.length };
     this.#offerIsCurrent = true;
