@@ -16,10 +16,24 @@ export function isHollow(entry: Entry): boolean {
 /** The data of hollow entries are views of this, which nobody reads or writes. */
 let zeros = new ArrayBuffer(0);
 
-function hollowEntry(term: Term, index: LogIndex, length: number): Entry {
-  if (length > zeros.byteLength) zeros = new ArrayBuffer(length);
+/** Short commands of equal length share a view, which would cost more than the rest of their entry. */
+const sharedViews = new Map<number, Uint8Array>();
+const sharedLengthMax = 512;
+
+function hollowData(length: number): Uint8Array {
+  const shared = sharedViews.get(length);
+  if (shared !== undefined) return shared;
+  if (length > zeros.byteLength) {
+    zeros = new ArrayBuffer(length);
+    sharedViews.clear();
+  }
   const data = new Uint8Array(zeros, 0, length);
-  return { term, index, kind: "command", data, encoded: hollowMark };
+  if (length <= sharedLengthMax) sharedViews.set(length, data);
+  return data;
+}
+
+function hollowEntry(term: Term, index: LogIndex, length: number): Entry {
+  return { term, index, kind: "command", data: hollowData(length), encoded: hollowMark };
 }
 
 /**

@@ -5,7 +5,7 @@ export { addressFlaw } from "./utf8.ts";
 export { BatchFramer } from "./batch-framer.ts";
 export { type ByteFormat, ByteReader } from "./byte-reader.ts";
 export { referenceBytesMin } from "./chunk-writer.ts";
-export { encodedEntryBytes, readEntry, writeEntry } from "./entry.ts";
+export { encodedEntryBytes, readCommandRecord, readEntry, writeEntry } from "./entry.ts";
 export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
 export { decodeRecord, encodeRecord, type FieldValue, readText } from "./record.ts";

@@ -127,8 +127,9 @@ export class ProtoReader {
   readonly #bytes: Uint8Array;
   #offset = 0;
   #end: number;
-  /** Of `#bytes`, once a view was made: asking for it costs half as much as the view. */
+  /** Of `#bytes`, once a view was made: asking for either costs half as much as the view. */
   #buffer: ArrayBufferLike | undefined;
+  #byteOffset: number | undefined;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
@@ -159,7 +160,7 @@ export class ProtoReader {
    * @internal
    */
   get byteOffset(): number {
-    return this.#bytes.byteOffset;
+    return (this.#byteOffset ??= this.#bytes.byteOffset);
   }
 
   /** The tag of the next field: its number times eight, plus its wire type. */
@@ -240,7 +241,7 @@ export class ProtoReader {
     const end = this.#fieldEnd();
     const start = this.#offset;
     this.#offset = end;
-    return new Uint8Array(this.buffer, this.#bytes.byteOffset + start, end - start);
+    return new Uint8Array(this.buffer, this.byteOffset + start, end - start);
   }
 
   /** Opens the nested message of a length-delimited field. Returns what `leave` needs to close it. */

@@ -107,15 +107,17 @@ const head = new Uint8Array(48);
 export function recordsAround(entries: readonly Entry[]): Uint8Array[] | undefined {
   const chunks: Uint8Array[] = [];
   let bytes: Uint8Array = nothing;
+  let { buffer } = bytes;
   let start = 0;
   let end = 0;
   for (const { kind, term, index, data, encoded } of entries) {
     if (kind !== "command" || encoded !== undefined) return undefined;
     const headBytes = writeCommandHead(head, 0, term, index, data.length);
     const from = data.byteOffset - headBytes;
-    if (from !== end || data.buffer !== bytes.buffer) {
+    if (from !== end || data.buffer !== buffer) {
       if (end > start) chunks.push(bytes.subarray(start, end));
-      bytes = new Uint8Array(data.buffer);
+      buffer = data.buffer;
+      bytes = new Uint8Array(buffer);
       start = from;
     }
     if (from < 0) return undefined;

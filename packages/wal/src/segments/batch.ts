@@ -13,6 +13,7 @@ import {
   malformed,
   prefixedBytes,
   ProtoReader,
+  readCommandRecord,
   readEntry,
   writeEntry,
   writeField,
@@ -124,8 +125,10 @@ function readRecords(payload: Uint8Array): Entry[] {
   const reader = new ProtoReader(payload);
   const entries: Entry[] = [];
   while (reader.more) {
-    if (reader.tag() !== recordTag) throw malformed("a record is no entry");
-    entries.push(readEntry(reader));
+    const command = readCommandRecord(reader);
+    if (command !== undefined) entries.push(command);
+    else if (reader.tag() === recordTag) entries.push(readEntry(reader));
+    else throw malformed("a record is no entry");
   }
   return entries;
 }
