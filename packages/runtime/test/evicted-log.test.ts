@@ -2,6 +2,8 @@ import { RaftError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
+import { pieceCountMax } from "../src/disk/log-reader.ts";
 import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
 import { LastCommand } from "./last-command.ts";
 
@@ -44,6 +46,20 @@ test("a follower that is far behind catches up from the leader's disk", async ()
   expect(await cluster.read(await bringBack())).toEqual(texts);
   await cluster.close();
 });
+
+longTest(
+  "a follower catches up on several pieces, and applies them again after a crash",
+  async () => {
+    const { cluster, leader, bringBack } = await withFollowerBehind();
+    const many = Array.from({ length: 3 * pieceCountMax }, (_, number) => `${number}`);
+    await cluster.done(Promise.all(many.map((text) => leader.replica.propose(text))));
+    const behind = await bringBack();
+    expect(await cluster.read(behind)).toEqual([...texts, ...many]);
+    const again = await cluster.start(behind.id, await cluster.crash(behind.id));
+    expect(await cluster.read(again)).toEqual([...texts, ...many]);
+    await cluster.close();
+  },
+);
 
 test("a log that is longer than the memory starts, is applied, and takes more", async () => {
   const stateMachine = Object.assign(new LastCommand(), { snapshots: undefined });

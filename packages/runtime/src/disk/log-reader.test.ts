@@ -8,7 +8,8 @@ import {
   type RoleKind,
 } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fetchCountMax, LogReader } from "./log-reader.ts";
+import { promiseJobsDone } from "../../test/promise-jobs.ts";
+import { fetchCountMax, LogReader, pieceCountMax } from "./log-reader.ts";
 
 const stored = Array.from({ length: 20 }, (_, offset) =>
   newEntry({ term: 1, index: offset + 1 }, "command", Uint8Array.of(offset + 1)),
@@ -120,6 +121,40 @@ test("committed entries keep their order, unless a snapshot replaces them", asyn
   reader.onInstall();
   await finish();
   expect(told).toEqual(["apply 9,10", "apply 11,12"]);
+});
+
+test("many entries are sent and applied in pieces, each of which continues the one before", async () => {
+  const count = 2 * pieceCountMax + 1;
+  const data = Uint8Array.of(7);
+  // Each piece has a term of its own.
+  const log = Array.from({ length: count }, (_, offset) =>
+    newEntry({ term: 1 + Math.floor(offset / pieceCountMax), index: offset + 1 }, "command", data),
+  );
+  const outline = new Outline(1);
+  for (const entry of log) outline.push(entry);
+  const sent: AppendEntries[] = [];
+  const applied: (readonly Entry[])[] = [];
+  const reader = new LogReader(0, {
+    node: { role: "leader", term: 3, firstIndex: 1, evictedIndex: count, evict: () => {} },
+    log: { read: async (index) => log.slice(index - 1) },
+    send: (append) => sent.push(append),
+    apply: (entries) => applied.push(entries),
+    onGone: () => expect.unreachable(),
+    onFailed: () => expect.unreachable(),
+    resume: (work) => work(),
+  });
+  const hollow = log.map(({ index }) => outline.at(index));
+  const head = { kind: "append-entries", from: 1, to: 2, term: 3, commitIndex: count } as const;
+  reader.sendable([{ ...head, prev: { term: 0, index: 0 }, entries: hollow }]);
+  reader.holdsCommitted(hollow);
+  await promiseJobsDone();
+  expect(sent.map(({ prev }) => prev)).toEqual(
+    [0, 1, 2].map((term) => ({ term, index: term * pieceCountMax })),
+  );
+  for (const pieces of [sent.map(({ entries }) => entries), applied]) {
+    expect(pieces.map(({ length }) => length)).toEqual([pieceCountMax, pieceCountMax, 1]);
+    expect(pieces.flat().findIndex((entry, offset) => entry !== log[offset])).toBe(-1);
+  }
 });
 
 test("another entry than the expected one is never passed on", async () => {

@@ -5,6 +5,7 @@ import {
   type Entry,
   entryBytes,
   entryMemoryBytes,
+  idOf,
   isError,
   isHollow,
   type LogIndex,
@@ -45,6 +46,11 @@ interface Lane<Work> {
 
 /** The tail is shortened in steps of this share of it. */
 const stepShare = 1 / 4;
+/**
+ * How many entries from the disk are sent or applied at once. The core hands out tens of thousands of short
+ * ones together, and the garbage collector would copy each of them while it waits for the rest to be read.
+ */
+export const pieceCountMax = 4096;
 /** How many calls of `fetch` may wait for the disk. */
 export const fetchCountMax = 8;
 
@@ -105,14 +111,18 @@ export class LogReader {
   /** Returns those of `messages` that can be sent now. The others are sent later, or dropped. */
   sendable(messages: readonly Message[]): readonly Message[] {
     if (this.#followers.size === 0 && !messages.some(this.#needsDisk)) return messages;
-    return messages.filter((message) => message.kind !== "append-entries" || !this.#holds(message));
+    return messages
+      .flatMap<Message>((message) => (this.#needsDisk(message) ? shortAppendsOf(message) : message))
+      .filter((message) => message.kind !== "append-entries" || !this.#holds(message));
   }
 
   /** Whether the committed `entries` have to wait for the disk. They are then applied later. */
   holdsCommitted(entries: readonly Entry[]): boolean {
     const { waiting } = this.#applying;
     if (entries.length === 0 || (waiting.length === 0 && !this.#hasHollow(entries))) return false;
-    if (waiting.push(entries) === 1) this.#applyNext(this.#applying);
+    const wasIdle = waiting.length === 0;
+    for (const piece of piecesOf(entries)) waiting.push(piece);
+    if (wasIdle) this.#applyNext(this.#applying);
     return true;
   }
 
@@ -152,7 +162,7 @@ export class LogReader {
     await Promise.all(this.#reads);
   }
 
-  readonly #needsDisk = (message: Message): boolean =>
+  readonly #needsDisk = (message: Message): message is AppendEntries =>
     message.kind === "append-entries" && this.#hasHollow(message.entries);
 
   #hasHollow(entries: readonly Entry[]): boolean {
@@ -269,6 +279,25 @@ const nothing: readonly Entry[] = [];
 
 function newLane<Work>(): Lane<Work> {
   return { waiting: [], ahead: nothing, wasUsed: false };
+}
+
+function piecesOf(entries: readonly Entry[]): Entry[][] {
+  const pieces: Entry[][] = [];
+  for (let start = 0; start < entries.length; start += pieceCountMax) {
+    pieces.push(entries.slice(start, start + pieceCountMax));
+  }
+  return pieces;
+}
+
+/** Successive appends that together carry the entries of `append`. */
+function shortAppendsOf(append: AppendEntries): AppendEntries[] {
+  const appends: AppendEntries[] = [];
+  let { prev } = append;
+  for (const entries of piecesOf(append.entries)) {
+    appends.push({ ...append, prev, entries });
+    prev = idOf(at(entries, entries.length - 1));
+  }
+  return appends;
 }
 
 /** Whether `lane` has work, or had some since the last call. */

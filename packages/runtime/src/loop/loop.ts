@@ -15,6 +15,7 @@ import { interruptionOf } from "../api/failure.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
+import { withShortProbes } from "../network/short-probes.ts";
 import type { Receiver } from "../api/ports.ts";
 import type {
   Answered,
@@ -399,7 +400,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #handOut(ready: Ready): void {
     const { outbox, sender, diskQueue, applyQueue, logReader, receiver, reads } = this.#parts;
     const selected = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
-    const messages = logReader.sendable(selected);
+    const messages = logReader.sendable(withShortProbes(selected, this.#node));
     outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);
     diskQueue.accept(ready);
     if (ready.snapshot !== undefined) {

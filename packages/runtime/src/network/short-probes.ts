@@ -1,0 +1,27 @@
+import type { AppendEntries, Message, RaftNode } from "@quorate/core";
+
+/** How many entries a probe carries at most. */
+export const probeCountMax = 4096;
+
+/**
+ * Returns `messages`, with each probe cut to its first entries. The core repeats a probe whenever the
+ * follower answers a heartbeat first, and one may hold 30,000 short entries. So the busier a follower is with
+ * its start, the more often it would have to decode them all. The core assumes nothing about what a probe
+ * has carried: it goes on from the index that the follower acknowledges.
+ */
+export function withShortProbes(
+  messages: readonly Message[],
+  node: Pick<RaftNode, "status">,
+): readonly Message[] {
+  if (!messages.some(isLongAppend)) return messages;
+  const { progress } = node.status();
+  return messages.map((message) => {
+    const isProbe = progress.some(({ id, kind }) => id === message.to && kind === "probe");
+    if (!isProbe || !isLongAppend(message)) return message;
+    return { ...message, entries: message.entries.slice(0, probeCountMax) };
+  });
+}
+
+function isLongAppend(message: Message): message is AppendEntries {
+  return message.kind === "append-entries" && message.entries.length > probeCountMax;
+}
