@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
+import type { RaftNode } from "@quorate/core";
 import { CoreGroup } from "../core-group.ts";
 import type { CoreSample, CoreSetting } from "./core-sample.ts";
 
@@ -23,14 +24,19 @@ function main(): void {
     batch: Number(values.batch),
     entries: Number(values.entries),
   };
+  // All runs share one group: another election would make V8 discard the code that it has compiled.
+  const group = new CoreGroup(setting.voters);
+  const leader = group.elect();
   // The compiler works in parallel, and late on a busy machine: half of this work would not be enough.
-  while (process.cpuUsage().user < warmUpMicros) run(setting);
-  process.stdout.write(`${JSON.stringify(run(setting))}\n`);
+  while (process.cpuUsage().user < warmUpMicros) run(group, leader, setting);
+  process.stdout.write(`${JSON.stringify(run(group, leader, setting))}\n`);
 }
 
-function run({ voters, bytes, batch, entries }: CoreSetting): CoreSample {
-  const group = new CoreGroup(voters);
-  const leader = group.elect();
+function run(
+  group: CoreGroup,
+  leader: RaftNode,
+  { bytes, batch, entries }: CoreSetting,
+): CoreSample {
   const before = leader.appliedIndex;
   group.messageCount = 0;
   const data = new Uint8Array(bytes);
