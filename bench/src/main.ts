@@ -18,6 +18,7 @@ import { measureHttp } from "./http/measure-http.ts";
 import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureSpread } from "./hosts/measure-spread.ts";
 import { measureMessages } from "./messages.ts";
+import { measureCatchUpPeers } from "./peers/catch-up-peers.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
 import { measureFailoverPeers } from "./peers/failover-peers.ts";
@@ -49,7 +50,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
 
   --quick      fewer rounds and less of everything: a look, not a measurement
   --core       the core, in one process
-  --whole      the whole, in a process for each replica
+  --whole      the whole, in a process for each replica, with 3, 5 and 7 voters
   --failover   how long a group cannot write after it has lost its leader, with default options
   --counts     what an entry costs in allocations, copies, syncs, calls and frames
   --redis      rate limits, locks, expiring keys and reads of three instances, beside plain and replicated
@@ -75,8 +76,8 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --alone      with --redis: only Quorate's side, with the processor time of a call
   --against DIR with --redis or --arbiter: only Quorate, in turns with the built checkout of Quorate in DIR
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
-  --peers      beside other systems instead, the first three and --server, or some of them, or --hosts: builds
-               the others first, and takes turns with them
+  --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
+               --hosts: builds the others first, and takes turns with them
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
                with --thread: only these of ${threadParts.join(",")}
@@ -248,14 +249,15 @@ function choiceOf(values: Values): Choice {
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
   const isService =
     store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
-  const isAlone =
-    counts || catchUp || growth || typed || skeleton || spread || values.redis || isService;
+  const isAlone = counts || growth || typed || skeleton || spread || values.redis || isService;
   if (values.peers && isAlone) {
-    throw new Error("--peers is about --core, --whole, --failover, --server and --hosts alone");
+    throw new Error(
+      "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
+    );
   }
   if (server && !values.peers) throw new Error("--server needs --peers");
   const only = onlyOf(values);
-  const isAll = !(core || whole || failover || server || values.hosts || isAlone);
+  const isAll = !(core || whole || failover || server || catchUp || values.hosts || isAlone);
   return {
     ...values,
     core: isAll || core,
@@ -356,6 +358,7 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
     [choice.whole, (dir) => measureWholePeers(dir, effort, peers)],
     [choice.server, (dir) => measureServerPeers(dir, effort, peers)],
     [choice.failover, (dir) => measureFailoverPeers(dir, effort.elections, peers)],
+    [choice["catch-up"], (dir) => measureCatchUpPeers(dir, effort.rounds, peers)],
     [choice.hosts, (dir) => measureHosts(dir, choice.quick, peers)],
   ]);
 }

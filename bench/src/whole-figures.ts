@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import type { Figure } from "./figure.ts";
 import { firstWrites, firstWritesName } from "./first-writes.ts";
 import {
@@ -11,6 +12,14 @@ import { inSteps } from "./progress.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
 
+/** Clients that write until they have made `writes` together, or `seconds` are over. */
+interface Load {
+  readonly clients: number;
+  readonly bytes: number;
+  readonly writes: number;
+  readonly seconds: number;
+}
+
 /** How thoroughly to measure. */
 export interface Effort {
   readonly rounds: number;
@@ -19,20 +28,52 @@ export interface Effort {
   readonly elections: number;
 }
 
-const tickMs = 20;
-/** More heartbeats than by default would have more of the code compiled before the first write. */
-const defaultTickMs = 100;
+/** The default. With a shorter one, seven busy processes on few cores could lose their leader. */
+const tickMs = 100;
 
-/** Measures the whole product: a separate process for each replica, real files, data sync on, loopback. */
+/**
+ * V8 compiles what has run often, so writes count, not seconds: the path of a single client needs some
+ * thousands. It comes again at the end, since the first batches and snapshots discard compiled code.
+ */
+export const warmUp = [
+  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
+  { setting: { clients: 256, bytes: 256 }, writes: 300_000, seconds: 6 },
+  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
+] as const;
+
+/** The load under which groups of all sizes are compared, and further loads for three voters. */
+const commonLoad = [256, 16] as const;
+const furtherLoads = [
+  [64, 16],
+  [1024, 16],
+  [256, 256],
+  [1024, 256],
+  [256, 4096],
+] as const;
+
+/**
+ * Measures the whole product: a separate process for each replica, real files, data sync on, loopback. Groups
+ * of three, five and seven voters take turns, and those that wait only send heartbeats.
+ */
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
   const figures = await measureFirstWrites(dir, effort);
-  for (const voters of inSteps([3, 5, 7])) {
-    const start = (groupDir: string): Promise<ReplicaGroup> =>
-      ReplicaGroup.start(voters, groupDir, tickMs);
-    await withGroup(dir, start, async (group) => {
-      figures.push(...(await measureLoneWrite(group, voters, dir, effort)));
-      figures.push(...(await measureSaturated(group, voters, dir, effort)));
-    });
+  const groups: ReplicaGroup[] = [];
+  try {
+    for (const voters of inSteps([3, 5, 7], 0, 0.5)) {
+      const group = await ReplicaGroup.start(voters, join(dir, `voters-${voters}`), tickMs);
+      groups.push(group);
+      for (const { setting, ...length } of warmUp) {
+        await loadOnce(group, await group.leader(), { ...setting, ...length });
+      }
+    }
+    figures.push(...(await measureLoneWrites(groups, dir, effort)));
+    figures.push(...(await measureSaturated(groups, commonLoad, dir, effort)));
+    for (const group of groups.splice(1)) await group.close();
+    for (const load of inSteps(furtherLoads, 0.7)) {
+      figures.push(...(await measureSaturated(groups, load, dir, effort)));
+    }
+  } finally {
+    await Promise.all(groups.map((group) => group.close()));
   }
   return figures;
 }
@@ -40,22 +81,36 @@ export async function measureWhole(dir: string, effort: Effort): Promise<Figure[
 /**
  * One client, from proposal to commit, compared with one data sync and one round trip at about the same time.
  */
-async function measureLoneWrite(
-  group: ReplicaGroup,
-  voters: number,
+async function measureLoneWrites(
+  groups: readonly ReplicaGroup[],
   dir: string,
   effort: Effort,
 ): Promise<Figure[]> {
-  const leader = await group.leader();
-  const loads: LoadResult[] = [];
+  const load = { clients: 1, bytes: 16, writes: effort.loneWrites, seconds: 10 };
+  const { results, floors } = await inTurns(groups, load, effort, () => measureLoneWriteFloor(dir));
+  return results.flatMap(([group, loads]) =>
+    latencyFigures(`lone write, 16 B, ${group.ids.length} voters`, loads, floors),
+  );
+}
+
+/** In each round, runs `load` on one group after the other, and then measures a floor. */
+async function inTurns(
+  groups: readonly ReplicaGroup[],
+  load: Load,
+  { rounds }: Effort,
+  measureFloor: () => Promise<number>,
+): Promise<{ results: [ReplicaGroup, LoadResult[]][]; floors: number[] }> {
+  const results = groups.map((group): [ReplicaGroup, LoadResult[]] => [group, []]);
   const floors: number[] = [];
-  await loadOnce(group, leader, { clients: 1, bytes: 16, writes: 50, seconds: 5 });
-  for (let round = 0; round < effort.rounds; round++) {
-    const { loneWrites: writes } = effort;
-    loads.push(await loadOnce(group, leader, { clients: 1, bytes: 16, writes, seconds: 10 }));
-    floors.push(await measureLoneWriteFloor(dir));
+  for (let round = 0; round < rounds; round++) {
+    for (const [group, loads] of results) {
+      loads.push(await loadOnce(group, await group.leader(), load));
+      // Followers that lag would take processor time from the next group.
+      await group.settled();
+    }
+    floors.push(await measureFloor());
   }
-  return latencyFigures(`lone write, 16 B, ${voters} voters`, loads, floors);
+  return { results, floors };
 }
 
 /** The first writes of new processes, in a new group for every round. */
@@ -65,7 +120,7 @@ async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]
   const floors: number[] = [];
   for (let round = 0; round < effort.rounds; round++) {
     const start = (groupDir: string): Promise<ReplicaGroup> =>
-      ReplicaGroup.start(voters, groupDir, defaultTickMs);
+      ReplicaGroup.start(voters, groupDir, tickMs);
     await withGroup(dir, start, async (group) => {
       loads.push(await firstWrites(group));
       floors.push(await measureLoneWriteFloor(dir));
@@ -100,56 +155,33 @@ function latencyFigures(
 
 /** Many clients in the leader's process, each of which waits for its answer before it writes again. */
 async function measureSaturated(
-  group: ReplicaGroup,
-  voters: number,
+  groups: readonly ReplicaGroup[],
+  [clients, bytes]: readonly [number, number],
   dir: string,
   effort: Effort,
 ): Promise<Figure[]> {
-  const leader = await group.leader();
-  const figures: Figure[] = [];
-  const settings =
-    voters === 3
-      ? ([
-          [64, 16],
-          [256, 16],
-          [1024, 16],
-          [256, 256],
-          [1024, 256],
-          [256, 4096],
-        ] as const)
-      : ([[256, 16]] as const);
-  for (const [clients, bytes] of settings) {
-    const rates: number[] = [];
-    const floors: number[] = [];
-    for (let round = 0; round < effort.rounds; round++) {
-      const writes = Number.MAX_SAFE_INTEGER;
-      const seconds = effort.secondsPerLoad;
-      const load = await loadOnce(group, leader, { clients, bytes, writes, seconds });
-      rates.push(load.writes / load.seconds);
-      const sync = await measureDataSync(dir, clients * (bytes + 16), 50);
-      const roundTrip = await measureRoundTrip(100);
-      floors.push(clients / ((sync.median + roundTrip.median) / 1000));
-    }
-    const samples = new Samples(rates);
-    figures.push({
+  const load = { clients, bytes, writes: Number.MAX_SAFE_INTEGER, seconds: effort.secondsPerLoad };
+  const { results, floors } = await inTurns(groups, load, effort, async () => {
+    const sync = await measureDataSync(dir, clients * (bytes + 16), 50);
+    const roundTrip = await measureRoundTrip(100);
+    return clients / ((sync.median + roundTrip.median) / 1000);
+  });
+  return results.map(([group, loads]) => {
+    const samples = new Samples(loads.map(({ writes, seconds }) => writes / seconds));
+    return {
       group: "throughput",
-      name: `whole, ${voters} voters, ${clients} clients, ${bytes} B`,
+      name: `whole, ${group.ids.length} voters, ${clients} clients, ${bytes} B`,
       value: samples.median,
       unit: "entries/s",
       spread: [samples.min, samples.max],
       floor: { name: "clients / (sync + round trip)", value: new Samples(floors).median },
       better: "more",
-    });
-  }
-  return figures;
+    };
+  });
 }
 
 /** Runs a load on `leader`, a member of `group`. */
-export async function loadOnce(
-  group: ReplicaGroup,
-  id: number,
-  load: { clients: number; bytes: number; writes: number; seconds: number },
-): Promise<LoadResult> {
+export async function loadOnce(group: ReplicaGroup, id: number, load: Load): Promise<LoadResult> {
   const { result } = await group.ask(id, { kind: "load", ...load }, "load");
   return result;
 }

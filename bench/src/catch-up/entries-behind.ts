@@ -5,7 +5,7 @@ import { type EntryRun, logBytesOf } from "../prepared-log.ts";
 import { ReplicaGroup, withGroup } from "../replica-group.ts";
 import { Samples } from "../samples.ts";
 import { measureCodec } from "./codec-floor.ts";
-import { type CatchUp, catchUp } from "./lagging-follower.ts";
+import { type CatchUp, catchUp, leaveBehind } from "./lagging-follower.ts";
 
 /** How far a follower has fallen behind. */
 export interface Gap {
@@ -30,17 +30,28 @@ const waitingBytesMax = 64 * mebi + 4 * mebi;
 const gainLogBytesMin = 8 * mebi;
 /** The maximum amount of data with which the floor of the processor is measured. */
 const codecBytesMax = 64 * mebi;
-/** The number of proposals before the first round, so that the leader's code is compiled. */
-const warmUpWrites = 5000;
 
-/** Three replicas in separate processes: one was away while `gap` was written, and comes back. */
+/**
+ * Three replicas in separate processes: one was away while `gap` was written, and comes back. Each round has
+ * a new group, or the follower would also have to replay the entries of all earlier rounds.
+ */
 export async function measureGap(parent: string, gap: Gap): Promise<readonly Figure[]> {
-  const start = (dir: string): Promise<ReplicaGroup> =>
-    ReplicaGroup.start(3, dir, tickMs, { keepsLog: true });
-  return withGroup(parent, start, async (group) => {
-    const results = gap.prepared ? [await prepared(group, gap)] : await proposed(group, gap);
-    return await figuresOf(parent, gap, results);
-  });
+  const measure = gap.prepared ? prepared : proposed;
+  const results: Result[] = [];
+  for (let round = 0; round < gap.rounds; round++) {
+    results.push(await withGroup(parent, startKeepingLog, (group) => measure(group, gap)));
+  }
+  return await figuresOf(parent, gap, results);
+}
+
+/** Starts three replicas that take no snapshots. */
+export function startKeepingLog(dir: string): Promise<ReplicaGroup> {
+  return ReplicaGroup.start(3, dir, tickMs, { keepsLog: true });
+}
+
+/** What the figures of a gap are called. */
+export function gapName({ count, bytes }: Pick<Gap, "count" | "bytes">): string {
+  return `a follower ${short(count)} entries of ${bytes} B behind`;
 }
 
 /** A catch-up, and the size of the missing entries in the log. */
@@ -48,24 +59,11 @@ interface Result extends CatchUp {
   readonly logBytes: number;
 }
 
-/** The follower is away while clients write, once per round. */
-async function proposed(group: ReplicaGroup, gap: Gap): Promise<readonly Result[]> {
-  const { count, bytes, rounds } = gap;
-  const leader = await group.leader();
-  const load = { kind: "load", clients: 256, bytes, seconds: 600 } as const;
-  await group.ask(leader, { ...load, writes: warmUpWrites }, "load");
-  const follower = group.ids.find((id) => id !== leader) ?? leader;
-  const results: Result[] = [];
-  for (let round = 0; round < rounds; round++) {
-    const before = await group.settled();
-    await group.kill(follower);
-    await group.ask(leader, { ...load, writes: count }, "load");
-    const { commitIndex } = await group.status(leader);
-    const result = await catchUp(group, leader, follower, commitIndex);
-    const gone = { term: 1, count: commitIndex - before, bytes };
-    results.push({ ...result, logBytes: logBytesOf(gone, before + 1) });
-  }
-  return results;
+/** The follower is away while clients write. */
+async function proposed(group: ReplicaGroup, { count, bytes }: Gap): Promise<Result> {
+  const { leader, follower, index } = await leaveBehind(group, count, bytes);
+  const result = await catchUp(group, leader, follower, index);
+  return { ...result, logBytes: logBytesOf({ term: 1, count, bytes }, index - count + 1) };
 }
 
 /** The logs of two replicas are extended while nothing is running, as if by the previous leader. */
@@ -90,7 +88,7 @@ async function figuresOf(
   results: readonly Result[],
 ): Promise<readonly Figure[]> {
   const { count, bytes } = gap;
-  const name = `a follower ${short(count)} entries of ${bytes} B behind`;
+  const name = gapName(gap);
   if (!results.every(({ isSteady }) => isSteady)) console.error(`${name}: the leader changed`);
   const rates = new Samples(results.map((result) => result.logBytes / result.seconds / 1e6));
   const entryRates = new Samples(results.map((result) => count / result.seconds));

@@ -16,6 +16,28 @@ export interface CatchUp {
   readonly isSteady: boolean;
 }
 
+/** A follower that does not run, and the index up to which its leader has committed. */
+export interface Lag {
+  readonly leader: number;
+  readonly follower: number;
+  readonly index: number;
+}
+
+/** How many entries the follower has before it is killed. */
+const sharedCount = 100;
+
+/** Kills a follower of the new `group`, and has the leader commit `count` commands of `bytes` without it. */
+export async function leaveBehind(group: ReplicaGroup, count: number, bytes: number): Promise<Lag> {
+  const leader = await group.leader();
+  const follower = group.ids.find((id) => id !== leader) ?? leader;
+  const load = { kind: "load", clients: 256, bytes, seconds: 600 } as const;
+  await group.ask(leader, { ...load, writes: sharedCount }, "load");
+  await group.settled();
+  await group.kill(follower);
+  await group.ask(leader, { ...load, writes: count }, "load");
+  return { leader, follower, index: (await group.status(leader)).commitIndex };
+}
+
 /**
  * Starts `follower`, which must not be running, and waits until it has applied everything up to `index`. The
  * time is measured from the leader's connection to it: before that, the process starts, and there is a pause

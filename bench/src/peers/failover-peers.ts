@@ -4,15 +4,13 @@ import { electionMs, failOver, failoverOf } from "../failover.ts";
 import { ReplicaGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
 import { Competitors } from "./competitors.ts";
-import { buildPeers, chosenOf, goProgram, type Peer, type PeerChoice } from "./peer-builds.ts";
+import { buildPeers, chosenOf, type Peer, type PeerChoice } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures } from "./peer-figures.ts";
 import { peerLauncher } from "./spawn-peer.ts";
+import { etcd, hashicorp } from "./whole-peers.ts";
 
 /** The systems whose leader is killed, too. */
-const failoverPeers: readonly Peer[] = [
-  { name: "hashicorp/raft 1.8.0", build: goProgram("whole-hashicorp") },
-  { name: "etcd 3.7.3", build: goProgram("whole-etcd", "etcd") },
-];
+const failoverPeers: readonly Peer[] = [hashicorp, etcd];
 
 const voters = 3;
 

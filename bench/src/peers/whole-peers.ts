@@ -1,7 +1,7 @@
 import type { Figure } from "../figure.ts";
 import { firstWritesName } from "../first-writes.ts";
 import type { LoadResult } from "../replica-protocol.ts";
-import type { Effort } from "../whole-figures.ts";
+import { type Effort, warmUp } from "../whole-figures.ts";
 import {
   buildPeers,
   chosenOf,
@@ -15,7 +15,6 @@ import {
   librarySystem,
   measureTurns,
   peerSystem,
-  type Plan,
   rateFigure,
   sampledIn,
   type Setting,
@@ -26,9 +25,15 @@ import {
 /** The server of etcd, with its clients in a separate process. */
 export const etcd: Peer = { name: "etcd 3.7.3", build: goProgram("whole-etcd", "etcd") };
 
+/** hashicorp/raft, with its clients in the leader's process. */
+export const hashicorp: Peer = {
+  name: "hashicorp/raft 1.8.0",
+  build: goProgram("whole-hashicorp"),
+};
+
 /** The systems that are compared with the whole product. */
 const wholePeers: readonly Peer[] = [
-  { name: "hashicorp/raft 1.8.0", build: goProgram("whole-hashicorp") },
+  hashicorp,
   { name: "dragonboat 4.0.0-20250723", build: goProgram("whole-dragonboat") },
   etcd,
   { name: "openraft 0.10.0-alpha.37", build: rustProgram("whole-openraft") },
@@ -37,16 +42,6 @@ const wholePeers: readonly Peer[] = [
 const settings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
   [16, 256, 4096].map((bytes) => ({ clients, bytes })),
 );
-
-/**
- * V8 compiles what has run often, so writes count, not seconds: the path of a single client needs some
- * thousands. It comes again at the end, since the first batches and snapshots discard compiled code.
- */
-const warmUp: Plan["warmUp"] = [
-  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
-  { setting: { clients: 256, bytes: 256 }, writes: 300_000, seconds: 6 },
-  { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
-];
 
 /**
  * Compares the product with its peers as whole systems: three processes of each on loopback, real files on

@@ -2,11 +2,13 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -28,8 +30,10 @@ const (
 func main() { peer.Main(start) }
 
 type node struct {
-	raft *raft.Raft
-	wal  *wal.WAL
+	raft    *raft.Raft
+	wal     *wal.WAL
+	store   *timedStore
+	counter *counter
 }
 
 func start(config peer.Config) (peer.Node, error) {
@@ -60,7 +64,8 @@ func start(config peer.Config) (peer.Node, error) {
 	options.SnapshotThreshold = 1 << 62
 	options.MaxAppendEntries = appendEntriesMax
 	options.BatchApplyCh = true
-	server, err := raft.NewRaft(options, &counter{}, cached, log, snapshots, transport)
+	store, machine := &timedStore{LogCache: cached}, &counter{}
+	server, err := raft.NewRaft(options, machine, store, log, snapshots, transport)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +80,7 @@ func start(config peer.Config) (peer.Node, error) {
 	if err := server.BootstrapCluster(members).Error(); err != nil && err != raft.ErrCantBootstrap {
 		return nil, err
 	}
-	return &node{server, log}, nil
+	return &node{server, log, store, machine}, nil
 }
 
 func (node *node) Clients(count int) ([]func([]byte) error, error) {
@@ -95,6 +100,17 @@ func (node *node) Status() (peer.Status, error) {
 	}, nil
 }
 
+func (node *node) Reach(index uint64) (time.Time, error) {
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if node.counter.index.Load() >= index {
+			return time.UnixMilli(node.counter.appliedMs.Load()), nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("entry %d was not applied within %v", index, timeout)
+}
+
+func (node *node) FirstAppend() time.Time { return time.UnixMilli(node.store.firstMs.Load()) }
+
 func (node *node) Close() error {
 	if err := node.raft.Shutdown().Error(); err != nil {
 		return err
@@ -113,12 +129,30 @@ func mustMake(dir string) string {
 	return dir
 }
 
+// timedStore notes when it is first given entries.
+type timedStore struct {
+	*raft.LogCache
+	firstMs atomic.Int64
+}
+
+func (store *timedStore) StoreLogs(logs []*raft.Log) error {
+	store.firstMs.CompareAndSwap(0, time.Now().UnixMilli())
+	return store.LogCache.StoreLogs(logs)
+}
+
 // counter is the state machine: it counts commands.
-type counter struct{ count uint64 }
+type counter struct {
+	count uint64
+	// The last entry of the latest batch, and when that batch was applied.
+	index     atomic.Uint64
+	appliedMs atomic.Int64
+}
 
 // ApplyBatch makes it a raft.BatchingFSM, which is handed all that is committed at once.
 func (counter *counter) ApplyBatch(logs []*raft.Log) []any {
 	counter.count += uint64(len(logs))
+	counter.appliedMs.Store(time.Now().UnixMilli())
+	counter.index.Store(logs[len(logs)-1].Index)
 	return make([]any, len(logs))
 }
 

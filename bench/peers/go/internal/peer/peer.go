@@ -65,6 +65,14 @@ type Host interface {
 	Led() []uint64
 }
 
+// Follower is a node that can be timed while it catches up.
+type Follower interface {
+	// Reach waits until the state machine has the command at index, and returns when it last applied any.
+	Reach(index uint64) (time.Time, error)
+	// FirstAppend is when this process first had entries to store.
+	FirstAppend() time.Time
+}
+
 type request struct {
 	ID      int      `json:"id"`
 	Kind    string   `json:"kind"`
@@ -74,15 +82,17 @@ type request struct {
 	Seconds float64  `json:"seconds"`
 	IsWrite bool     `json:"isWrite"`
 	Groups  []uint64 `json:"groups"`
+	Index   uint64   `json:"index"`
 }
 
 type reply struct {
-	ID     int         `json:"id"`
-	Kind   string      `json:"kind"`
-	Reason string      `json:"reason,omitempty"`
-	Result *LoadResult `json:"result,omitempty"`
-	AtMs   int64       `json:"atMs,omitempty"`
-	Led    []uint64    `json:"led"`
+	ID      int                `json:"id"`
+	Kind    string             `json:"kind"`
+	Reason  string             `json:"reason,omitempty"`
+	Result  *LoadResult        `json:"result,omitempty"`
+	AtMs    int64              `json:"atMs,omitempty"`
+	Led     []uint64           `json:"led"`
+	TimesMs map[string][]int64 `json:"timesMs,omitempty"`
 	*Status
 }
 
@@ -148,6 +158,16 @@ func handle(node Node, command request) (reply, error) {
 	case "first-commit":
 		at, err := firstCommit(node)
 		return reply{Kind: "first-commit", AtMs: at.UnixMilli()}, err
+	}
+	if follower, isFollower := node.(Follower); isFollower {
+		switch command.Kind {
+		case "reach":
+			at, err := follower.Reach(command.Index)
+			return reply{Kind: "reached", AtMs: at.UnixMilli()}, err
+		case "events":
+			times := map[string][]int64{"first-append": {follower.FirstAppend().UnixMilli()}}
+			return reply{Kind: "events", TimesMs: times}, nil
+		}
 	}
 	if host, isHost := node.(Host); isHost {
 		switch command.Kind {
