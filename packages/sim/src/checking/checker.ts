@@ -41,7 +41,8 @@ export type InvariantNumber =
   | "I26"
   | "I27"
   | "I28"
-  | "I29";
+  | "I29"
+  | "I30";
 
 /** The error that a checker throws when an invariant does not hold. */
 export class Violation extends Error {

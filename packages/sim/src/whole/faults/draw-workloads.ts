@@ -7,8 +7,10 @@ import {
   counterNumberMin,
   expiryNumberMin,
   hasUsers,
+  hasVisitors,
   isHeld,
   jobWorkloadNumber,
+  limiterNumberMin,
   mirrorWorkloadNumber,
 } from "../plan/store-plan.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
@@ -21,17 +23,30 @@ export function drawWorkloads<Query, Answer>(world: WholeWorld<Query, Answer>, a
   const { plan } = world;
   const draw = new Draw(plan.seed, 31);
   const electionMs = electionMsOf(plan);
-  for (let number = draw.pick([50, 100, 150]); number > 0; number--) {
-    after(1 + draw.below(plan.lengthMs * usPerMs), () => workloadStart(world, draw, number));
+  if (hasVisitors(plan)) drawLimiters(world, after);
+  else {
+    for (let number = draw.pick([50, 100, 150]); number > 0; number--) {
+      after(1 + draw.below(plan.lengthMs * usPerMs), () => workloadStart(world, draw, number));
+    }
+    if (hasUsers(plan)) drawAdministrators(world, after);
+    else drawCoordination(world, after);
+    if (plan.seed % 7 === 3) drawCounters(world, after);
+    if (!hasUsers(plan)) drawExpiringKeys(world, after);
   }
-  if (hasUsers(plan)) drawAdministrators(world, after);
-  else drawCoordination(world, after);
-  if (plan.seed % 7 === 3) drawCounters(world, after);
-  if (!hasUsers(plan)) drawExpiringKeys(world, after);
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {
     after((plan.heldMs + draw.below(3 * electionMs)) * usPerMs, () => {
       return { kind: "close", node, downMs: draw.between(1, electionMs) };
     });
+  }
+}
+
+/** Three begin early, and the others join when those have taken the whole tolerance. */
+function drawLimiters<Query, Answer>(world: WholeWorld<Query, Answer>, after: After): void {
+  const { plan } = world;
+  const draw = new Draw(plan.seed, 63);
+  for (let count = draw.between(4, 7); count > 0; count--) {
+    const delayMs = draw.below(Math.ceil(plan.lengthMs / (count <= 3 ? 10 : 2)));
+    after(1 + delayMs * usPerMs, () => workloadStart(world, draw, limiterNumberMin + count));
   }
 }
 

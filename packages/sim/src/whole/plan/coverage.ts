@@ -140,6 +140,7 @@ const storeEventKinds = [
   "store-drop-windows",
   "store-promote",
   "store-rate-limited",
+  "store-limit-exceeded",
   "store-entry-shared",
   "store-read",
   "store-read-old",

@@ -190,6 +190,8 @@ export interface PlatformPlan {
   readonly writesKeys: boolean;
   /** Whether all processes update one list, call one rate limit, and keep a mirror of both. */
   readonly sharesState: boolean;
+  /** Whether all processes call rate limits with a tolerance, for the same visitors. */
+  readonly hasVisitors: boolean;
   readonly jobs: readonly JobPlan[];
   /** For how long the task of the leader blocks its event loop when it begins; undefined for no task. */
   readonly taskBlockMs: number | undefined;
@@ -253,6 +255,7 @@ export function calmPlatformPlan(membership: Membership): PlatformPlan {
     exitPerMille: 0,
     writesKeys: false,
     sharesState: false,
+    hasVisitors: false,
     jobs: [],
     taskBlockMs: undefined,
     takesLocks: false,
@@ -299,6 +302,7 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
     exitPerMille: whole,
     writesKeys: flag,
     sharesState: flag,
+    hasVisitors: flag,
     jobs: listOf(
       objectOf<JobPlan>({
         name: text,
@@ -362,6 +366,7 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     episodes,
     hasOperator: draw.chance(300),
     sharesState: draw.chance(300),
+    hasVisitors: seed % 16 === 11,
     ...drawThreads(new Draw(seed, isFixed ? 43 : 53), episodes),
   };
   return isFixed ? plan : withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));

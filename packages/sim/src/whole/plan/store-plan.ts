@@ -53,6 +53,20 @@ export const counterNumberMin = 4000;
 /** Workloads from this number on let keys expire, and open windows of rate limits. */
 export const expiryNumberMin = 5000;
 
+/** Workloads from this number on call rate limits with a tolerance until the world is healed. */
+export const limiterNumberMin = 6000;
+
+/**
+ * Whether a run is for rate limits with a tolerance. It has no other workloads, since those delete any key
+ * and revoke any lease, also the records on which the bound relies. Runs with shorter ticks would end
+ * before the shares of the tolerance have been renewed a few times.
+ */
+export function hasVisitors(
+  plan: StorePlan & { readonly seed: number; readonly tickMs: number },
+): boolean {
+  return plan.seed % 9 === 0 && plan.tickMs >= 50 && !hasUsers(plan);
+}
+
 /** Whether clients change users and roles, and make their calls as users. */
 export function hasUsers({ store }: StorePlan): boolean {
   return store === 2;

@@ -13,7 +13,7 @@ import type { SlotChecker } from "./checkers/slots.ts";
 import { defaultTtlMs, type TurnChecker } from "./checkers/turns.ts";
 import type { PlatformContext, Setup } from "./context.ts";
 import { wallStartMs } from "./ports/machine.ts";
-import { shareState } from "./shared-state.ts";
+import { serveVisitors, type SharedStateDeps, shareState } from "./shared-state.ts";
 import type { EventLoop } from "./thread/event-loop.ts";
 
 /** A time for which the thread of an application is blocked, while its member goes on. */
@@ -82,7 +82,8 @@ export class Application {
     for (const [job, checker] of world.checkers.jobs) this.#schedule(job, checker);
     if (taskBlockMs !== undefined) this.#spawn(this.#lead());
     if (writesKeys) this.#spawn(this.#writeKeys());
-    if (sharesState) this.#spawn(this.#shareState());
+    if (sharesState) this.#spawn(shareState(this.#sharedStateDeps()));
+    if (world.plan.hasVisitors) this.#spawn(serveVisitors(this.#sharedStateDeps()));
     if (takesLocks) this.#spawn(this.#takeLocks());
     for (const ttlMs of leaseTtlsMs) this.#spawn(this.#holdLeases(ttlMs));
     if (keyTtlMs !== undefined) this.#spawn(this.#putKey(keyTtlMs));
@@ -138,14 +139,14 @@ export class Application {
     }
   }
 
-  #shareState(): Promise<void> {
-    return shareState({
+  #sharedStateDeps(): SharedStateDeps {
+    return {
       world: this.#world,
       store: this.store,
       process: this.#process,
       isClosing: () => this.#isClosing,
       sleep: (ms) => this.#sleep(ms),
-    });
+    };
   }
 
   #schedule(job: JobPlan, checker: SlotChecker): void {

@@ -43,6 +43,7 @@ const eventKinds = [
   "store-expire",
   "store-expire-keys",
   "store-rate-limited",
+  "store-limit-exceeded",
   "mirror-changed",
   "warned",
 ] as const;

@@ -4,12 +4,20 @@ import type { Revision } from "@quorate/store";
 import type { Draw } from "../../engine/draw.ts";
 import type { Append } from "../store/checkers/counters.ts";
 import { MirrorChecker } from "../store/checkers/mirrors.ts";
+import { Visitors } from "../store/checkers/visitors.ts";
 import { outcomeOf } from "../store/clients/client.ts";
+import { visit } from "../store/clients/visitors.ts";
 import { type Group, sharedKeys } from "./checkers/origins.ts";
 import type { PlatformContext } from "./context.ts";
 
+/** For how long a process may use a share of a tolerance whose record is gone, in milliseconds. */
+const shareMs = 7000;
+
+/** When visitors stop coming, in milliseconds. Each of their many writes makes the reference store slower. */
+const visitorsEndMs = 180_000;
+
 /** What the use of shared state needs of its application. */
-interface SharedStateDeps {
+export interface SharedStateDeps {
   readonly world: PlatformContext;
   readonly store: Store;
   readonly process: { readonly number: number; readonly draw: Draw; readonly group: Group };
@@ -45,6 +53,32 @@ export async function shareState(deps: SharedStateDeps): Promise<void> {
       await deps.sleep(process.draw.between(1, 8000));
     }
     mirror.close();
+  }
+}
+
+/** Limits the requests of the visitors of the process's group, with a tolerance. */
+export async function serveVisitors(deps: SharedStateDeps): Promise<void> {
+  const { world, store, process } = deps;
+  const { conditions, plan } = world;
+  const isOpen = (): boolean => !deps.isClosing() && conditions.now() < visitorsEndMs;
+  while (isOpen()) {
+    const { group, draw } = process;
+    group.visitors ??= new Visitors(group.reference, {
+      seed: plan.seed,
+      prefix: `visitors/${group.foundedMs}/`,
+      roundMs: 3000,
+      rateMin: 0.99,
+    });
+    await visit(group.visitors, {
+      store,
+      draw,
+      isServing: () => process.group === group && isOpen(),
+      hadWrongTime: (ms) => conditions.hadWrongTime(conditions.now() - ms - shareMs),
+      sleep: (ms) => deps.sleep(ms),
+      count: (kind) => world.count(kind),
+    });
+    // The bound does not cover the share that an instance brings from another group.
+    await deps.sleep(shareMs);
   }
 }
 

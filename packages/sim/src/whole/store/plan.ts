@@ -7,6 +7,7 @@ import {
   type FaultRates,
   type WholePlan,
 } from "../plan/plan.ts";
+import { hasVisitors } from "../plan/store-plan.ts";
 
 /** About how many times larger the state of the store is than that of the registers. */
 const stateFactor = 10;
@@ -18,7 +19,7 @@ export function drawStorePlan(seed: number): WholePlan {
   const heldBits = draw.chance(250) ? draw.below(2 ** 13) : 0;
   const expiry = new Draw(seed, 61);
   const isHeldAt3 = heldBits === 0 && expiry.chance(250);
-  return {
+  const drawn = {
     ...plan,
     store: seed % 5 === 1 ? 2 : 1,
     heldBits: isHeldAt3 ? expiry.below(2 ** 13) : heldBits,
@@ -35,17 +36,36 @@ export function drawStorePlan(seed: number): WholePlan {
     snapshotWindowBytes: plan.snapshotWindowBytes * stateFactor,
     snapshotBytesPerSecond: plan.snapshotBytesPerSecond * stateFactor,
   };
+  if (!hasVisitors(drawn)) return drawn;
+  // Most windows must last until they are full.
+  return { ...eased(drawn), windowBytesMax: expiry.pick([0, 0, 0, 2000]) };
 }
 
 /** Draws what goes wrong. Workloads do most of the work, so only one client makes calls of format 1. */
 export function drawStoreFaultRates(plan: WholePlan): FaultRates {
   const faultRates = drawFaultRates(plan);
   const faultGapMs = Math.max(faultRates.faultGapMs, isEased(plan.seed) ? faultRates.faultMs : 0);
+  if (hasVisitors(plan)) return faultRatesForVisitors(plan, faultRates);
   return {
     ...faultRates,
     faultGapMs,
     clients: 1,
     callGapMs: Math.max(faultRates.callGapMs, 5 * plan.tickMs),
+  };
+}
+
+/** Stores need calm spells to get their shares of a tolerance, and clocks that leases could rely on. */
+function faultRatesForVisitors(plan: WholePlan, faultRates: FaultRates): FaultRates {
+  const electionMs = electionMsOf(plan);
+  const omitted = ["clock-jump", "set-wall", ...(plan.leaseReads === 1 ? [] : ["clock-rate"])];
+  return {
+    ...faultRates,
+    faults: faultRates.faults.filter((name) => !omitted.includes(name)),
+    faultGapMs: faultRates.faultMs + 5 * electionMs,
+    lossPerMille: Math.min(faultRates.lossPerMille, 5),
+    latePerMille: Math.min(faultRates.latePerMille, 10),
+    clients: 1,
+    callGapMs: 5 * electionMs,
   };
 }
 

@@ -7,6 +7,7 @@ import { Draw } from "../../engine/draw.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import type { Program } from "../computers/process.ts";
+import { electionMsOf } from "../plan/plan.ts";
 import { isHeld } from "../plan/store-plan.ts";
 import { scatter } from "../ports/scatter.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
@@ -20,6 +21,7 @@ import { FormatChecker } from "./checkers/format.ts";
 import { LeaseChecker } from "./checkers/leases.ts";
 import { checkPlainCall } from "./checkers/plain.ts";
 import { checkStatus, verifyInTurn } from "./checkers/status.ts";
+import { Visitors } from "./checkers/visitors.ts";
 import { WallSpread } from "./checkers/wall-spread.ts";
 import { WriteChecker } from "./checkers/writes.ts";
 import { CheckedStore } from "./clients/checked-store.ts";
@@ -38,6 +40,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
   readonly leases: LeaseChecker;
+  readonly visitors: Visitors;
   /** The processes that clients can reach. */
   readonly stores: Map<NodeId, CheckedStore> = new Map();
   /** The numbers of the workloads that have not ended. */
@@ -50,7 +53,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   #calm: HealedGroup | undefined;
 
   constructor(world: WholeWorld<KvQuery, KvAnswer>) {
-    const { timeline } = world;
+    const { timeline, plan } = world;
     this.world = world;
     this.#fastest = new FastestClock(timeline);
     this.reference = new ReferenceStore(() => ({
@@ -59,7 +62,13 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     }));
     this.writes = new WriteChecker(this.reference);
     this.leases = new LeaseChecker(this.reference, this.#walls);
-    this.#format = new FormatChecker(world.plan.heldFormat);
+    this.visitors = new Visitors(this.reference, {
+      seed: plan.seed,
+      prefix: "visitors/",
+      roundMs: 3 * electionMsOf(plan),
+      rateMin: 1 - plan.clockDriftPerMille / 1000,
+    });
+    this.#format = new FormatChecker(plan.heldFormat);
   }
 
   open(life: Life, clock: SkewedClock): Program<KvQuery, KvAnswer> {
@@ -132,6 +141,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     checkOrder(plain, callers.records);
     for (const record of callers.records) checkPlainCall(this.reference, record);
     this.writes.finish();
+    this.visitors.finish();
     this.#format.finish(group);
   }
 

@@ -5,6 +5,7 @@ import { sameContent } from "../../../checkers/log-matching.ts";
 import { GroupChecker } from "../../checkers/group-checker.ts";
 import { type Append, checkAppends, RateLimitChecker } from "../../store/checkers/counters.ts";
 import { LeaseChecker } from "../../store/checkers/leases.ts";
+import type { Visitors } from "../../store/checkers/visitors.ts";
 import { WriteChecker } from "../../store/checkers/writes.ts";
 import type { StoreCheckers } from "../../store/clients/context.ts";
 import { ReferenceStore, type Step } from "../../store/model/reference-store.ts";
@@ -38,6 +39,8 @@ export class Group implements StoreCheckers {
   readonly rateLimit: RateLimitChecker;
   /** The updates of the shared list that began in this group. */
   readonly appends: Append[] = [];
+  /** Undefined until a process of this group serves visitors. */
+  visitors: Visitors | undefined;
   /** The members, according to the latest leader. */
   confState: ConfState | undefined;
   /** The keys whose writes it has acknowledged. */
@@ -174,8 +177,9 @@ export class Origins {
 
   /** Checks, at the end of a run, that each write has taken effect as its caller was told. */
   finish(): void {
-    for (const { reference, appends, writes } of this.#groups.values()) {
+    for (const { reference, appends, writes, visitors } of this.#groups.values()) {
       checkAppends(reference.state, sharedKeys.list, appends);
+      visitors?.finish();
       // A group that follows another may apply writes that were asked of its predecessor.
       if (this.served.length <= 1) writes.finish();
     }

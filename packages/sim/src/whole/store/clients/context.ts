@@ -5,6 +5,7 @@ import type { WholeCoverage } from "../../plan/coverage.ts";
 import type { WholePlan } from "../../plan/plan.ts";
 import type { Life, Timeline } from "../../ports/timeline.ts";
 import type { LeaseChecker } from "../checkers/leases.ts";
+import type { Visitors } from "../checkers/visitors.ts";
 import type { WriteChecker } from "../checkers/writes.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
 
@@ -26,6 +27,7 @@ export interface ClientContext extends StoreCheckers {
     readonly isHealed: boolean;
     broken(error: unknown): void;
   };
+  readonly visitors: Visitors;
   /** What a store in the process with this life knows of others; in some worlds, nothing. */
   processesOf(life: Life): Pick<StorePlatform, "processes">;
 }

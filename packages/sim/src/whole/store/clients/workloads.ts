@@ -7,6 +7,7 @@ import {
   counterNumberMin,
   expiryNumberMin,
   jobWorkloadNumber,
+  limiterNumberMin,
   mirrorWorkloadNumber,
 } from "../../plan/store-plan.ts";
 import { administer } from "./administrator.ts";
@@ -14,6 +15,7 @@ import { type Client, outcomeOf } from "./client.ts";
 import { contend } from "./contender.ts";
 import { useCounters } from "./counter.ts";
 import { useExpiringKeys } from "./expirer.ts";
+import { limitVisitors } from "./limiter.ts";
 import { keepMirror } from "./mirror.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
@@ -50,6 +52,9 @@ const workloadStream = 3_000_000;
 /** The workload with this number in the world of `seed`, and the source of its choices. */
 export function workloadOf(seed: number, number: number): Workload & { readonly draw: Draw } {
   const draw = new Draw(seed, workloadStream + number);
+  if (number >= limiterNumberMin) {
+    return { label: "limit visitors", weight: 0, run: limitVisitors, draw };
+  }
   if (number >= expiryNumberMin) {
     return { label: "let keys expire", weight: 0, run: useExpiringKeys, draw };
   }
