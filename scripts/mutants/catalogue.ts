@@ -41,6 +41,7 @@ import { expiryMutants } from "./store/leases.ts";
 import { lockMutants } from "./store/locks.ts";
 import { ruleMutants } from "./store/rules.ts";
 import { threadMutants } from "./store/threads.ts";
+import { toleranceMutants } from "./store/tolerance.ts";
 import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
@@ -90,6 +91,7 @@ export const catalogue: readonly Mutant[] = [
   ...accessMutants,
   ...ruleMutants,
   ...counterMutants,
+  ...toleranceMutants,
   ...expiringKeyMutants,
   ...threadMutants,
   ...foundingMutants,

@@ -196,6 +196,8 @@ const store: readonly Row[] = [
   row("K49", "a key outlives its time to live"),
   row("K50", "the budget of windows drops what it must keep"),
   row("K51", "a sum or an index of the state drifts, on all members alike"),
+  row("K52", "a rate limit allows more than its tolerance"),
+  row("K53", "a rate limit with a tolerance refuses below its limit"),
 ];
 
 /** Numbered like the scenarios of docs/internals/simulator.md. */
