@@ -7,7 +7,7 @@ import { inSteps } from "./progress.ts";
 import type { RecorderLoad } from "./recorder-worker.ts";
 import type { ReplicaSettings } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
-import { type Effort, loadOnce } from "./whole-figures.ts";
+import { type Effort, loadOnce, tickMs } from "./whole-figures.ts";
 
 /** The default size of a replica's flight recorder, in bytes. */
 const recorderBytes = 4 * 1024 * 1024;
@@ -72,7 +72,7 @@ async function measureWhole(overhead: Overhead, dir: string, effort: Effort): Pr
   const groups: ReplicaGroup[] = [];
   try {
     for (const kind of ["on", "off"] as const) {
-      groups.push(await ReplicaGroup.start(3, join(groupDir, kind), 20, overhead[kind]));
+      groups.push(await ReplicaGroup.start(3, join(groupDir, kind), tickMs, overhead[kind]));
     }
     const figures: Figure[] = [];
     for (const [clients, bytes] of [

@@ -28,8 +28,8 @@ export interface Effort {
   readonly elections: number;
 }
 
-/** The default. With a shorter one, seven busy processes on few cores could lose their leader. */
-const tickMs = 100;
+/** The default tick. With a shorter one, busy processes on few cores could lose their leader. */
+export const tickMs = 100;
 
 /**
  * V8 compiles what has run often, so writes count, not seconds: the path of a single client needs some
