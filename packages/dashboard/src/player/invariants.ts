@@ -29,6 +29,7 @@ const names: readonly string[] = [
   "Writes Outlast Instances",
   "Growth Across Origins",
   "One Group Acknowledges",
+  "Tolerance Bounded",
 ];
 
 /** The name of a failure, and that of its invariant if it is one: `I7 One Vote per Term`. */
