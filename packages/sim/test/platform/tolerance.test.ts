@@ -207,13 +207,14 @@ longTest("a count whose answer comes too late is not sent again", async () => {
   expect(visitor.checker.uncountedCost).toBe(0);
 });
 
-describe("in a calm group, calls wait for no write, and all are counted", () => {
-  longTest.each<[string, Partial<PlatformPlan>]>([
-    ["closes its store", { drains: true }],
-    ["has no handler for signals", {}],
-    ["has neither a handler nor a thread", { hasThread: false }],
-    ["exits at once", { exitPerMille: 1000 }],
-  ])("also those of an instance that %s", async (_, plan) => {
+longTest.each<[string, Partial<PlatformPlan>]>([
+  ["closes its store", { drains: true }],
+  ["has no handler for signals", {}],
+  ["has neither a handler nor a thread", { hasThread: false }],
+  ["exits at once", { exitPerMille: 1000 }],
+])(
+  "in a calm group, calls wait for no write, and all are counted: also those of an instance that %s",
+  async (_, plan) => {
     const platform = await formed(4, { writesKeys: false, ...plan });
     const visitor = new Visitor(platform);
     await keepBusy(platform, platform.running, 6000);
@@ -223,5 +224,5 @@ describe("in a calm group, calls wait for no write, and all are counted", () => 
     expect([platform.now(), visitor.checker.uncountedCost]).toEqual([beganMs, 8]);
     await platform.stop(followersOf(platform).slice(0, 1));
     await visitor.counted();
-  });
-});
+  },
+);
