@@ -16,7 +16,7 @@ export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { Connection, type StoreWriteOptions } from "./front/connection.ts";
-export type { AdapterCounters } from "./limits/tolerance.ts";
+export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";
 export type { RateLimit } from "./limits/rate-limit.ts";
 export type { StoreEntry, Untyped } from "./front/entries.ts";
 export type { KeySelection, StoreKey } from "./front/keys.ts";

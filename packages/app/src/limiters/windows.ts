@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import {
   type AdapterCounters,
   checkTolerance,
+  countersKey,
   invalid,
   type RateLimit,
   type Store,
@@ -49,8 +50,6 @@ export const countMax = 1e15;
 /** With these limits, a prefix and two segments fit into a key. */
 const prefixBytesMax = 512;
 const segmentLengthMax = 200;
-
-const countersKey = Symbol.for("quorate.counters");
 
 /** Limiters with one source share a breaker, so that a request does not wait for each in turn. */
 const breakers = new WeakMap<LimitSource, Breaker>();

@@ -15,10 +15,13 @@ const emptyMs = 30_000;
 /** How long a store that closes waits for its counts to arrive, in milliseconds. */
 const partingMs = 2000;
 
+/** The property of a raw store that holds its `AdapterCounters`. */
+export const countersKey: unique symbol = Symbol.for("quorate.counters");
+
 /**
  * What the adapters of rate limiters need beyond a store's public calls. After the first call with a
- * tolerance, `store.raw` has it under `Symbol.for("quorate.counters")`. An adapter finds it there even if
- * the store is wrapped, or is from another copy of the library.
+ * tolerance, `store.raw` has it under `countersKey`. An adapter finds it there even if the store is wrapped,
+ * or is from another copy of the library.
  */
 export interface AdapterCounters {
   /** Makes a raw increment, after the calls that this process has allowed for the key have been counted. */
@@ -95,7 +98,7 @@ export class Tolerance implements AdapterCounters {
   #attach(raw: RawStore & Partial<HookedRawStore>): void {
     this.#connection.onClose(this.#end);
     raw.closeHooks?.prepend(this.#end);
-    Reflect.defineProperty(raw, Symbol.for("quorate.counters"), { value: this });
+    Reflect.defineProperty(raw, countersKey, { value: this });
   }
 
   /** Makes all further calls exact, and waits a while for the limiter to end. */
