@@ -24,14 +24,13 @@ interface Part {
   readonly load: SiteLoad;
   readonly audience: Audience;
   readonly columns: readonly Column[];
+  readonly roundCount?: number;
 }
 
 /** The name of the servers with an exact `rateLimit`. */
 export const exactName = "exact";
 /** The name of the servers whose `rateLimit` has a tolerance. */
 export const tolerantName: string = `tolerance ${tolerance}`;
-
-const roundCount = 3;
 
 /**
  * Measures HTTP servers that limit each request. The value of a figure is that of the tolerant limit, and
@@ -46,6 +45,7 @@ export function measureRequests(
 ): Promise<Figure[]> {
   return ProcessGroup.with(async (processes) => {
     const quorate = quorateSystem({ name: "Quorate" });
+    const isQuick = ms < 1000;
     const lagMs = Math.min(200, ms / 2);
     const [tolerant, exact] = [
       await quorate.start(processes, dir),
@@ -57,7 +57,7 @@ export function measureRequests(
         name: tolerantName,
         deployment: tolerant,
         limiter: "tolerant",
-        ...(ms < 1000 ? { lagMs } : { lagMs: 5200, periodMs: 5000 }),
+        ...(isQuick ? { lagMs } : { lagMs: 5200, periodMs: 5000 }),
       },
       { name: exactName, deployment: exact, limiter: "exact", lagMs },
     ];
@@ -70,14 +70,14 @@ export function measureRequests(
       );
     }
     const figures: Figure[] = [];
-    for (const part of inSteps(newParts(), ...shares)) {
+    for (const part of inSteps(newParts(isQuick), ...shares)) {
       figures.push(...(await measurePart(part, sites, ms)));
     }
     return figures;
   });
 }
 
-function newParts(): Part[] {
+function newParts(isQuick: boolean): Part[] {
   let number = 0;
   const known = { limit: 1e6, nextPath: () => `/known/${number++ % 1000}` };
   // Like addresses, these keys are scattered, which costs the store more than consecutive ones.
@@ -94,7 +94,8 @@ function newParts(): Part[] {
       column("processor time at 900 a second", "µs", 1),
     ];
     return [
-      { load: fullLoad, audience, columns: full },
+      // A machine's speed can vary by more than these rates differ, so three rounds cannot judge the target.
+      { load: fullLoad, audience, columns: full, ...(hasTargets && !isQuick && { roundCount: 9 }) },
       { load: lightLoad, audience, columns: light },
     ];
   };
@@ -106,7 +107,7 @@ function newParts(): Part[] {
 }
 
 async function measurePart(
-  { load, audience, columns }: Part,
+  { load, audience, columns, roundCount = 3 }: Part,
   sites: readonly Site[],
   ms: number,
 ): Promise<Figure[]> {
