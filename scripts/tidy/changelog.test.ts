@@ -8,7 +8,7 @@ const text = `# Changelog
 ### Before you upgrade
 
 - The log has a new record, which
-  [0.3.0 skips](packages/wal/FORMAT.md#batch).
+  0.3.0 skips, as \`packages/wal/FORMAT.md\` says.
 - A lock holds for [less time](docs/guides/coordinate.md).
 
 Check your fakes.

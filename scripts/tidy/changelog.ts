@@ -4,12 +4,12 @@ import type { Finding, SourceText } from "./source.ts";
 const lastExempt = /^## 0\.3\.0\b/m;
 const upgradeHeading = "Before you upgrade";
 const headings = [upgradeHeading, "Added", "Deprecated", "Fixed"];
-const formatLink = /\]\((packages\/\w+\/FORMAT\.md|docs\/internals\/upgrades\.md)[#)]/;
+const specification = /`(packages\/\w+\/FORMAT\.md|docs\/internals\/upgrades\.md)`/;
 const admissions = /\b(breaking|no longer (compile|work|exist|accept|support)\w*|renamed to)\b/i;
 
 /**
  * The changelog announces no break: it has no heading for one and admits none, and each item under
- * "Before you upgrade" links to the specification of a format.
+ * "Before you upgrade" gives the path of the specification of a format.
  */
 export function changelogBreaksNothing(files: readonly SourceText[]): readonly Finding[] {
   const path = "CHANGELOG.md";
@@ -34,6 +34,6 @@ function problemOf(block: string, heading: string): string | undefined {
   }
   const admitted = admissions.exec(block)?.[0];
   if (admitted !== undefined) return `"${admitted}" announces a break: keep the programs working`;
-  if (heading !== upgradeHeading || formatLink.test(block)) return undefined;
-  return `"${upgradeHeading}" names only new formats: link to a FORMAT.md or docs/internals/upgrades.md`;
+  if (heading !== upgradeHeading || specification.test(block)) return undefined;
+  return `"${upgradeHeading}" names only new formats: name a FORMAT.md or docs/internals/upgrades.md`;
 }
