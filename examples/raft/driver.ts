@@ -143,7 +143,7 @@ export class Driver {
 
   #next(event: string, signal: AbortSignal): Promise<unknown[]> {
     return once(this.#events, event, { signal }).catch(() => {
-      throw new RaftError("timed_out", `the outcome is unknown after ${timeoutMs} ms`, {
+      throw new RaftError("deadline_exceeded", `the outcome is unknown after ${timeoutMs} ms`, {
         outcome: "unknown",
       });
     });
