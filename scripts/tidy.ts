@@ -4,7 +4,7 @@ import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { documented, plainForms } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
-import { linksResolve } from "./tidy/links.ts";
+import { linksResolve, pathsExist } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
 import { noneOnlyTested } from "./tidy/only-tested.ts";
 import {
@@ -53,6 +53,7 @@ const treeRules: readonly TreeRule[] = [
   changelogBreaksNothing,
   variablesListed,
   (files) => linksResolve(files),
+  (files) => pathsExist(files),
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),
   (files) => roomsShown(files),

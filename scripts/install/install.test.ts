@@ -16,6 +16,7 @@ import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { testProcesses } from "../processes/of-test.ts";
+import { linksResolve } from "../tidy/links.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
@@ -72,6 +73,15 @@ describe("a project that installs the tarball of quorate", () => {
       ...manualPages().map((page) => `quorate/${page}`),
     ];
     expect(pages.filter((page) => !existsSync(join(folder, "node_modules", page)))).toEqual([]);
+  });
+
+  test("can follow every link and anchor, and see every picture, without the repository", () => {
+    const pages = readdirSync(installed, { recursive: true, encoding: "utf8" })
+      .filter((path) => path.endsWith(".md"))
+      .map((path) => path.replaceAll("\\", "/"))
+      .map((path) => ({ path, text: readFileSync(join(installed, path), "utf8") }));
+    expect(pages.map(({ path }) => path)).toContain("docs/guides/deploy.md");
+    expect(linksResolve(pages, (path) => existsSync(join(installed, path)))).toEqual([]);
   });
 
   test("gets the licences of what is bundled, also of what that depends on", () => {

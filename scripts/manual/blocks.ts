@@ -20,7 +20,11 @@ const markerValues: Readonly<Record<string, RegExp>> = {
 export function manualPages(): readonly string[] {
   const below = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
     .map((path) => path.replaceAll("\\", "/"))
-    .filter((path) => path.endsWith(".md") && !/^(internals\/|dist\/|ARCHITECTURE\.md)/.test(path));
+    .filter(
+      (path) =>
+        path.endsWith(".md") &&
+        !/^(internals\/|dist\/|pictures\/|(ARCHITECTURE|repository)\.md)/.test(path),
+    );
   return ["README.md", ...below.toSorted().map((path) => `docs/${path}`)];
 }
 

@@ -4,11 +4,11 @@ import { Application, ReflectionKind, type TypeDocOptions, TSConfigReader } from
 import ts from "typescript";
 import { specifierOf, stemOf } from "../bundle/subpaths.ts";
 import { format } from "../tidy.ts";
-import { linksResolve } from "../tidy/links.ts";
+import { linksResolve, pathsExist } from "../tidy/links.ts";
 import { readTree, root } from "../tree.ts";
 import { brokenLinks } from "./broken-links.ts";
 import { currentNames, subpathsIn } from "./entries.ts";
-import { chaptersOf, homePath, linkedFiles } from "./pages.ts";
+import { type Chapter, chaptersOf, homePath, indexPaths, linkedFiles } from "./pages.ts";
 import { searchBySection } from "./search.ts";
 
 type Input = (path: string, content: string | Uint8Array) => string;
@@ -59,12 +59,13 @@ const look: TypeDocOptions = {
 /** Builds the site into `outDir`. Resolves with what is wrong with it. */
 export async function buildSite(outDir: string): Promise<readonly string[]> {
   const tree = readTree();
-  const listed = chaptersOf(textAt(homePath)).map(({ path }) => path);
+  const listed = [...indexPaths, ...listedChapters().map(({ path }) => path)];
   const problems = [
     ...linksResolve(tree).map(format),
+    ...pathsExist(tree).map(format),
     ...tree
-      .filter(({ path }) => /^docs\/.*\.md$/.test(path) && ![homePath, ...listed].includes(path))
-      .map(({ path }) => `${homePath} has no row for ${path}`),
+      .filter(({ path }) => /^docs\/.*\.md$/.test(path) && !listed.includes(path))
+      .map(({ path }) => `neither ${indexPaths.join(" nor ")} has a row for ${path}`),
   ];
   if (problems.length > 0) return problems;
 
@@ -86,11 +87,11 @@ export async function buildSite(outDir: string): Promise<readonly string[]> {
 /** Copies of the pages, with front matter that GitHub would show if the pages had it. */
 function pages(input: Input): TypeDocOptions {
   const files = linkedFiles(root);
-  const chapters = [...chaptersOf(textAt(homePath))];
+  const chapters = [...listedChapters()];
   for (const [path, content] of files) {
     input(path, content);
     if (path.endsWith(".md") && path !== homePath && !chapters.some((one) => one.path === path)) {
-      chapters.push({ path, title: dirname(path), section: unlisted });
+      chapters.push({ path, title: path.replace(/(\/README)?\.md$/, ""), section: unlisted });
     }
   }
   const [first = "", ...sections] = new Set(chapters.map(({ section }) => section));
@@ -149,6 +150,10 @@ async function render(options: TypeDocOptions, outDir: string): Promise<boolean>
   app.validate(project);
   await app.generateDocs(project, outDir);
   return !app.logger.hasErrors() && !app.logger.hasWarnings();
+}
+
+function listedChapters(): readonly Chapter[] {
+  return indexPaths.flatMap((path) => chaptersOf(textAt(path)));
 }
 
 function documented(): ReturnType<typeof subpathsIn> {

@@ -14,18 +14,13 @@ test("chaptersOf takes titles, sections and order from the tables of the index",
 });
 
 test("linkedFiles follows links from the index, and makes text files of sources and folders", () => {
-  const root = mkdtempSync(join(tmpdir(), "quorate-site-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  for (const [path, text] of Object.entries({
+  const root = folderWith({
     "docs/README.md": "[a](../a.md#b--c)",
     "a.md": "# `b` & c\n[x](src/x.ts) [src](src) ![p](p.svg) [home](docs/README.md)",
     "src/x.ts": "code",
     "p.svg": "<svg/>",
     "unlinked.md": "",
-  })) {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    writeFileSync(join(root, path), text);
-  }
+  });
   expect(Object.fromEntries(linkedFiles(root))).toEqual({
     "docs/README.md": "[a](../a.md#b-c)",
     "a.md": "# b & c\n[x](src/x.ts.txt) [src](src.txt) ![p](p.svg) [home](docs/README.md)",
@@ -34,3 +29,28 @@ test("linkedFiles follows links from the index, and makes text files of sources 
     "p.svg": Buffer.from("<svg/>"),
   });
 });
+
+test("linkedFiles makes links of the paths that a page names, and follows them", () => {
+  const root = folderWith({
+    "docs/README.md": "[`examples/a`](../examples/a/README.md) `examples/a` `key/a` `fuzz/src/`",
+    "examples/a/README.md": "`fuzz/src/x.ts`\n```\n`fuzz/src/x.ts`\n```",
+    "fuzz/src/x.ts": "code",
+  });
+  const example = "[`examples/a`](../examples/a/README.md)";
+  expect(Object.fromEntries(linkedFiles(root))).toEqual({
+    "docs/README.md": `${example} ${example} \`key/a\` [\`fuzz/src/\`](../fuzz/src.txt)`,
+    "examples/a/README.md": "[`fuzz/src/x.ts`](../../fuzz/src/x.ts.txt)\n```\n`fuzz/src/x.ts`\n```",
+    "fuzz/src.txt": "\uFEFFfuzz/src\n\nx.ts",
+    "fuzz/src/x.ts.txt": "\uFEFFfuzz/src/x.ts\n\ncode",
+  });
+});
+
+function folderWith(files: Readonly<Record<string, string>>): string {
+  const root = mkdtempSync(join(tmpdir(), "quorate-site-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+  return root;
+}

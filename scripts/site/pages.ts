@@ -1,9 +1,12 @@
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
-import { linksIn } from "../tidy/links.ts";
+import { linksIn, pathsIn } from "../tidy/links.ts";
 
 /** The index of the manual, which is the home of the site. */
 export const homePath = "docs/README.md";
+
+/** The index of the manual, and the index of the pages that the package does not have. */
+export const indexPaths: readonly string[] = [homePath, "docs/repository.md"];
 
 /** A page's place in the navigation. */
 export interface Chapter {
@@ -35,6 +38,7 @@ export function linkedFiles(root: string): ReadonlyMap<string, string | Uint8Arr
     let text = readFileSync(join(root, page), "utf8").replace(/^#+ .*/gm, (heading) =>
       heading.replaceAll("`", ""),
     );
+    text = withPathsLinked(root, page, text);
     for (const { target } of linksIn(text)) {
       const [file = "", anchor] = target.split("#");
       if (anchor !== undefined) text = text.replaceAll(`#${anchor})`, `#${siteAnchor(anchor)})`);
@@ -51,6 +55,21 @@ export function linkedFiles(root: string): ReadonlyMap<string, string | Uint8Arr
     files.set(page, text);
   }
   return files;
+}
+
+/** Makes a link of each path that `page` names. A folder leads to its README, if it has one. */
+function withPathsLinked(root: string, page: string, text: string): string {
+  const lines = text.split("\n");
+  // Going backwards keeps the columns of the remaining paths valid.
+  for (const { line, column, target } of pathsIn(text).toReversed()) {
+    const readme = posix.join(target, "README.md");
+    const path = existsSync(join(root, readme)) ? readme : target;
+    const folder = posix.relative(posix.dirname(page), posix.dirname(path));
+    const link = `[$&](${posix.join(folder, posix.basename(path))})`;
+    const old = lines[line - 1] ?? "";
+    lines[line - 1] = old.slice(0, column) + old.slice(column).replace(/`.+?`/, link);
+  }
+  return lines.join("\n");
 }
 
 /** What TypeDoc calls the heading that GitHub calls `anchor`. */

@@ -9,7 +9,7 @@ const text = `# Changelog
 
 - The log has a new record, which
   0.3.0 skips, as \`packages/wal/FORMAT.md\` says.
-- A lock holds for [less time](docs/guides/coordinate.md).
+- A lock holds for less time, as \`docs/internals/store.md\` says.
 
 Check your fakes.
 

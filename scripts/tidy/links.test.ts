@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { linksResolve } from "./links.ts";
+import { linksResolve, pathsExist } from "./links.ts";
 
 const other = [
   "# Set-up",
@@ -58,5 +58,21 @@ test("linksResolve refuses a link out of the repository", () => {
 test("linksResolve takes nothing in code for a link, and counts its lines", () => {
   expect(found("`f[0](x)`", "```ts", "f[0](x)", "```", "[a](c.md)")).toEqual([
     "5: c.md leads to no file",
+  ]);
+});
+
+test("pathsExist refuses a missing path, and passes over keys, patterns, links and programs", () => {
+  const text = [
+    "`docs/b.md` `config/rate` `docs/*.md` [the file",
+    "`docs/c.md`](b.md)",
+    "```ts",
+    "get(`docs/d`)",
+    "```",
+    "`examples/gone` and `packages/core/gone.ts`",
+  ].join("\n");
+  const findings = pathsExist([{ path: "docs/a.md", text }], (path) => path === "docs/b.md");
+  expect(findings.map(({ line, message }) => `${line}: ${message}`)).toEqual([
+    "6: examples/gone is not in the repository",
+    "6: packages/core/gone.ts is not in the repository",
   ]);
 });

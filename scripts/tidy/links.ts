@@ -6,7 +6,7 @@ import type { Finding, SourceText } from "./source.ts";
 /** Every relative link of a page leads to a file or folder of the repository, and its anchor to a heading. */
 export function linksResolve(
   files: readonly SourceText[],
-  exists: (path: string) => boolean = (path) => existsSync(join(root, path)),
+  exists: (path: string) => boolean = isInRepository,
 ): readonly Finding[] {
   const pages = files.filter(({ path }) => path.endsWith(".md"));
   const byPage = new Map(pages.map(({ path, text }) => [path, headingsIn(text)]));
@@ -40,6 +40,40 @@ export function linksIn(text: string): readonly { line: number; target: string }
   );
 }
 
+/** Every file or folder exists that a page names by its path from the root of the repository. */
+export function pathsExist(
+  files: readonly SourceText[],
+  exists: (path: string) => boolean = isInRepository,
+): readonly Finding[] {
+  const pages = files.filter(({ path }) => path.endsWith(".md"));
+  return pages.flatMap(({ path, text }) =>
+    pathsIn(text)
+      .filter(({ target }) => !exists(target))
+      .map(({ line, target }) => {
+        return { path, line, rule: "paths-exist", message: `${target} is not in the repository` };
+      }),
+  );
+}
+
+/** Finds a path in backticks that begins with a top-level folder of the repository. */
+const namedPath = /`((?:bench|conformance|docs|examples|fuzz|packages|scripts)\/[\w./-]+)`/g;
+
+/** The paths that a page names outside of its links. `column` is the offset of the opening backtick. */
+export function pathsIn(text: string): readonly { line: number; column: number; target: string }[] {
+  const withoutLinks = proseOf(text)
+    .join("\n")
+    .replace(/\[[^[\]]*\]\(/g, (label) => label.replaceAll("`", " "));
+  return withoutLinks
+    .split("\n")
+    .flatMap((prose, index) =>
+      [...prose.matchAll(namedPath)].map((found) => ({
+        line: index + 1,
+        column: found.index,
+        target: found[1] ?? "",
+      })),
+    );
+}
+
 /** A heading of a page. */
 export interface Heading {
   /** Of its line, counted from 0. */
@@ -71,4 +105,8 @@ function proseOf(text: string): readonly string[] {
   return text
     .replace(/^ *(`{3,})[^]*?^ *\1|^<!--[^]*?-->/gm, (block) => block.replace(/.+/g, ""))
     .split("\n");
+}
+
+function isInRepository(path: string): boolean {
+  return existsSync(join(root, path));
 }
