@@ -13,13 +13,13 @@ import { freeAddresses } from "./tcp-nodes.ts";
 const folder = join(import.meta.dirname, "embed");
 const docs = resolve(import.meta.dirname, "..", "..", "..", "docs");
 
-test("the manual shows or links to every file that these tests run, and shows it unchanged", async () => {
+test("the manual shows or names every file that these tests run, and shows it unchanged", async () => {
   const pages = ["guides/embed.md", "reference/state-machines.md"];
   const text = (await Promise.all(pages.map((page) => readFile(join(docs, page), "utf8")))).join(
     "",
   );
   const shown = [...text.matchAll(/^<!-- file: (\S+) -->\n```ts\n(.*?)^```$/gms)];
-  const names = (await readdir(folder)).filter((name) => !text.includes(`/embed/${name})`));
+  const names = (await readdir(folder)).filter((name) => !text.includes(`/embed/${name}\``));
   const files = names.map(async (name) => [name, await readFile(join(folder, name), "utf8")]);
   expect(shown.map(([, name, code]) => [name, code])).toEqual(await Promise.all(files));
 });
