@@ -27,7 +27,7 @@ export interface Difference {
 
 /** A way in which Quorate is meant to differ. */
 export interface KnownDifference {
-  /** As in the table of differences in `docs/reference/etcd.md`. */
+  /** As in the tables of differences in `docs/reference/etcd.md` and `docs/internals/apis.md`. */
   readonly name: string;
   readonly explains: (difference: Difference) => boolean;
   /** Whether the stores differ afterwards, which ends the episode. */
