@@ -1,0 +1,89 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import express from "express";
+import session from "express-session";
+import type { Store } from "quorate";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { fetchFresh } from "../../processes/fetch.ts";
+import { longTest } from "../../suite/effort.ts";
+import { importedBlock } from "../imported.ts";
+import { recipeGroup } from "./group.ts";
+
+interface Recipe {
+  readonly SessionStore: new (store: Store) => session.Store;
+}
+
+/** An application whose sessions last a minute. A request to `/slow` waits for `meanwhile`. */
+function application(store: session.Store, meanwhile: () => Promise<unknown>) {
+  const options = { secret: "s", resave: false, saveUninitialized: false, rolling: true };
+  return express()
+    .use(session({ store, cookie: { maxAge: 60_000 }, ...options }))
+    .get("/login/:user", (request, _, next) => {
+      Object.assign(request.session, request.params).save(next);
+    })
+    .get("/logout", (request, response) => {
+      request.session.destroy(() => response.end());
+    })
+    .use("/slow", (_request, _response, next) => meanwhile().then(() => next()))
+    .use((request, response) => {
+      response.send("user" in request.session ? request.session.user : "nobody");
+    });
+}
+
+/** Three instances, at `/0` to `/2`, and a browser that has logged in at the first. */
+async function loggedIn() {
+  const { SessionStore } = await importedBlock<Recipe>("docs/recipes/sessions.md", "sessions.ts");
+  const group = await recipeGroup();
+  // Cookies are dated with `Date.now`, which must follow the group's virtual time.
+  const now = vi.spyOn(Date, "now").mockImplementation(() => group.now);
+  const meanwhile = vi.fn<() => Promise<unknown>>();
+  const balancer = express();
+  for (const [instance, store] of group.stores.entries()) {
+    balancer.use(`/${instance}`, application(new SessionStore(store), meanwhile));
+  }
+  const server = balancer.listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    server.close();
+    now.mockRestore();
+  });
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  let cookie = "";
+  const visit = async (path: string) => {
+    const response = await fetchFresh(`http://127.0.0.1:${port}${path}`, { headers: { cookie } });
+    cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+    const text = await response.text();
+    return response.ok ? text : response.status;
+  };
+  await visit("/0/login/ann");
+  return { group, visit, meanwhile };
+}
+
+test("a session outlasts its instance, and ends a minute after its last request", async () => {
+  const { group, visit } = await loggedIn();
+  await group.crash(0);
+  for (const path of ["/1", "/2", "/1"]) {
+    await group.advance("50s");
+    expect(await visit(path)).toBe("ann");
+  }
+  await group.advance("62s");
+  expect(await visit("/2")).toBe("nobody");
+  expect(await group.stores[1].count("sessions/")).toBe(0);
+});
+
+longTest("a slow request that only reads undoes neither a change nor a logout", async () => {
+  const { visit, meanwhile } = await loggedIn();
+  meanwhile.mockImplementation(() => visit("/1/login/bob"));
+  expect([await visit("/0/slow"), await visit("/2")]).toEqual(["ann", "bob"]);
+  meanwhile.mockImplementation(() => visit("/1/logout"));
+  expect([await visit("/0/slow"), await visit("/2")]).toEqual(["bob", "nobody"]);
+});
+
+longTest("an outage fails requests, and logs nobody out", async () => {
+  const { group, visit } = await loggedIn();
+  await group.cutOff(0);
+  expect(await visit("/0")).toBe(500);
+  await group.reconnect(0);
+  await group.advance("10s");
+  expect(await visit("/0")).toBe("ann");
+});
