@@ -15,11 +15,11 @@ function ranged(count: number, ...entries: readonly (readonly [string, string])[
 }
 
 test("the docs mark exactly the known differences as met by the comparison", async () => {
-  const pages = ["reference/etcd.md", "internals/apis.md"].map((path) => readFile(new URL(`../../../docs/${path}`, import.meta.url), "utf8"));
-const page = (await Promise.all(pages)).join("");
-  const marked = [...page.matchAll(/^\| ([^|]+) † \|/gm)].map(
-    ([, name]) => name,
+  const pages = ["reference/etcd.md", "internals/apis.md"].map((path) =>
+    readFile(new URL(`../../../docs/${path}`, import.meta.url), "utf8"),
   );
+  const page = (await Promise.all(pages)).join("");
+  const marked = [...page.matchAll(/^\| ([^|]+) † \|/gm)].map(([, name]) => name);
   expect(new Set(marked)).toEqual(new Set(knownDifferences.map(({ name }) => name)));
 });
 
