@@ -25,6 +25,7 @@ export const floorPlan: FloorPlan = {
     "observe/",
     "digests/",
     "explain/",
+    "overview/",
     "start/",
     "loop/",
     "testing/",

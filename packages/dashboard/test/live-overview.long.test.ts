@@ -49,7 +49,7 @@ test("an application's page opens on its health, through a failing job and two c
 
   await at(shop, 1).process.kill();
   await verdict(page, /^The group is working, but one instance is down\./);
-  await sees(card(page, "The next loss"), /^If one more voter is lost, .* 1 min or longer/);
+  await sees(card(page, "The next loss"), /^If one more voter is lost, .* 60 s or longer/);
   await sees(card(page, "Instances").getByRole("listitem").first(), "shop-2");
   await sees(page.locator(".findings"), "no_spare_voter");
 

@@ -11,18 +11,17 @@ export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { noMemory } from "./calls/memory-guard.ts";
-export {
-  hasBadDisk,
-  instancesOf,
-  type NextLoss,
-  nextLoss,
-  type InstanceWithRole,
-} from "./explain/loss.ts";
+export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
 export { arbiterInWords, continueCommand } from "./explain/arbiter.ts";
 export { backupInWords } from "./explain/backup.ts";
-export { nodes, overdueMs, shortOrigin, span, spareVoters } from "./explain/words.ts";
+export { nodes, overdueMs, shortOrigin, span } from "./explain/words.ts";
+export { conditionOf, type GroupCondition } from "./overview/condition.ts";
+export type { FormingGroup, ShownInstance } from "./overview/forming.ts";
+export { type Health, healthOf, nounOf, type Viewpoint } from "./overview/health.ts";
+export { formingStatuses, isUp, presentStatuses } from "./overview/members.ts";
+export { type Cost, nextCost } from "./overview/next-cost.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";

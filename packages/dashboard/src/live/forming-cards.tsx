@@ -1,7 +1,8 @@
 import type { NodeId } from "@quorate/core";
+import type { FormingGroup, ShownInstance } from "@quorate/runtime";
 import type { VNode } from "preact";
 import { counted, sentence } from "./calls/words.ts";
-import { type FormingGroup, type ShownInstance, type Zone, zonesOf } from "./forming.ts";
+import { type Zone, zonesOf } from "./forming.ts";
 
 interface Props {
   readonly group: FormingGroup;

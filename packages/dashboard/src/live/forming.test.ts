@@ -48,7 +48,7 @@ test("without a leader, its last word counts for nothing", () => {
   const { troubles, forming } = verdictOf(
     historyOf(update(0, { ...instance(1, "joined"), ...down }, leaderless)),
   );
-  expect(troubles).toEqual([{ id: 1, text: "is down" }]);
+  expect(troubles).toEqual([{ id: 1, isDown: true, text: "is down" }]);
   expect(forming?.loss).toBeUndefined();
   expect([...(forming?.instances.values() ?? [])].map(({ state }) => state)).toEqual([
     "silent",

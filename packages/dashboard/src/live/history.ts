@@ -1,5 +1,10 @@
 import type { LogIndex, NodeId, Term } from "@quorate/core";
-import type { GroupUpdate, LoadSample, ReplicaStatus, ReportedEvent } from "@quorate/runtime";
+import {
+  type GroupUpdate,
+  type LoadSample,
+  presentStatuses,
+  type ReportedEvent,
+} from "@quorate/runtime";
 
 /** The latest update, and the little that is kept of those before it. Every part has a limit. */
 export interface GroupHistory {
@@ -26,11 +31,6 @@ export const eventCountMax = 100;
 const commitCountMax = 32;
 /** By how much two streams may differ about the time of one event, in milliseconds. */
 const jitterMs = 1000;
-
-/** The statuses that are of the present. */
-export function presentStatuses({ members }: GroupUpdate): ReplicaStatus[] {
-  return members.flatMap(({ status, silence }) => (status && !silence ? [status] : []));
-}
 
 /** In a group that was founded anew, the same ids and indexes mean other things. */
 function originOf({ members, reporter }: GroupUpdate): string | undefined {

@@ -1,12 +1,11 @@
 import type { NodeId } from "@quorate/core";
-import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime";
+import type { GroupUpdate, MemberUpdate, ReplicaStatus, ShownInstance } from "@quorate/runtime";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatCount } from "../parts/format.ts";
 import { servedBy } from "../parts/served.ts";
 import { sentence, size } from "./calls/words.ts";
 import { stateTones } from "./forming-cards.tsx";
-import type { ShownInstance } from "./forming.ts";
 import { type Operation, OperationDialog } from "./operations.tsx";
 import type { Verdict } from "./verdict.ts";
 

@@ -1,8 +1,8 @@
 import { confStateOf } from "@quorate/core";
-import type { Finding, FormingStatus, GroupUpdate } from "@quorate/runtime";
+import { type Finding, type FormingStatus, type GroupUpdate, healthOf } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { historyOf, member, update } from "../../test/updates.ts";
-import { findingsToActOn, healthOf } from "./health.ts";
+import { findingsToActOn } from "./health.ts";
 import { outlookOf } from "./outlook.ts";
 import { verdictOf } from "./verdict.ts";
 
@@ -64,8 +64,9 @@ function updateOf(sketch: Sketch): GroupUpdate {
 function said(sketch: Sketch) {
   const told = updateOf(sketch);
   const verdict = verdictOf(historyOf(told));
-  const { next, total } = outlookOf(told, verdict, sketch.isOfClient ?? false);
-  const health = healthOf(told, verdict, sketch.isOfClient ?? false);
+  const viewpoint = sketch.isOfClient === true ? "client" : "member";
+  const { next, total } = outlookOf(told, verdict, viewpoint);
+  const health = healthOf(told, verdict, viewpoint);
   return {
     health: health.text,
     codes: findingsToActOn(told, health).map(({ code }) => code),
@@ -80,7 +81,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "two instances, in their first minute",
     { voters: 1, learners: 1, forming: auto },
-    /^warning: If the only voter is lost, .* for 1 min or longer, .* With three instances/,
+    /^warning: If the only voter is lost, .* for 60 s or longer, .* With three instances/,
   ],
   [
     "two voters",
@@ -90,7 +91,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "three",
     { voters: 3, forming: auto },
-    /^good: Any one instance can fail.* If 2 voters are lost at once, .* 1 min or longer[^.]*\.$/,
+    /^good: Any one instance can fail.* If 2 voters are lost at once, .* 60 s or longer[^.]*\.$/,
   ],
   [
     "five, of which three share a zone",
@@ -111,7 +112,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "no majority",
     { voters: 3, down: [2, 3], hasLeader: false, forming: auto },
-    /^error: If every voter that this instance cannot reach is down, .* 1 min .* may still be working/,
+    /^error: If every voter that this instance cannot reach is down, .* 60 s .* may still be working/,
   ],
   [
     "no majority, in a group that waits",
@@ -121,7 +122,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "an arbiter, which is not the setting continue",
     { voters: 2, forming: withArbiter },
-    /1 min or longer, [^.]*\. The backup target is the arbiter.* node 1 or node 2 survives/,
+    /60 s or longer, [^.]*\. The backup target is the arbiter.* node 1 or node 2 survives/,
   ],
   [
     "no arbiter, while all is well",

@@ -1,18 +1,16 @@
 // What a loss would cost, for an application's author. docs/reference/dashboard.md lists the cases.
-import { continueCommand, type FormingStatus, type GroupUpdate } from "@quorate/runtime";
+import {
+  continueCommand,
+  type Cost,
+  type FormingStatus,
+  formingStatuses,
+  type GroupUpdate,
+  nextCost,
+  nounOf,
+  type Viewpoint,
+} from "@quorate/runtime";
 import { duration } from "./calls/words.ts";
-import { nounOf, reporterOf, type VoterCounts, voterCountsOf } from "./health.ts";
-import { presentStatuses } from "./history.ts";
 import type { Verdict } from "./verdict.ts";
-
-/** What one kind of loss would cost. */
-export interface Cost {
-  readonly tone: Verdict["tone"] | "muted";
-  /** One sentence. */
-  readonly text: string;
-  /** Its conditions, and advice. */
-  readonly notes: readonly string[];
-}
 
 /** What the next loss would cost, and what the loss of all members would. */
 export interface Outlook {
@@ -32,190 +30,15 @@ export type Backups =
       readonly isFailing: boolean;
     };
 
-/** What a group does without a majority: the end of a sentence, and its conditions. */
-interface Outage {
-  readonly clause: string;
-  readonly notes: readonly string[];
-  /** Whether the group has an arbiter. Unlike the notes, this is also shown while all is well. */
-  readonly ofArbiter?: readonly string[];
-}
-
-const untilBack = "the store is unavailable until a majority is back with its data";
-
 /** Derives both costs from what the members report. Whatever an older version leaves out is not claimed. */
-export function outlookOf(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): Outlook {
-  const noun = nounOf(verdict, isOfClient);
-  const next = nextCost(update, verdict, isOfClient);
+export function outlookOf(update: GroupUpdate, verdict: Verdict, viewpoint: Viewpoint): Outlook {
+  const noun = nounOf(verdict, viewpoint);
+  const next = nextCost(update, verdict, viewpoint);
   const ofClient = "This application is a client: its own processes hold none of the data.";
   return {
-    next: isOfClient ? { ...next, notes: [...next.notes, ofClient] } : next,
+    next: viewpoint === "client" ? { ...next, notes: [...next.notes, ofClient] } : next,
     total: totalCost(update, verdict, noun),
   };
-}
-
-function nextCost(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): Cost {
-  const noun = nounOf(verdict, isOfClient);
-  const voters = voterCountsOf(update, verdict);
-  if (voters === undefined) {
-    return { tone: "muted", text: "This is not known until a group has formed.", notes: [] };
-  }
-  if (update.members.length === 1 && voters.spare === 0) {
-    const text = `There is only one ${noun}, so the store is unavailable whenever it is down.`;
-    return { tone: "warning", text, notes: [`With three ${noun}s, any one of them could fail.`] };
-  }
-  const { clause, notes, ofArbiter = [] } = outageOf(update, verdict, noun);
-  if (!voters.hasMajority) {
-    const who = reporterOf(update, verdict, isOfClient).toLowerCase();
-    return {
-      tone: "error",
-      text: `If every voter that ${who} cannot reach is down, ${clause}.`,
-      notes: [
-        `If ${who} is only cut off, the rest of the group may still be working.`,
-        ...ofArbiter,
-        ...notes,
-      ],
-    };
-  }
-  const disks = voters.withBadDisk.map(
-    (id) => `Node ${id} does not count, since its disk is full or stuck.`,
-  );
-  if (voters.spare < 0) {
-    const text = "Too few voters have a working disk, so writes may already fail.";
-    return { tone: "error", text, notes: disks };
-  }
-  if (voters.spare === 0) {
-    const text = `If ${lastVoterOf(voters)} is lost, ${clause}.`;
-    return {
-      tone: "warning",
-      text,
-      notes: [...disks, ...ofArbiter, ...notes, ...adviceOf(update, voters, noun)],
-    };
-  }
-  if (verdict.leader === undefined) {
-    return { tone: "muted", text: "This is not known until the group has a leader.", notes: disks };
-  }
-  const { fatalZones = [], fatalHosts = [] } = verdict.forming?.loss ?? {};
-  const kind = disks.length > 0 ? `other ${noun}` : noun;
-  const which = voters.spare === 1 ? `one ${kind}` : `${voters.spare} ${kind}s`;
-  const more = voters.working < voters.all ? " of those that are up" : "";
-  return {
-    tone: "good",
-    text: `Any ${which}${more} can fail: the group keeps working, and loses no data.`,
-    notes: [
-      ...disks,
-      `If ${voters.spare + 1} voters are lost at once, ${clause}.`,
-      ...ofArbiter,
-      ...fatalZones.map((name) => `A majority depends on the zone ${JSON.stringify(name)}.`),
-      ...fatalHosts.map((name) => `A majority depends on the machine ${JSON.stringify(name)}.`),
-    ],
-  };
-}
-
-function lastVoterOf({ all, working, withBadDisk }: VoterCounts): string {
-  if (working < all || withBadDisk.length > 0) return "one more voter";
-  return all === 1 ? "the only voter" : all === 2 ? "either voter" : "a voter";
-}
-
-function adviceOf(update: GroupUpdate, { all, working }: VoterCounts, noun: string): string[] {
-  const isTooSmall = working === all && update.members.length < 3;
-  return isTooSmall ? [`With three ${noun}s, any one of them could fail.`] : [];
-}
-
-function formingStatuses(update: GroupUpdate): (FormingStatus & { readonly id: number })[] {
-  return presentStatuses(update).flatMap(({ id, forming }) => (forming ? { id, ...forming } : []));
-}
-
-/** The order is that in which an instance applies the rules. */
-function outageOf(update: GroupUpdate, { forming }: Verdict, noun: string): Outage {
-  if (forming === undefined) return { clause: untilBack, notes: [] };
-  const statuses = formingStatuses(update);
-  if (statuses.some(({ recovery }) => recovery?.isLocal)) {
-    return {
-      clause: "the store is unavailable for several seconds, but no data is lost",
-      notes: [
-        "The processes of a local group continue from their shared data directory. They wait for a " +
-          "process that is only suspended, as in a debugger.",
-      ],
-    };
-  }
-  // Before 0.5.0, `onLoss` was the option itself.
-  const ordered = statuses.filter(
-    ({ onLoss, recovery }) => (recovery?.onLoss ?? onLoss) === "continue",
-  );
-  if (ordered.length > 0) {
-    const waitMs = Math.max(...ordered.map(({ recovery }) => recovery?.lossWaitMs ?? Infinity));
-    const who = ordered.length < statuses.length ? ordered.map(({ id }) => `node ${id}`) : [];
-    return {
-      clause: continuedAfter(waitMs === Infinity ? "a while" : `about ${duration(waitMs)}`),
-      notes: [
-        `With QUORATE_ON_LOSS=continue, ${noun}s that were only cut off keep running as a second group.`,
-        ...(who.length === 0
-          ? []
-          : [
-              `The group continues only if a survivor has that setting. It is set on ${who.join(", ")}.`,
-            ]),
-      ],
-    };
-  }
-  const current = [forming.speaker.forming, ...statuses].find(
-    (each) => each?.arbiter !== undefined,
-  );
-  return (current && outageByArbiter(current, noun)) ?? outageOfEarlierVersions(statuses, noun);
-}
-
-function outageByArbiter(
-  { arbiter, continuesAfterMs = 0 }: FormingStatus,
-  noun: string,
-): Outage | undefined {
-  const command = `run ${continueCommand} in any ${noun}`;
-  if (arbiter?.kind === "none") {
-    return {
-      clause: untilBack,
-      ofArbiter: [
-        `The group has no arbiter to let it continue by itself, because ${arbiter.reason}. ` +
-          `If a majority is gone for good, ${command}.`,
-      ],
-      notes: ["That command shows what may be lost, and asks before it acts."],
-    };
-  }
-  if (arbiter?.kind !== "target") return undefined;
-  const who = arbiter.voters.map((id) => `node ${id}`).join(" or ");
-  return {
-    clause: continuedAfter(`${duration(continuesAfterMs)} or longer`),
-    ofArbiter: ["The backup target is the arbiter, which lets the group continue by itself."],
-    notes: [
-      `That is certain only if ${who} survives and reaches the target. Otherwise, ${command}.`,
-    ],
-  };
-}
-
-/** Versions before 0.5.0 have neither an arbiter nor the command. */
-function outageOfEarlierVersions(statuses: readonly FormingStatus[], noun: string): Outage {
-  const waits = statuses.flatMap(({ continuesAfterMs }) => continuesAfterMs ?? []);
-  if (waits.length > 0) {
-    return {
-      clause: continuedAfter(`${duration(Math.max(...waits))} or longer`),
-      notes: [
-        `These ${noun}s run version 0.4.0, whose wait begins once the lost ones are gone from discovery.`,
-      ],
-    };
-  }
-  if (statuses.every(({ recovery }) => recovery === undefined)) {
-    const note = `These ${noun}s run an older version, which does not report what happens then.`;
-    return { clause: "the store is unavailable", notes: [note] };
-  }
-  return {
-    clause: untilBack,
-    notes: [
-      "This group does not continue by itself. Only if the missing voters are gone for good, " +
-        `start one ${noun} with QUORATE_ON_LOSS=continue, which may lose the last writes. ` +
-        "If they are still running, that setting creates a second group.",
-    ],
-  };
-}
-
-function continuedAfter(wait: string): string {
-  return `the store is unavailable for ${wait}, and the last writes may be lost`;
 }
 
 /** Undefined for a group of fixed members, which makes no backups by itself. */

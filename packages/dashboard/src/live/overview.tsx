@@ -1,13 +1,20 @@
-import type { GroupUpdate, MemberUpdate } from "@quorate/runtime";
+import {
+  type Cost,
+  type GroupUpdate,
+  healthOf,
+  isUp,
+  type MemberUpdate,
+  nounOf,
+  presentStatuses,
+} from "@quorate/runtime";
 import type { VNode } from "preact";
 import { size } from "./calls/words.ts";
 import { jobTroublesIn } from "./coordination/job-state.ts";
 import { JobSummary, LockSummary, Summary } from "./coordination/summaries.tsx";
 import { Findings } from "./details.tsx";
-import { findingsToActOn, healthOf, isUp, nounOf } from "./health.ts";
-import { presentStatuses } from "./history.ts";
+import { findingsToActOn } from "./health.ts";
 import { visibleText } from "./keys/escapes.ts";
-import { ageInWords, type Backups, backupsOf, type Cost, outlookOf } from "./outlook.ts";
+import { ageInWords, type Backups, backupsOf, outlookOf } from "./outlook.ts";
 import type { Verdict } from "./verdict.ts";
 
 interface OverviewProps {
@@ -21,15 +28,16 @@ interface OverviewProps {
 
 /** What an application's author wants to know first. Each card leads to the tab that tells more. */
 export function Overview({ update, verdict, isOfClient, isStranger }: OverviewProps): VNode {
-  const findings = findingsToActOn(update, healthOf(update, verdict, isOfClient));
-  const { next, total } = outlookOf(update, verdict, isOfClient);
+  const viewpoint = isOfClient ? "client" : "member";
+  const findings = findingsToActOn(update, healthOf(update, verdict, viewpoint));
+  const { next, total } = outlookOf(update, verdict, viewpoint);
   return (
     <>
       {findings.length > 0 && <Findings findings={findings} />}
       <div class="overview">
         <CostCard title="The next loss" cost={next} />
         <CostCard title="A total loss" cost={total} />
-        <Instances {...{ update, verdict }} noun={nounOf(verdict, isOfClient)} />
+        <Instances {...{ update, verdict }} noun={nounOf(verdict, viewpoint)} />
         {isStranger ? (
           <>
             <Summary title="Jobs" href="#jobs" more="Log in to see the jobs" />

@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
-import type { ReplicaStatus } from "@quorate/runtime";
+import { presentStatuses, type ReplicaStatus } from "@quorate/runtime";
 import type { Scene, SceneNode, TermRun } from "../scene/scene.ts";
-import { type GroupHistory, presentStatuses } from "./history.ts";
+import type { GroupHistory } from "./history.ts";
 
 /** A live group as a scene. Its messages are too many and too fast to be told of. */
 export function sceneOf({ update, termStarts }: GroupHistory): Scene {

@@ -1,23 +1,11 @@
-import { type NodeId, none, type Term } from "@quorate/core";
-import type { MemberUpdate } from "@quorate/runtime";
+import type { NodeId } from "@quorate/core";
+import { conditionOf, type GroupCondition } from "@quorate/runtime";
 import { counted } from "./calls/words.ts";
-import { type FormingGroup, formingOf } from "./forming.ts";
-import { type GroupHistory, presentStatuses } from "./history.ts";
+import type { GroupHistory } from "./history.ts";
 
-/** How a group is doing, in as few words as will do. */
-export interface Verdict {
-  readonly tone: "good" | "warning" | "error";
-  /** Undefined if nobody leads. */
-  readonly leader: NodeId | undefined;
-  readonly term: Term;
-  /** How many members are not down. */
-  readonly upCount: number;
-  /** The members that lag, with how many committed entries each lacks. */
-  readonly lags: ReadonlyMap<NodeId, number>;
-  /** What is wrong with which member: those that are down first, then who lags most. */
-  readonly troubles: readonly { readonly id: NodeId; readonly text: string }[];
-  /** Undefined for a group of fixed members. */
-  readonly forming: FormingGroup | undefined;
+/** How a group is doing, with a few words for each member in trouble. */
+export interface Verdict extends GroupCondition {
+  readonly troubles: readonly (GroupCondition["troubles"][number] & { readonly text: string })[];
 }
 
 /** The sign of each tone, for those who do not see colours. */
@@ -27,74 +15,14 @@ export const marks: Readonly<Record<Verdict["tone"], string>> = {
   error: "✕",
 };
 
-/** A member lags if it lacks what was committed this long before, in milliseconds. */
-const lagMsMin = 1000;
-
 /** Who leads, and who is down or lags. */
-export function verdictOf(history: GroupHistory): Verdict {
-  const { members, findings } = history.update;
-  const down = members.filter(({ silence }) => silence?.kind === "down").map(({ id }) => id);
-  const statuses = presentStatuses(history.update).toSorted((a, b) => b.term - a.term);
-  // The leader itself may be one that cannot be asked.
-  const led = statuses.find(({ leader }) => leader !== none);
-  const leader = led && !down.includes(led.leader) ? led.leader : undefined;
-  const leading = members.find(({ id, silence }) => id === leader && !silence);
-  const forming = formingOf(history.update);
-  // Where instances come and go, the group counts only on voters that stay.
-  const isNeeded = (id: NodeId): boolean => {
-    const { isVoter = true, isLeaving = false } = forming?.instances.get(id) ?? {};
-    return isVoter && !isLeaving;
-  };
-  const lags = new Map<NodeId, number>();
-  for (const member of members) {
-    const count = lagOf(member, leading, history.commits);
-    if (count > 0) lags.set(member.id, count);
-  }
+export function verdictOf({ update, commits }: GroupHistory): Verdict {
+  const condition = conditionOf(update, commits);
+  const { lags } = condition;
   const by = (id: NodeId): string => counted(lags.get(id) ?? 0, "entry", "entries");
-  const troubles = [
-    ...down.map((id) => ({ id, text: lags.has(id) ? `is down, ${by(id)} behind` : "is down" })),
-    ...[...lags]
-      .filter(([id]) => !down.includes(id))
-      .toSorted((a, b) => b[1] - a[1])
-      .map(([id]) => ({ id, text: `lags by ${by(id)}` })),
-  ].filter(({ id }) => isNeeded(id));
-  const has = (severity: string): boolean => findings.some((one) => one.severity === severity);
-  const isUneasy = troubles.length > 0 || has("warning");
-  return {
-    tone: leader === undefined || has("error") ? "error" : isUneasy ? "warning" : "good",
-    leader,
-    term: (leader === undefined ? statuses[0] : led)?.term ?? 0,
-    upCount: members.length - down.length,
-    lags,
-    troubles,
-    forming,
-  };
-}
-
-/**
- * How many committed entries `member` lacks, or 0 if it keeps up. Statuses are taken at different moments, so
- * under load they always differ: what counts is how long ago the missing entries were committed.
- */
-function lagOf(
-  member: MemberUpdate,
-  leading: MemberUpdate | undefined,
-  commits: GroupHistory["commits"],
-): number {
-  const own = member.silence ? undefined : member.status;
-  const isIt = ({ id }: { readonly id: NodeId }): boolean => id === member.id;
-  const progress = leading?.status?.progress.find(isIt);
-  // A new leader knows nothing yet of a member that has not answered it.
-  const matchIndex = progress?.matchIndex === none ? undefined : progress?.matchIndex;
-  const index = own?.appliedIndex ?? matchIndex ?? member.status?.appliedIndex;
-  const atMs = (own ? member : leading)?.heardAtMs;
-  if (index === undefined || atMs === undefined || member.role === "none") return 0;
-  if (!own && matchIndex === undefined && member.silence?.kind !== "down") return 0;
-  const dueIndex = commits.findLast((commit) => commit.atMs <= atMs - lagMsMin)?.index ?? none;
-  // These tell of a member that stands still at once, before the page has a past.
-  const stalledMs = Math.max(
-    leading?.status?.peers.find(isIt)?.stalledMs ?? 0,
-    own?.strain.applyStalledMs ?? 0,
-  );
-  const isLagging = index < dueIndex || stalledMs > lagMsMin;
-  return isLagging ? Math.max(0, (commits.at(-1)?.index ?? none) - index) : 0;
+  const troubles = condition.troubles.map(({ id, isDown }) => {
+    const down = lags.has(id) ? `is down, ${by(id)} behind` : "is down";
+    return { id, isDown, text: isDown ? down : `lags by ${by(id)}` };
+  });
+  return { ...condition, troubles };
 }

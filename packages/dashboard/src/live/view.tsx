@@ -1,4 +1,4 @@
-import type { GroupUpdate } from "@quorate/runtime";
+import { type FormingGroup, type GroupUpdate, healthOf } from "@quorate/runtime";
 import type { VNode } from "preact";
 import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
@@ -8,9 +8,7 @@ import { jobLink, type JobTroubles, jobTroublesIn } from "./coordination/job-sta
 import { Jobs } from "./coordination/jobs.tsx";
 import { Locks } from "./coordination/locks.tsx";
 import { Name } from "./coordination/parts.tsx";
-import type { FormingGroup } from "./forming.ts";
 import { ForgetToken, Gate } from "./gate.tsx";
-import { healthOf } from "./health.ts";
 import { Hosts } from "./hosts.tsx";
 import { Keys } from "./keys/view.tsx";
 import { LoginBadge, LoginForm } from "./login.tsx";
@@ -143,7 +141,7 @@ interface Words {
 
 /** For an application's author, who need not know of terms and entries. */
 function plainWords(update: GroupUpdate, verdict: Verdict, isOfClient: boolean): Words {
-  const { isWell, text } = healthOf(update, verdict, isOfClient);
+  const { isWell, text } = healthOf(update, verdict, isOfClient ? "client" : "member");
   const jobs = jobTroublesIn(update.findings);
   const shown = (
     <>

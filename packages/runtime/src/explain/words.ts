@@ -38,6 +38,11 @@ export function nodes(ids: readonly NodeId[]): string {
   return `${ids.length === 1 ? "node" : "nodes"} ${ids.join(", ")}`;
 }
 
+/** `words` at the start of a sentence. */
+export function capitalized(words: string): string {
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
 /** The first digits of an origin, by which people tell it from others. */
 export function shortOrigin(origin: string): string {
   return origin.slice(0, 8);
