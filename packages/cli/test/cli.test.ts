@@ -128,6 +128,7 @@ test("status shows every node, and one that does not answer as such", async () =
   const table = await runHere(["status", ...both]);
   expect(table.exit.status).toBe(0);
   expect(table.stdout).toMatch(/1 │ http:\S+ +│ leader +│ +1 │ +1 │ +1 │ +1 │ 1-1 │ +none │/);
+  expect(table.stdout).toMatch(/^The group needs attention\.\nnext loss: There is only one member/);
   expect(table.stdout).toContain("voters 1; since index 0");
   expect(table.stdout).toMatch(/\? │ http:\S+ +│ unreachable: .*ECONNREFUSED/);
 

@@ -12,6 +12,7 @@ export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { noMemory } from "./calls/memory-guard.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
+export { isOneGroup } from "./explain/group.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
 export { arbiterInWords, continueCommand } from "./explain/arbiter.ts";

@@ -16,7 +16,6 @@ const confState = { ...confStateOf([1, 2, 3]), learners: [4] };
 const learner = {
   id: 4,
   role: "follower",
-  state: "running",
   term: 2,
   leader: 2,
   appliedIndex: 9,
@@ -24,8 +23,8 @@ const learner = {
   forming,
 } as const;
 
-test("one learner is enough to show all instances, and the cost of the next loss", () => {
-  const [table = "", loss] = formingLines([learner]);
+test("one learner is enough to show all instances", () => {
+  const [table = ""] = formingLines([learner]);
   const rows = stripVTControlCharacters(table).split("\n").slice(3, -1);
   expect(rows.map((row) => row.split(/ *│ */).slice(1, -1))).toEqual([
     ["1", "voter, leaving", "healthy", "a", "-"],
@@ -33,12 +32,6 @@ test("one learner is enough to show all instances, and the cost of the next loss
     ["3", "voter", "silent", "c", "-"],
     ["4", "learner", "catching up", "-", "-"],
   ]);
-  expect(loss).toMatch(/^next loss: The loss of any one of nodes 1, 2 would stop the group/);
-});
-
-test("a voter that says that its disk is full does not count for the next loss", () => {
-  const [, loss] = formingLines([learner, { ...learner, id: 1, state: "full" }]);
-  expect(loss).toMatch(/^next loss: Too few voters have a working disk.* Node 1 does not count/);
 });
 
 test("nothing is shown of fixed members, or from what a leader said long ago", () => {

@@ -13,7 +13,7 @@ import type { NodeReport } from "./node-report.ts";
 
 type Said = Pick<
   NodeStatus,
-  "id" | "state" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming"
+  "id" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming"
 >;
 
 const healthText: Record<InstanceWithRole["health"], () => string> = {
@@ -23,8 +23,8 @@ const healthText: Record<InstanceWithRole["health"], () => string> = {
 };
 
 /**
- * All instances of a group that forms itself, and what the next loss would cost. Any one member that is in
- * touch with the leader knows that, and the leader knows it best. But only a member itself knows of its disk.
+ * All instances of a group that forms itself, its arbiter and its backups. Any one member that is in touch
+ * with the leader knows these, and the leader knows them best.
  */
 export function formingLines(statuses: readonly Said[]): string[] {
   const [best] = statuses
@@ -32,8 +32,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
     .toSorted(
       (a, b) => b.term - a.term || Number(b.role === "leader") - Number(a.role === "leader"),
     );
-  const loss = best && nextLoss(best, statuses);
-  if (best === undefined || loss === undefined) return arbiterLines(statuses);
+  if (best === undefined) return arbiterLines(statuses);
   const table = new Table({
     head: ["instance", "role", "health", "zone", "host"],
     colAligns: ["right", "left", "left", "left", "left"],
@@ -44,12 +43,7 @@ export function formingLines(statuses: readonly Said[]): string[] {
     const places = [zone, host].map((name) => printable(name) || "-");
     table.push([id, isLeaving ? `${role}, leaving` : role, healthText[health](), ...places]);
   }
-  return [
-    table.toString(),
-    `next loss: ${loss.sentences.join(" ")}`,
-    ...arbiterLines([best, ...statuses]),
-    ...backupLines(best),
-  ];
+  return [table.toString(), ...arbiterLines([best, ...statuses]), ...backupLines(best)];
 }
 
 /** The arbiter, according to the first of `statuses` whose version reports it. */

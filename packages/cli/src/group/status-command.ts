@@ -20,6 +20,7 @@ import { addClientOptions, integer } from "../shell/options.ts";
 import { formingLines, waitLines } from "./forming-lines.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
+import { openingLines } from "./opening-lines.ts";
 import { storeLines, typedStateLines } from "./store-lines.ts";
 
 /** The settings of `status`. */
@@ -38,7 +39,7 @@ const watchMs = 1_000;
 /** Adds the command that shows the status of the nodes. */
 export function addStatus(program: Command, done: Done): void {
   addClientOptions(program.command("status"), callTimeoutMs)
-    .description("show what every node is doing")
+    .description("show whether the group is healthy, and what every node is doing")
     .option("--json", "print everything as JSON, one line per refresh", false)
     .option("--watch", "refresh every second until interrupted", false)
     .option(
@@ -100,7 +101,7 @@ export function fetchReports(
   );
 }
 
-/** The reports as a table with one line per node, followed by the members of the group and the findings. */
+/** The health of the group, a table with one line per node, the members, and the findings. */
 export function renderReports(reports: readonly NodeReport[]): string {
   const heads = ["node", "endpoint", "role", "term", "leader", "commit", "applied"];
   const table = new Table({
@@ -134,13 +135,18 @@ export function renderReports(reports: readonly NodeReport[]): string {
       lagOfPeers(status),
     ]);
   }
+  const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
+  const findings = explainGroup(
+    reports.filter((report) => report.kind === "reached" || report.waitsFor === undefined),
+  );
   const lines = [
+    ...openingLines(statuses, findings),
+    "",
     table.toString(),
-    ...groupLines(reports),
+    ...groupLines(statuses),
     ...waitLines(reports),
-    ...findingLines(
-      reports.filter((report) => report.kind === "reached" || report.waitsFor === undefined),
-    ),
+    ...indexFindings(statuses).flatMap((finding) => linesOf(finding, [])),
+    ...findings.flatMap((finding) => linesOf(finding, finding.saidBy)),
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -172,8 +178,7 @@ function roleOf(status: NodeStatus): string {
 }
 
 /** The members of the group and its store, according to the node that has applied most. */
-function groupLines(reports: readonly NodeReport[]): string[] {
-  const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
+function groupLines(statuses: readonly NodeStatus[]): string[] {
   const [first, ...others] = statuses;
   if (first === undefined) return [];
   const newest = others.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a), first);
@@ -254,21 +259,8 @@ const paint: Record<Severity, (text: string) => string> = {
   info: colors.cyan,
 };
 
-/**
- * Findings about the group, and about the entry that was asked about: for each finding, one line that says
- * what is the case, one that says what to do and, if something is wrong, one that leads to the manual.
- */
-function findingLines(reports: readonly NodeReport[]): string[] {
-  const about = indexFindings(reports).flatMap((finding) => linesOf(finding, []));
-  return [
-    ...about,
-    ...explainGroup(reports).flatMap((finding) => linesOf(finding, finding.saidBy)),
-  ];
-}
-
 /** What the leader knows about the entry or, if no leader answers, what each node knows. */
-function indexFindings(reports: readonly NodeReport[]): readonly Finding[] {
-  const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
+function indexFindings(statuses: readonly NodeStatus[]): readonly Finding[] {
   const [leader] = statuses
     .filter(({ role }) => role === "leader")
     .toSorted((a, b) => b.term - a.term);
@@ -278,6 +270,7 @@ function indexFindings(reports: readonly NodeReport[]): readonly Finding[] {
   return asked.flatMap(({ indexFindings: known = [] }) => known.slice(0, 1));
 }
 
+/** What is the case, what to do and, if something is wrong, where the manual helps: a line for each. */
 function linesOf(
   { severity, code, message, remedy }: Finding,
   saidBy: readonly NodeId[],

@@ -142,7 +142,7 @@ function merged(
 }
 
 /** Whether two nodes belong to one group, as far as known. */
-function isOneGroup(a: GroupStatus, b: GroupStatus): boolean {
+export function isOneGroup(a: GroupStatus, b: GroupStatus): boolean {
   const [one, other] = [a.origin?.id, b.origin?.id];
   return a.clusterId === b.clusterId && (one === undefined || other === undefined || one === other);
 }
