@@ -49,7 +49,8 @@ export async function startShop(processes: ProcessGroup): Promise<Served[]> {
       QUORATE_DISCOVER: peers.join(),
       QUORATE_LISTEN: peers[offset] ?? "",
       QUORATE_SECRET: "only-for-the-pictures-of-the-manual-and-nothing-else",
-      QUORATE_HOST: host,
+      // Another thread would see the real name of this machine.
+      QUORATE_THREAD: "0",
       QUORATE_DATA_DIR: join(folder, host),
       QUORATE_BACKUP: backups,
     };

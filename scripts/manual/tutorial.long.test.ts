@@ -100,7 +100,9 @@ describe.concurrent("the tutorial", () => {
     const [oneMs = 0, otherMs = 0] = exports.map((text) => Date.parse(text.slice(12, -1)));
     expect(Math.abs(oneMs - otherMs)).toBeGreaterThan(1990);
 
-    expect(await shop.quorate("status")).toMatch(/^The group .*\nnext loss: [^]*leader/);
+    expect(await shop.quorate("status")).toMatch(
+      /^The group .*\nnext loss: [^]*:\d+ +│ +\d+ │ leader/,
+    );
     expect(await shop.quorate("jobs")).toContain("report");
 
     await first.process.kill();

@@ -1,4 +1,5 @@
 import { rm } from "node:fs/promises";
+import { hostname } from "node:os";
 import type { Locator } from "playwright-core";
 import { expect, test } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
@@ -18,14 +19,16 @@ test("a learner's page shows who votes, who comes and goes, and what the next lo
   await passing.stop();
   let page = await openPage(first.url);
   const loss = (): Locator => page.getByRole("region", { name: "The next loss" });
-  await sees(loss(), "The loss of any one of nodes 1, 2 would stop the group");
+  const name = `${hostname()}:${process.pid}`;
+  await sees(loss(), `any one of ${name} (node 1), ${name} (node 2) would stop the group`);
   await sees(loss(), "Arbiter: the locks in the data directory.");
   await sees(page.locator(".findings"), "Run three instances or more.");
 
   await start("b", "three");
   await sees(loss(), `The loss of the zone ${JSON.stringify(zone)} would stop the group.`);
   await sees(page.locator(".zone", { hasText: zone }), "must not fail");
-  await sees(page.locator('.tile[data-node="1"]'), "<b>host</b>");
+  await sees(page.locator('.tile[data-node="1"]'), name);
+  await sees(page.locator(".members"), "<b>host</b>");
   expect(await page.locator("main img").count()).toBe(0);
 
   // Four never get five voters, and one more in this zone spreads nothing.

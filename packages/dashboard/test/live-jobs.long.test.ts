@@ -60,7 +60,7 @@ test("a failing job takes the tick from the verdict, which leads to its runs and
   const runs = page.locator(".runs tbody tr");
   await sees(runs, String.raw`${markup}\xe2\x80\xaexxx`);
   expect(await runs.innerText()).toMatch(/failed on request\s+\d.*s\s/);
-  expect(await runs.innerText()).toContain(`${hostname()} pid ${process.pid}`);
+  expect(await runs.innerText()).toContain(`${hostname()}:${process.pid}`);
   expect(await page.locator("main img").count()).toBe(0);
   await expectAccessible(page);
   await page.setViewportSize({ width: 360, height: 640 });
@@ -97,7 +97,7 @@ test("a reader sees who holds and who waits, gets no buttons, and needs the logi
   await sees(locks, "waits");
   const holder = await locks.getByRole("row", { name: /holds/ }).innerText();
   expect(holder.split(/\s+/).join(" ")).toMatch(
-    new RegExp(`pid ${process.pid} \\d\\d:.* ${lock.fence}$`),
+    new RegExp(`:${process.pid} \\d\\d:.* ${lock.fence}$`),
   );
   await sees(card(page, "Leaders"), "importer");
   await sees(card(page, "Presence"), `{"says":"${markup}"}`);

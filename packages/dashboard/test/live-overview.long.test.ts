@@ -26,7 +26,9 @@ test("an application's page opens on its health, through a failing job and two c
   await sees(card(page, "The next loss"), "Any one instance can fail");
   await sees(card(page, "A total loss"), /the group restarts from the backup of \d+ s ago/);
   await sees(card(page, "Instances"), "3 of 3 up");
-  await sees(card(page, "Locks"), /held by shop-\d/);
+  await sees(card(page, "Locks"), /held by shop-\d:\d+/);
+  const [holder = "nobody"] = /shop-\d:\d+/.exec(await card(page, "Locks").innerText()) ?? [];
+  await sees(card(page, "Instances"), holder);
   await sees(card(page, "Memory"), /MiB of /);
   await sees(card(page, "Last backup"), /^\d+ s ago$/);
   await sees(card(page, "Jobs"), "5 jobs");
@@ -65,7 +67,7 @@ test("an application's page opens on its health, through a failing job and two c
 
 test("a client's page speaks of its group's members, and a node's page keeps the simulator", async () => {
   const start = await formingGroup();
-  const { url } = await start("a", `<b>${"long".repeat(40)}`);
+  const { url } = await start(`<b>${"long".repeat(40)}`, "one");
   await start("a", "two");
   const client = await connectStore({ endpoints: [url] });
   onTestFinished(() => client.close());

@@ -74,6 +74,7 @@ export class Health {
       isLeader,
       zone: report?.zone ?? "",
       host: report?.host ?? "",
+      name: report?.name,
       ageMs: report === undefined ? 0 : report.ageMs + now - report.at,
       isConnected,
       hasEnded: !isConnected && this.#deps.hasEnded(id),

@@ -126,6 +126,7 @@ export class Instance<Query, Answer> {
       about: () => ({
         zone,
         host,
+        name: options.processName,
         lasts: policy.dataDirLasts,
         policy: policy.kind,
         address: endpoint.address,

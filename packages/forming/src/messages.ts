@@ -53,6 +53,8 @@ export interface Report {
   readonly id: NodeId;
   readonly zone: string;
   readonly host: string;
+  /** The name of the member's process. Versions up to 0.4.0 send none. */
+  readonly name?: string | undefined;
   readonly ageMs: number;
   readonly isCaughtUp: boolean;
   readonly isLeaving: boolean;
@@ -237,6 +239,7 @@ const report = objectOf<Report>({
   id: nodeId,
   zone: text,
   host: text,
+  name: optional(text),
   ageMs: whole,
   isCaughtUp: lenientFlag,
   isLeaving: lenientFlag,
@@ -261,6 +264,7 @@ const instance = objectOf<InstanceView>({
   id: nodeId,
   zone: text,
   host: text,
+  name: optional(text),
   health: oneOf("healthy", "behind", "silent"),
   isLeaving: lenientFlag,
 });

@@ -27,6 +27,8 @@ export interface InstanceOptions<Query, Answer>
   readonly companion?: LibraryCompanion<Query, Answer> | undefined;
   /** Where the instance listens and asks its questions. The instance opens and closes the endpoint. */
   readonly endpoint: Endpoint;
+  /** What people call this instance, as `host:pid`. */
+  readonly processName?: string | undefined;
   /** The names by which the service is discovered. They keep it apart from others of its cluster id. */
   readonly names?: readonly string[] | undefined;
   /** Whether the platform starts replacements for the instances that it evicts, and discovery finds them. */

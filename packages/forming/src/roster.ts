@@ -41,10 +41,10 @@ export class RosterDraft {
   }
 
   #viewOf(member: SeenMember, isNew: boolean): InstanceView {
-    const { id, zone, host, isResponsive, healthyMs, isLeaving, hasReported } = member;
+    const { id, zone, host, name, isResponsive, healthyMs, isLeaving, hasReported } = member;
     const health = healthyMs === undefined ? (isResponsive ? "behind" : "silent") : "healthy";
     const before = hasReported ? undefined : this.roster.instances.find((one) => one.id === id);
-    if (before === undefined) return { id, zone, host, health, isLeaving };
+    if (before === undefined) return { id, zone, host, name, health, isLeaving };
     return isNew ? before : { ...before, health };
   }
 }

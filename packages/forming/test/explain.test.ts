@@ -9,6 +9,7 @@ import {
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Instances, type Started } from "./instances.ts";
+import { replicaOf, World } from "./world.ts";
 
 type Process = Started<undefined, undefined>;
 
@@ -169,4 +170,18 @@ longTest("two groups that meet say so, although their ids are the same", async (
   await world.until(() => world.findings.length === 0, 250);
   const yielded = all.map(({ instance }) => instance.status().eventCounts.yielded);
   expect(yielded.toSorted((a, b) => a - b)).toEqual([0, 0, 0, 1, 1, 1]);
+});
+
+test("every member knows the name of an instance that has fallen silent", async () => {
+  const world = new World();
+  const voters = await world.joined(3);
+  const [learner] = await world.joined(1, { processName: "vm:789" });
+  await world.run(1000);
+  world.kill(learner?.pid ?? expect.unreachable());
+  const said = (): string[] =>
+    voters
+      .flatMap((one) => explain(replicaOf(one).status()))
+      .flatMap(({ code, message }) => (code === "instance_silent" ? message : []));
+  await world.until(() => said().length === 3, 50);
+  for (const message of said()) expect(message).toContain("does not hear from vm:789 (node 4).");
 });

@@ -6,7 +6,7 @@ import { formingLines, waitLines } from "./forming-lines.ts";
 
 const well = { host: "", health: "healthy", isLeaving: false } as const;
 const instances: InstanceView[] = [
-  { ...well, id: 1, zone: "a", isLeaving: true },
+  { ...well, id: 1, name: "vm:789", zone: "a", isLeaving: true },
   { ...well, id: 2, zone: "b", host: "h\u001B[2J" },
   { ...well, id: 3, zone: "c", health: "silent" },
   { ...well, id: 4, zone: "", health: "behind" },
@@ -27,10 +27,10 @@ test("one learner is enough to show all instances", () => {
   const [table = ""] = formingLines([learner]);
   const rows = stripVTControlCharacters(table).split("\n").slice(3, -1);
   expect(rows.map((row) => row.split(/ *│ */).slice(1, -1))).toEqual([
-    ["1", "voter, leaving", "healthy", "a", "-"],
-    ["2", "leader", "healthy", "b", "$'h\\x1b[2J'"],
-    ["3", "voter", "silent", "c", "-"],
-    ["4", "learner", "catching up", "-", "-"],
+    ["vm:789", "1", "voter, leaving", "healthy", "a", "-"],
+    ["-", "2", "leader", "healthy", "b", "$'h\\x1b[2J'"],
+    ["-", "3", "voter", "silent", "c", "-"],
+    ["-", "4", "learner", "catching up", "-", "-"],
   ]);
 });
 

@@ -3,6 +3,7 @@ import {
   arbiterInWords,
   backupInWords,
   instancesOf,
+  named,
   nextLoss,
   type InstanceWithRole,
 } from "@quorate/runtime";
@@ -34,14 +35,15 @@ export function formingLines(statuses: readonly Said[]): string[] {
     );
   if (best === undefined) return arbiterLines(statuses);
   const table = new Table({
-    head: ["instance", "role", "health", "zone", "host"],
-    colAligns: ["right", "left", "left", "left", "left"],
+    head: ["instance", "node", "role", "health", "zone", "host"],
+    colAligns: ["left", "right", "left", "left", "left", "left"],
     style: { head: [], border: [], compact: true },
   });
-  for (const { id, isVoter, isLeaving, health, zone, host } of instancesOf(best)) {
+  for (const { id, name = "", isVoter, isLeaving, health, zone, host } of instancesOf(best)) {
     const role = id === best.leader ? "leader" : isVoter ? "voter" : "learner";
-    const places = [zone, host].map((name) => printable(name) || "-");
-    table.push([id, isLeaving ? `${role}, leaving` : role, healthText[health](), ...places]);
+    const part = isLeaving ? `${role}, leaving` : role;
+    const places = [zone, host].map((place) => printable(place) || "-");
+    table.push([printable(name) || "-", id, part, healthText[health](), ...places]);
   }
   return [table.toString(), ...arbiterLines([best, ...statuses]), ...backupLines(best)];
 }
@@ -65,9 +67,12 @@ export function waitLines(reports: readonly NodeReport[]): string[] {
   const lines = reports.flatMap((report) => {
     const [who, waitsFor] =
       report.kind === "reached"
-        ? [`node ${report.status.id}`, report.status.forming?.waitsFor]
+        ? [
+            named([report.status.id], report.status.forming?.instances),
+            report.status.forming?.waitsFor,
+          ]
         : [report.endpoint, report.waitsFor];
-    return waitsFor === undefined ? [] : [`${who} waits: ${printable(waitsFor)}`];
+    return waitsFor === undefined ? [] : [`${printable(who)} waits: ${printable(waitsFor)}`];
   });
   return [...new Set(lines)];
 }

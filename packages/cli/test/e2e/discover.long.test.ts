@@ -58,7 +58,7 @@ test.concurrent("an instance says what it waits for, and outlasts its removal", 
   });
   const { stdout } = await status(4);
   expect(stdout).toMatch(new RegExp(`${id} │ (leader|voter) .* east `));
-  expect(stdout).toMatch(new RegExp(`${next} │ learner `));
+  expect(stdout).toMatch(new RegExp(`:${learner.pid} +│ +${next} │ learner `));
   expect(stdout).toMatch(/^The group .*\nnext loss: [^]* west /);
   expect(learner.exit).toBeUndefined();
   expect(await group.stop(4)).toEqual({ status: 0, signal: null });

@@ -93,7 +93,7 @@ export const stateTones: Readonly<Record<NonNullable<ShownInstance["state"]>, st
 };
 
 function Tile(props: Props & { readonly instance: ShownInstance }): VNode {
-  const { id, host, isVoter, state, waitsFor } = props.instance;
+  const { id, host, name = host, isVoter, state, waitsFor } = props.instance;
   const role = id === props.leader ? "★ leader" : isVoter ? "voter" : "learner";
   return (
     <li>
@@ -102,7 +102,7 @@ function Tile(props: Props & { readonly instance: ShownInstance }): VNode {
         class={`tile ${isVoter ? "voter" : ""} ${state === undefined ? "" : "unsettled"}`}
         data-node={id}
         aria-pressed={id === props.selected}
-        title={waitsFor === undefined ? host : `${host}\n${sentence(waitsFor)}`}
+        title={waitsFor === undefined ? name : `${name}\n${sentence(waitsFor)}`}
         onClick={() => props.onSelect(id)}
       >
         <span>
@@ -110,7 +110,7 @@ function Tile(props: Props & { readonly instance: ShownInstance }): VNode {
         </span>{" "}
         {state === undefined ? (
           <small class="muted host">
-            <bdi>{host || "–"}</bdi>
+            <bdi>{name || "–"}</bdi>
           </small>
         ) : (
           <small class={`state ${stateTones[state]}`}>{state}</small>

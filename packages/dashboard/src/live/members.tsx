@@ -27,7 +27,17 @@ const columns = [
   "Connected to",
 ];
 
-const formingColumns = ["Node", "State", "Role", "Zone", "Host", "Address", "Version", "Snapshot"];
+const formingColumns = [
+  "Node",
+  "State",
+  "Role",
+  "Instance",
+  "Zone",
+  "Host",
+  "Address",
+  "Version",
+  "Snapshot",
+];
 
 const howToAdd = "Instances join and leave by themselves: to add one, start it like the others.";
 
@@ -146,7 +156,7 @@ function Cells({ member, isLagging, instance }: CellsProps): VNode {
       </td>
       <td>{role === "none" ? "not a member" : role}</td>
       {instance &&
-        [instance.zone, instance.host].map((place) => (
+        [instance.name ?? "", instance.zone, instance.host].map((place) => (
           <td>
             <bdi class="place" title={place}>
               {place || "–"}

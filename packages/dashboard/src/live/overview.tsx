@@ -4,6 +4,7 @@ import {
   healthOf,
   isUp,
   type MemberUpdate,
+  nameOf,
   nounOf,
   presentStatuses,
 } from "@quorate/runtime";
@@ -49,7 +50,7 @@ export function Overview({ update, verdict, isOfClient, isStranger }: OverviewPr
             <LockSummary />
           </>
         )}
-        <Memory update={update} />
+        <Memory {...{ update, verdict }} />
         <Backup backups={backupsOf(update, verdict)} />
       </div>
     </>
@@ -95,11 +96,11 @@ function Instances(props: Pick<OverviewProps, "update" | "verdict"> & { noun: st
     >
       <ul>
         {rows.slice(0, memberCountMax).map(({ member: { id, role, address }, state }) => {
-          const { host = "", zone = "" } = verdict.forming?.instances.get(id) ?? {};
+          const { host = "", zone = "", name = host } = verdict.forming?.instances.get(id) ?? {};
           const part = id === verdict.leader ? "leader" : role === "none" ? "not a member" : role;
           return (
             <li key={id}>
-              <bdi class="name">{visibleText(host || address || `node ${id}`)}</bdi>
+              <bdi class="name">{visibleText(name || address || `node ${id}`)}</bdi>
               <span class={`badge ${state[1]}`}>{state[0]}</span>
               <small class="muted">
                 node {id}, {part}
@@ -114,7 +115,7 @@ function Instances(props: Pick<OverviewProps, "update" | "verdict"> & { noun: st
 }
 
 /** Every member holds all data, so the one that is nearest to its limit counts. */
-function Memory({ update }: Pick<OverviewProps, "update">): VNode {
+function Memory({ update, verdict }: Pick<OverviewProps, "update" | "verdict">): VNode {
   const [fullest] = presentStatuses(update)
     .map(({ id, memory }) => {
       const usedBytes = memory.stateBytes + memory.logBytes;
@@ -134,8 +135,8 @@ function Memory({ update }: Pick<OverviewProps, "update">): VNode {
         </div>
       )}
       <p class="muted">
-        On node {id}, the data takes {size(stateBytes)} and the log of recent writes{" "}
-        {size(logBytes)}.{" "}
+        On {visibleText(nameOf(id, verdict))}, the data takes {size(stateBytes)} and the log of
+        recent writes {size(logBytes)}.{" "}
         {bytesMax === undefined
           ? "No limit is set."
           : "At the limit, writes that add data are refused."}

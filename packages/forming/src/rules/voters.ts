@@ -8,6 +8,7 @@ export interface SeenMember {
   readonly isLeader: boolean;
   readonly zone: string;
   readonly host: string;
+  readonly name?: string | undefined;
   /** How long the instance has been running as a member, in milliseconds. */
   readonly ageMs: number;
   readonly isConnected: boolean;

@@ -22,7 +22,7 @@ import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../repli
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { warnOfLostSignal } from "../system/launchers.ts";
-import { hostName } from "../system/machine.ts";
+import { hostName, processName } from "../system/machine.ts";
 import { NodeRandom } from "../system/random.ts";
 import { warnThrough } from "../system/warnings.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
@@ -268,6 +268,7 @@ function newInstance<Query, Answer>(
     ...withinProcess(options),
     ...(home instanceof LocalPool ? localOptions(options, home) : { pool: undefined }),
     host: options.host ?? hostName(),
+    processName: processName(),
     clusterId,
     names: options.clusterId === undefined ? discovery?.names : [],
     expectsReplacements: discovery?.isDynamic,

@@ -1,6 +1,6 @@
 import { type JobPlatform, type SlotAfter, zoneRemedy } from "@quorate/coordinate";
 import { messageOf, RaftError, shortened, shown } from "@quorate/core";
-import { hostName } from "../system/machine.ts";
+import { processName } from "../system/machine.ts";
 import { printWarning } from "../system/warnings.ts";
 import { parseCron } from "./cron.ts";
 
@@ -15,7 +15,7 @@ let recent: readonly { cron: string; timezone: string; slots: SlotAfter }[] = []
  * way to print errors.
  */
 export function jobPlatform(): JobPlatform {
-  return { process: `${hostName() ?? "unknown"}:${process.pid}`, slotsOf, print: printWarning };
+  return { process: processName(), slotsOf, print: printWarning };
 }
 
 function slotsOf(cron: string, timezone: string): SlotAfter {

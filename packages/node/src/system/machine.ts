@@ -12,6 +12,11 @@ export function hostName(): string | undefined {
   return unlessRefused(() => os.hostname());
 }
 
+/** The name of this process, as `host:pid`. Jobs, locks and the list of instances all show this name. */
+export function processName(): string {
+  return `${hostName() ?? "unknown"}:${process.pid}`;
+}
+
 /** The addresses of this machine. */
 export function networkInterfaces(): readonly NetworkInterface[] | undefined {
   return unlessRefused(() => Object.values(os.networkInterfaces()).flatMap((all = []) => all));

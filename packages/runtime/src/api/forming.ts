@@ -218,6 +218,13 @@ export interface InstanceView {
   readonly zone: string;
   readonly host: string;
   /**
+   * The name of the member's process, as `host:pid`, which jobs and locks show too. Undefined until the
+   * member has reported it, and if the member or its leader runs a version before 0.5.0.
+   *
+   * @internal
+   */
+  readonly name?: string | undefined;
+  /**
    * A `healthy` member answers and has caught up. A member that is `behind` answers but has not
    * caught up, and a `silent` one does not answer.
    */

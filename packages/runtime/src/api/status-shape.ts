@@ -181,6 +181,7 @@ const forming: Field<"forming"> = objectOf({
       id: whole,
       zone: text,
       host: text,
+      name: optional(text),
       health: oneOf("healthy", "behind", "silent"),
       isLeaving: flag,
     }),

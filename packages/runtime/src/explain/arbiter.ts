@@ -1,7 +1,7 @@
 // Whether a group that forms itself would go on without its majority. See docs/internals/arbiter.md.
 import type { Finding } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
-import { nodes, span } from "./words.ts";
+import { named, span } from "./words.ts";
 
 /** The command that continues a group, as messages quote it. */
 export const continueCommand = '"npx quorate continue"';
@@ -20,7 +20,8 @@ export function arbiterInWords(forming: FormingStatus): string | undefined {
     case "folders":
       return `the locks in the data directory. ${lost} continues by itself within seconds`;
     case "target": {
-      const who = `${arbiter.voters.length > 1 ? "any one of " : ""}${nodes(arbiter.voters)}`;
+      const voters = named(arbiter.voters, forming.instances);
+      const who = `${arbiter.voters.length > 1 ? "any one of " : ""}${voters}`;
       const condition = `if ${who} is left or enough new instances start`;
       return `the backup target. ${lost} continues by itself${after}, ${condition}`;
     }

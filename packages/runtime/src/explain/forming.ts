@@ -8,7 +8,7 @@ import { explainBackup } from "./backup.ts";
 import { explainLeader } from "./leader.ts";
 import { instancesOf, type NextLoss, nextLoss, type InstanceWithRole, stoppedBy } from "./loss.ts";
 import { explainPeers } from "./peers.ts";
-import { contactOf, nodes, shortOrigin, span, votersIn } from "./words.ts";
+import { capitalized, contactOf, named, shortOrigin, span, votersIn } from "./words.ts";
 
 type InstanceStatus = ReplicaStatus & { readonly forming: FormingStatus };
 
@@ -78,14 +78,15 @@ function waiting({ id, forming, confState, runningMs }: InstanceStatus): readonl
   if (phase === "joined") return [];
   const [why = "", ...steps] = waitsFor.split(". ");
   const remedy = steps.map((step) => `${step}.`).join(" ");
+  const who = capitalized(named([id], forming.instances));
   if (phase === "stranded") {
-    const message = `Node ${id} cannot serve calls; ${why}.`;
+    const message = `${who} cannot serve calls; ${why}.`;
     const peers = votersIn(confState);
     return [{ code: "instance_stranded", severity: "error", message, remedy, peers }];
   }
   const isUsual = phase === "joining" && runningMs < restartMs;
   const what = phase === "joining" ? `has been joining for ${span(runningMs)}` : "has no group";
-  const message = `Node ${id} ${what}; ${why}.`;
+  const message = `${who} ${what}; ${why}.`;
   return [{ code: "instance_joining", severity: isUsual ? "info" : "warning", message, remedy }];
 }
 
@@ -141,7 +142,8 @@ function noSpare(
       code: "no_spare_voter",
       severity: isOverdue && ready.length === 0 ? "warning" : "info",
       message: sentences.join(" "),
-      remedy: withBadDisk.length > 0 ? `Check the disk of ${nodes(withBadDisk)}.` : usual,
+      remedy:
+        withBadDisk.length > 0 ? `Check the disk of ${named(withBadDisk, instances)}.` : usual,
       peers: [],
     },
   ];
@@ -164,7 +166,7 @@ function notSpread(instances: readonly InstanceWithRole[], loss: NextLoss): read
       {
         code: "voters_not_spread",
         severity: "info",
-        message: `${stoppedBy(place, name)} The voters there are ${nodes(there)}.`,
+        message: `${stoppedBy(place, name)} The voters there are ${named(there, instances)}.`,
         remedy:
           places.size < 3
             ? `Use a third ${place}.`
@@ -183,8 +185,8 @@ function silent(instances: readonly InstanceWithRole[]): readonly Finding[] {
     .map(({ id }) => id);
   if (peers.length === 0) return [];
   const message =
-    `The leader does not hear from ${nodes(peers)}. If this lasts, the leader replaces a silent ` +
-    "voter with a learner, and removes a silent learner.";
+    `The leader does not hear from ${named(peers, instances)}. If this lasts, the leader replaces a ` +
+    "silent voter with a learner, and removes a silent learner.";
   return [{ code: "instance_silent", severity: "info", message, remedy: "", peers }];
 }
 
@@ -204,7 +206,7 @@ function leaving(instances: readonly InstanceWithRole[], loss: NextLoss): readon
       severity: isHeldUp ? "warning" : "info",
       message: isHeldUp
         ? ofLearners
-        : `N${nodes(peers).slice(1)} ${peers.length === 1 ? "is" : "are"} leaving.`,
+        : `${capitalized(named(peers, instances))} ${peers.length === 1 ? "is" : "are"} leaving.`,
       remedy: isHeldUp
         ? "Let them run until then. Stop an instance only once its replacement is ready."
         : "",

@@ -148,3 +148,10 @@ test("nextLoss does not count on a member whose disk is full or stuck", () => {
   expect(five).toMatchObject({ spareCount: 1, fatalZones: ["a", "b"] });
   expect(nextLoss(three, [{ ...full(3), origin: { id: "another" } }])?.spareCount).toBe(1);
 });
+
+test("nextLoss calls an instance by its name, if that is known, and keeps the spelling", () => {
+  const status = group([{ name: "vm:7" }, {}, { name: "node:9" }]);
+  expect(nextLoss(status, [{ id: 3, state: "full" }])?.sentences[0]).toMatch(
+    /any one of vm:7 \(node 1\), node 2 would .*\. node:9 \(node 3\) does not count/,
+  );
+});

@@ -2,7 +2,7 @@ import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { FormingStatus, InstanceView } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { continueCommand } from "./arbiter.ts";
-import { counted, nodes, spareVoters, votersIn } from "./words.ts";
+import { capitalized, counted, named, type Names, spareVoters, votersIn } from "./words.ts";
 
 /** The part of a status that says whose disk it is, and whether that disk can be written to. */
 interface DiskStatus extends Partial<Pick<ReplicaStatus, "id" | "state">> {
@@ -107,8 +107,10 @@ export function nextLoss(
   const areAllLeaving = answering.every(({ isLeaving }) => isLeaving);
   const hasOthers = instances.filter(({ health }) => health !== "silent").length > 1;
   const sentences = [
-    [ofVoters(loss, outageOf(forming, hasOthers)), ...ofDisks(loss)].join(" "),
-    ofLearners(loss, areAllLeaving),
+    [ofVoters(loss, outageOf(forming, hasOthers), instances), ...ofDisks(loss, instances)].join(
+      " ",
+    ),
+    ofLearners(loss, areAllLeaving, instances),
     ...ofPlaces(loss),
   ];
   return { ...loss, sentences };
@@ -116,7 +118,11 @@ export function nextLoss(
 
 type Figures = Omit<NextLoss, "sentences">;
 
-function ofVoters({ spareCount, fatalVoters, withBadDisk }: Figures, outage: string): string {
+function ofVoters(
+  { spareCount, fatalVoters, withBadDisk }: Figures,
+  outage: string,
+  names: Names,
+): string {
   if (spareCount + withBadDisk.length < 0) {
     return "Too few voters answer, so the group cannot work.";
   }
@@ -125,20 +131,20 @@ function ofVoters({ spareCount, fatalVoters, withBadDisk }: Figures, outage: str
     const lost = spareCount === 1 ? "any one voter" : `any ${spareCount} voters at once`;
     return `The group keeps working if it loses ${lost}.`;
   }
-  const who = `${fatalVoters.length > 1 ? "any one of " : ""}${nodes(fatalVoters)}`;
+  const who = `${fatalVoters.length > 1 ? "any one of " : ""}${named(fatalVoters, names)}`;
   // A majority would still answer, so what the group does without one does not apply.
   return withBadDisk.length > 0
     ? `The loss of ${who} would stop writes until that node is back, or a disk has recovered.`
     : `The loss of ${who} would stop the group ${outage}.`;
 }
 
-function ofDisks({ withBadDisk }: Figures): readonly string[] {
+function ofDisks({ withBadDisk }: Figures, names: Names): readonly string[] {
   if (withBadDisk.length === 0) return [];
   const why =
     withBadDisk.length === 1
       ? "does not count, since its disk is"
       : "do not count, since their disks are";
-  return [`N${nodes(withBadDisk).slice(1)} ${why} full or stuck.`];
+  return [`${capitalized(named(withBadDisk, names))} ${why} full or stuck.`];
 }
 
 /** For how long a group stops without its majority. Only one with a survivor can continue. */
@@ -159,8 +165,8 @@ function outageOf(
   return arbiter === undefined ? untilBack : `${untilBack}, or until you run ${continueCommand}`;
 }
 
-function ofLearners({ ready, catchingUp }: Figures, areAllLeaving: boolean): string {
-  const late = `${nodes(catchingUp)} ${catchingUp.length === 1 ? "is" : "are"} still catching up`;
+function ofLearners({ ready, catchingUp }: Figures, areAllLeaving: boolean, names: Names): string {
+  const late = `${named(catchingUp, names)} ${catchingUp.length === 1 ? "is" : "are"} still catching up`;
   if (ready.length > 0) {
     const are = counted(ready.length, "learner is", "learners are");
     return `${are} ready to replace a voter${catchingUp.length === 0 ? "" : `, and ${late}`}.`;

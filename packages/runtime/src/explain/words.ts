@@ -1,4 +1,5 @@
 import { type ConfState, membersOf, type NodeId, quorum } from "@quorate/core";
+import type { InstanceView } from "../api/forming.ts";
 import type { PeerContact } from "../api/observations.ts";
 import type { ReplicaStatus, SnapshotSending } from "../api/status.ts";
 import { usualSilenceMs } from "../time/idle.ts";
@@ -38,9 +39,21 @@ export function nodes(ids: readonly NodeId[]): string {
   return `${ids.length === 1 ? "node" : "nodes"} ${ids.join(", ")}`;
 }
 
-/** `words` at the start of a sentence. */
+/** The instances of a group, as far as their names go. */
+export type Names = readonly Pick<InstanceView, "id" | "name">[];
+
+/** Like `nodes`, but an instance whose name is known is called "vm:789 (node 2)". */
+export function named(ids: readonly NodeId[], instances: Names = []): string {
+  const names = ids.map((id) => instances.find((one) => one.id === id)?.name);
+  if (names.every((name) => name === undefined)) return nodes(ids);
+  return ids
+    .map((id, at) => (names[at] === undefined ? `node ${id}` : `${names[at]} (node ${id})`))
+    .join(", ");
+}
+
+/** `words` at the start of a sentence. The name of an instance keeps its spelling. */
 export function capitalized(words: string): string {
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  return words.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase());
 }
 
 /** The first digits of an origin, by which people tell it from others. */

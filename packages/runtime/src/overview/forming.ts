@@ -65,13 +65,22 @@ function shown(
   told: InstanceWithRole | undefined,
   isLed: boolean,
 ): ShownInstance {
-  const { zone = "", host = "", isVoter = role === "voter" } = told ?? {};
+  const { zone = "", host = "", name, isVoter = role === "voter" } = told ?? {};
   const own = silence ? undefined : status?.forming;
   const isLeaving = own?.isLeaving ?? told?.isLeaving ?? false;
   const state = isLeaving
     ? "leaving"
     : stateOf(own?.phase, silence, isLed ? told?.health : undefined);
-  return { id, zone, host, isVoter, isLeaving, state, waitsFor: own?.waitsFor?.split(". ")[0] };
+  return {
+    id,
+    zone,
+    host,
+    name,
+    isVoter,
+    isLeaving,
+    state,
+    waitsFor: own?.waitsFor?.split(". ")[0],
+  };
 }
 
 function stateOf(

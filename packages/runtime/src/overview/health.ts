@@ -2,7 +2,7 @@ import { type ConfState, type NodeId, quorum } from "@quorate/core";
 import type { Finding } from "../api/finding.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
 import { hasBadDisk } from "../explain/loss.ts";
-import { capitalized, spareVoters } from "../explain/words.ts";
+import { capitalized, named, spareVoters } from "../explain/words.ts";
 import type { GroupCondition } from "./condition.ts";
 import { isUp, presentStatuses } from "./members.ts";
 
@@ -34,6 +34,11 @@ export function nounOf({ forming }: GroupCondition, viewpoint: Viewpoint): "inst
   return forming !== undefined && viewpoint !== "client" ? "instance" : "member";
 }
 
+/** What an overview calls the member `id`, within a sentence. */
+export function nameOf(id: NodeId, { forming }: GroupCondition): string {
+  return named([id], forming?.speaker.forming?.instances);
+}
+
 /** What an overview calls the member whose view it shows, within a sentence. */
 export function reporterOf(
   update: GroupUpdate,
@@ -42,7 +47,7 @@ export function reporterOf(
 ): string {
   return viewpoint === "member"
     ? `this ${nounOf(condition, viewpoint)}`
-    : `node ${update.reporter}`;
+    : nameOf(update.reporter, condition);
 }
 
 /** Undefined if no member that answers knows the voters. */

@@ -2,9 +2,16 @@
 import type { FormingStatus } from "../api/forming.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
 import { continueCommand } from "../explain/arbiter.ts";
-import { span } from "../explain/words.ts";
+import { capitalized, named, span } from "../explain/words.ts";
 import type { GroupCondition } from "./condition.ts";
-import { nounOf, reporterOf, type Viewpoint, type VoterCounts, voterCountsOf } from "./health.ts";
+import {
+  nameOf,
+  nounOf,
+  reporterOf,
+  type Viewpoint,
+  type VoterCounts,
+  voterCountsOf,
+} from "./health.ts";
 import { formingStatuses } from "./members.ts";
 
 /** What one kind of loss would cost. */
@@ -55,7 +62,8 @@ export function nextCost(
     };
   }
   const disks = voters.withBadDisk.map(
-    (id) => `Node ${id} does not count, since its disk is full or stuck.`,
+    (id) =>
+      `${capitalized(nameOf(id, condition))} does not count, since its disk is full or stuck.`,
   );
   if (voters.spare < 0) {
     const text = "Too few voters have a working disk, so writes may already fail.";
@@ -100,7 +108,8 @@ function adviceOf(update: GroupUpdate, { all, working }: VoterCounts, noun: stri
 }
 
 /** The order is that in which an instance applies the rules. */
-function outageOf(update: GroupUpdate, { forming }: GroupCondition, noun: string): Outage {
+function outageOf(update: GroupUpdate, condition: GroupCondition, noun: string): Outage {
+  const { forming } = condition;
   if (forming === undefined) return { clause: untilBack, notes: [] };
   const statuses = formingStatuses(update);
   if (statuses.some(({ recovery }) => recovery?.isLocal)) {
@@ -118,7 +127,8 @@ function outageOf(update: GroupUpdate, { forming }: GroupCondition, noun: string
   );
   if (ordered.length > 0) {
     const waitMs = Math.max(...ordered.map(({ recovery }) => recovery?.lossWaitMs ?? Infinity));
-    const who = ordered.length < statuses.length ? ordered.map(({ id }) => `node ${id}`) : [];
+    const who =
+      ordered.length < statuses.length ? ordered.map(({ id }) => nameOf(id, condition)) : [];
     return {
       clause: continuedAfter(waitMs === Infinity ? "a while" : `about ${span(waitMs)}`),
       notes: [
@@ -138,7 +148,7 @@ function outageOf(update: GroupUpdate, { forming }: GroupCondition, noun: string
 }
 
 function outageByArbiter(
-  { arbiter, continuesAfterMs = 0 }: FormingStatus,
+  { arbiter, continuesAfterMs = 0, instances }: FormingStatus,
   noun: string,
 ): Outage | undefined {
   const command = `run ${continueCommand} in any ${noun}`;
@@ -153,7 +163,7 @@ function outageByArbiter(
     };
   }
   if (arbiter?.kind !== "target") return undefined;
-  const who = arbiter.voters.map((id) => `node ${id}`).join(" or ");
+  const who = arbiter.voters.map((id) => named([id], instances)).join(" or ");
   return {
     clause: continuedAfter(`${span(continuesAfterMs)} or longer`),
     ofArbiter: ["The backup target is the arbiter, which lets the group continue by itself."],

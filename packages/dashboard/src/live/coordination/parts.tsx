@@ -12,13 +12,12 @@ export function Name({ name }: { readonly name: string }): VNode {
   return <bdi class="name">{spelledKey(utf8Of(name))}</bdi>;
 }
 
-/** The host and the id of a process, from `host:pid`. */
+/** The name of a process, which is `host:pid`. */
 export function Process({ process }: { readonly process: string | undefined }): VNode {
   if (process === undefined) return <span class="muted">not known</span>;
-  const [, host = process, pid] = /^(.*):(\d+)$/s.exec(process) ?? [];
   return (
     <span class="process">
-      <Name name={host} /> {pid !== undefined && <small class="muted">pid {pid}</small>}
+      <Name name={process} />
     </span>
   );
 }
