@@ -283,3 +283,52 @@ describe("founding", () => {
     expect(await world.read((await world.joined(1, options))[0])).toBe("ab");
   });
 });
+
+/** A group of one has saved `file` with "a", and has then written "b". It has ended, and left its `disk`. */
+async function afterBadChange(name: string | undefined) {
+  const { world, target, options } = backedUp();
+  const one = at(await world.joined(1, { ...options, expect: 1 }), 0);
+  await world.write(one, "a");
+  await saved(world, target, one);
+  const own = at(target.backups, 0).name;
+  const file = [name ?? own, target.files.get(own) ?? expect.unreachable()] as const;
+  await world.write(one, "b");
+  return { world, file, options: { ...options, expect: 1 }, disk: world.kill(one.pid).main };
+}
+
+const isOfUnrestored = (reason: string): boolean => reason.includes("was not restored");
+
+describe.for(["shop.snap", undefined])("going back to a backup that was renamed to %s", (name) => {
+  test("an instance that still has its data goes on with that, and says so once", async () => {
+    const { world, file, options, disk } = await afterBadChange(name);
+    const backupTarget = new MemoryTarget(new Map([file]));
+    const one = at(await world.joined(1, { ...options, backupTarget, disk }), 0);
+    await saved(world, backupTarget, one);
+    expect(await world.read(one)).toBe("ab");
+    expect(reasonsOf(one)).toEqual([
+      expect.stringContaining(`log_lost: ${file[0]} in the backup target was not restored`),
+    ]);
+  });
+
+  test("a restore gets no such warning, and nor does the next restart", async () => {
+    const { world, file, options } = await afterBadChange(name);
+    const backupTarget = new MemoryTarget(new Map([file]));
+    const one = at(await world.joined(1, { ...options, backupTarget }), 0);
+    const disk = world.kill(one.pid).main;
+    const [again] = await world.joined(1, { ...options, backupTarget, disk });
+    await saved(world, backupTarget, again);
+    expect(await world.read(again)).toBe("a");
+    expect([one, again].flatMap(reasonsOf).filter(isOfUnrestored)).toEqual([]);
+  });
+
+  test("a rolling deploy restores nothing, and says so", async () => {
+    const { world, file, options, disk } = await afterBadChange(name);
+    const old = await world.joined(1, { ...options, disk });
+    const backupTarget = new MemoryTarget(new Map([file]));
+    const [next] = await world.joined(1, { ...options, backupTarget });
+    await world.leave(old);
+    await saved(world, backupTarget, next);
+    expect(await world.read(next)).toBe("ab");
+    expect(reasonsOf(next).filter(isOfUnrestored)).toHaveLength(1);
+  });
+});

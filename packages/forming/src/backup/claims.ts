@@ -79,6 +79,7 @@ export class Claims {
   #isConditional: boolean | undefined;
   /** The newest claim that this instance has seen, and when it first saw that. */
   #seen: { readonly number: number; readonly at: number } | undefined;
+  #hasWarnedOfUnrestored = false;
 
   constructor(deps: ClaimsDeps) {
     this.#deps = deps;
@@ -115,6 +116,8 @@ export class Claims {
     const bytes = encodeClaim(claim);
     const create = (): Promise<boolean> =>
       target.create(claimNameOf(number), only(bytes), bytes.length);
+    // A write that fails may arrive all the same, and the target would then no longer look new.
+    this.#warnOfUnrestored(survey, wish);
     const sentAt = this.#deps.clock.now();
     if (!(await create())) throw overtaken();
     const files = filesIn(await target.list());
@@ -156,6 +159,14 @@ export class Claims {
         -keptBackupCountMax,
       ),
     };
+  }
+
+  /** A person has put the snapshots into a target without claims, probably in order to go back to one. */
+  #warnOfUnrestored({ claims, backups, seeds }: Survey, { isFromBackup }: Wish): void {
+    const file = backups[0] ?? seeds[0];
+    if (file === undefined || claims.length > 0 || isFromBackup === true) return;
+    if (!this.#hasWarnedOfUnrestored) this.#deps.warn(unrestored(file.name));
+    this.#hasWarnedOfUnrestored = true;
   }
 
   /** Says where the backups are whose data the group does not have. */
@@ -223,6 +234,16 @@ function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): n
 
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
+}
+
+function unrestored(name: string): RaftError {
+  return new RaftError(
+    "log_lost",
+    `${name} in the backup target was not restored, because the instances still have their data. The group ` +
+      "goes on with that data, and saves it to this target. If you meant to go back to that file, copy it " +
+      "into another empty target now, stop all instances, empty their data directories, and start them " +
+      "with that target",
+  );
 }
 
 function overtaken(): RaftError {

@@ -75,7 +75,7 @@ export function refusalOf(service: Service, origin: string, survey: Survey): Raf
     "wrong_identity",
     `the backup target has the backups of the group ${shortOrigin(owner)}, which the group ` +
       `${shortOrigin(origin)} must not replace. If this one has the data that counts, move all files out ` +
-      "of the target",
+      "of the target. To restore its backup instead, stop all instances and empty their data directories",
   );
 }
 
