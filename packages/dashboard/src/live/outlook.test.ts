@@ -98,6 +98,11 @@ test.for<[string, Sketch, RegExp]>([
     { voters: 5, forming: auto },
     /^good: Any 2 instances can fail.* A majority depends on the zone "east"\.$/,
   ],
+  [
+    "two local processes, of which one may be at a breakpoint",
+    { voters: 2, forming: local },
+    /suspended as a whole, as by Ctrl-Z\. A breakpoint does not stop a store that runs on its own thread/,
+  ],
   ["five without one", { voters: 5, down: [5] }, /^good: Any one member of those that are up can/],
   [
     "three without a learner",

@@ -117,7 +117,8 @@ function outageOf(update: GroupUpdate, condition: GroupCondition, noun: string):
       clause: "the store is unavailable for several seconds, but no data is lost",
       notes: [
         "The processes of a local group continue from their shared data directory. They wait for a " +
-          "process that is only suspended, as in a debugger.",
+          "process that is suspended as a whole, as by Ctrl-Z. A breakpoint does not stop a store that " +
+          "runs on its own thread.",
       ],
     };
   }
