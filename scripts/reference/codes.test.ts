@@ -8,9 +8,15 @@ import { codeIn, rowsIn, type Section, sectionsIn, textOf, under, unwrapped } fr
 const troubleshooting = textOf("docs/guides/troubleshooting.md");
 const symptoms = headingsIn(troubleshooting).slice(1);
 
-/** Each code of the page has a heading of the third level. */
+/** Each code of the page has a heading of the third level. It may share its link with its whole section. */
 function entriesOf(page: string): readonly Section[] {
-  return sectionsIn(textOf(`docs/reference/${page}.md`)).filter(({ level }) => level === 3);
+  const sections = sectionsIn(textOf(`docs/reference/${page}.md`));
+  return sections.flatMap((entry, at) => {
+    if (entry.level !== 3) return [];
+    if (/^Troubleshooting:/m.test(entry.text)) return entry;
+    const shared = sections.slice(0, at).findLast(({ level }) => level === 2)?.text ?? "";
+    return { ...entry, text: `${entry.text}\n\n${shared}` };
+  });
 }
 
 test("the reference has every error code once, and no other", () => {

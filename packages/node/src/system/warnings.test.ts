@@ -59,7 +59,10 @@ test("every section that the source can point to is a heading of the page", () =
 test("every finding points to the same section as its entry in the reference", () => {
   const entries = read("docs/reference/findings.md").split(/^#+ /m);
   for (const code of findingCodes) {
-    const entry = entries.find((one) => one.startsWith(`\`${code}\``));
+    const at = entries.findIndex((one) => one.startsWith(`\`${code}\``));
+    // An entry without a link of its own has that of its section.
+    const section = entries.slice(0, at).findLast((one) => !one.startsWith("`"));
+    const entry = entries[at]?.includes("Troubleshooting:") === false ? section : entries[at];
     expect(entry, code).toContain(`troubleshooting.md#${sectionOfFinding(code) ?? "none"})`);
   }
 });
