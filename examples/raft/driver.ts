@@ -41,7 +41,7 @@ export class Driver {
 
   constructor(options: DriverOptions) {
     const { id, voters, storage, machine } = options;
-    const stored = storage.load();
+    const stored = storage.load(id, voters);
     if (stored.snapshot !== undefined) machine.restore(storage.stateOf(stored.snapshot));
     this.#options = options;
     this.#node = new RaftNode(id, voters, { storage: stored, seed: randomInt(2 ** 32) });
@@ -76,7 +76,7 @@ export class Driver {
 
   /** Takes a message from a peer. */
   receive(message: Message): void {
-    if (message.kind === "install-snapshot") {
+    if (message.kind === "install-snapshot" && message.to === this.#node.id) {
       if (message.data === undefined) return;
       this.#options.storage.saveState(message.snapshot, message.data);
     }

@@ -22,7 +22,10 @@ const id = Number(values.id);
 const addresses = new Map(values.cluster.split(",").map((each, place) => [place + 1, each]));
 const snapshotEvery = Number(values["snapshot-every"]);
 const address = addresses.get(id);
-if (address === undefined) throw new Error(`--id must be from 1 to ${addresses.size}`);
+if (![...addresses.values()].every((each) => /^.+:\d+$/.test(each))) {
+  throw new Error("--cluster must be a list of HOST:PORT, separated by commas");
+}
+if (address === undefined) throw new Error(`--cluster has no address for --id ${id}`);
 if (!(snapshotEvery >= 1)) throw new Error("--snapshot-every must be at least 1");
 
 mkdirSync(values.data, { recursive: true });
@@ -40,6 +43,7 @@ type Answer = readonly [status: number, body: string, headers?: Record<string, s
 
 async function answer(request: IncomingMessage): Promise<Answer> {
   const { method, url: key = "/", headers } = request;
+  if (headers.origin !== undefined) return [403, "Web pages may not call this service."];
   if (method === "GET") {
     await driver.catchUp();
     const value = texts.get(key);

@@ -29,8 +29,12 @@ export class SqliteStorage {
     `);
   }
 
-  /** Returns what the node starts from. */
-  load(): Storage {
+  /** Returns what a node starts from. Throws if the file was made for another id, or with other founders. */
+  load(id: number, founders: readonly number[]): Storage {
+    const given = `node ${id} of the nodes ${founders.join(", ")}`;
+    const owner = this.#get("owner", (bytes) => new TextDecoder().decode(bytes));
+    if (owner === undefined) this.#write(true, () => this.#set("owner", Buffer.from(given)));
+    else if (owner !== given) throw new Error(`the data belongs to ${owner}, not to ${given}`);
     return {
       hardState: this.#get("hardState", decodeHardState) ?? initialHardState,
       snapshot: this.#get("snapshot", decodeSnapshot),
@@ -58,7 +62,7 @@ export class SqliteStorage {
 
   /** Keeps the state of a snapshot, until a later snapshot has replaced it. */
   saveState({ index }: Snapshot, state: Uint8Array): void {
-    this.#write(true, () => this.#run("REPLACE INTO states VALUES (?, ?)", index, state));
+    this.#write(true, () => this.#run("INSERT OR IGNORE INTO states VALUES (?, ?)", index, state));
   }
 
   /** Returns what `saveState` was given. */

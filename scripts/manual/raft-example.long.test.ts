@@ -50,8 +50,8 @@ class Service {
     await Promise.all(chosen.map((id) => this.launch(id).printed(/listens/)));
   }
 
-  launch(id: number): Subprocess {
-    const cluster = ids.map((each) => this.#address(each === id ? each : each + 3)).join();
+  launch(id: number, voters = ids): Subprocess {
+    const cluster = voters.map((each) => this.#address(each === id ? each : each + 3)).join();
     const flags = [
       `--id=${id}`,
       `--cluster=${cluster}`,
@@ -192,10 +192,17 @@ test("a deposed leader neither acknowledges its replaced entries, nor reads its 
   await service.check("key");
 });
 
-test("a second process cannot run as the same node", async () => {
-  const second = (await Service.start()).launch(1);
+test("a node refuses to run twice, or with other voters than before", async () => {
+  const service = await Service.start();
+  const first = service.nodes.get(1);
+  const second = service.launch(1);
   expect((await second.exited).status).toBe(1);
   expect(second.stderr).toContain("database is locked");
+  await first?.kill();
+  const alone = service.launch(1, [1]);
+  await until("the node starts or ends", () => alone.stdout !== "" || !alone.isRunning);
+  await alone.kill();
+  expect(alone.stderr).toContain("the data belongs to node 1 of the nodes 1, 2, 3");
 });
 
 test("one command starts three nodes that redirect to their leader, restarts one, and ends all", async () => {

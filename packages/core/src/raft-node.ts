@@ -145,9 +145,10 @@ export class RaftNode {
   /**
    * Handles a message from another node. Messages may be lost, repeated, delayed and reordered.
    *
-   * Throws `invalid_message`, `unknown_message`, `wrong_recipient`, `stranger` or `log_lost` for
-   * one that no correct peer can have sent, and `not_leader`, `transferring`, `busy` or `too_large`
-   * for forwarded commands that cannot be accepted. Whenever it throws, nothing has changed.
+   * Throws `invalid_message`, `unknown_message`, `wrong_recipient` or `stranger` for one that no correct
+   * peer can have sent, and `not_leader`, `transferring`, `busy` or `too_large` for forwarded commands that
+   * cannot be accepted. After `log_lost` or `diverged`, this node's log cannot be trusted: stop the node, and
+   * replace it. Whenever it throws, nothing has changed.
    */
   step(message: Message): void {
     validateMessage(this.#state, message);
@@ -255,8 +256,9 @@ export class RaftNode {
   }
 
   /**
-   * Reports what became of the state for an `install-snapshot` to `peer`: it arrived (`ok`), or was given
-   * up. Must follow every `install-snapshot` in an accepted Ready: until then, `peer` is sent nothing else.
+   * Reports what became of an `install-snapshot` in an accepted Ready: `peer` has installed it (`ok`), or the
+   * transfer was given up. Until this call or its own answer, `peer` is sent no entries and no other
+   * snapshot. So give each transfer a deadline. A report that follows the peer's answer is ignored.
    */
   reportSnapshot(peer: NodeId, ok: boolean): void {
     this.#changed();

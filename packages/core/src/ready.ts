@@ -20,7 +20,7 @@ export interface ReadState {
  *    driver also transfers the state that it names, and then calls `reportSnapshot`;
  * 2. make `snapshot`, `hardState` and `entries` durable, as one write; sync it if `mustSync`;
  * 3. only then send `messagesAfterPersist`: votes, requests for them, and acknowledgements;
- * 4. restore the state machine from `snapshot`, and apply `committed` to it;
+ * 4. restore the state machine from `snapshot`, apply `committed` to it, and take note of `reads`;
  * 5. call `advance(ready)`.
  *
  * Step 1 may run beside step 2 (thesis §10.2.1). Swapping 2 and 3 loses acknowledged writes.
