@@ -63,15 +63,13 @@ export function pathsIn(text: string): readonly { line: number; column: number; 
   const withoutLinks = proseOf(text)
     .join("\n")
     .replace(/\[[^[\]]*\]\(/g, (label) => label.replaceAll("`", " "));
-  return withoutLinks
-    .split("\n")
-    .flatMap((prose, index) =>
-      [...prose.matchAll(namedPath)].map((found) => ({
-        line: index + 1,
-        column: found.index,
-        target: found[1] ?? "",
-      })),
-    );
+  return withoutLinks.split("\n").flatMap((prose, index) =>
+    [...prose.matchAll(namedPath)].map((found) => ({
+      line: index + 1,
+      column: found.index,
+      target: found[1] ?? "",
+    })),
+  );
 }
 
 /** A heading of a page. */
