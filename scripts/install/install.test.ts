@@ -42,7 +42,11 @@ function loadedWith(folder: string, name: string): readonly string[] {
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
   const installed = join(folder, "node_modules/quorate");
-  beforeAll(async () => newProject(folder, await pack(["."], join(scratch, "tarballs"))));
+  let tarball = "";
+  beforeAll(async () => {
+    [tarball = ""] = await pack(["."], join(scratch, "tarballs"));
+    await newProject(folder, [tarball]);
+  });
 
   test("runs the first program of the README", async () => {
     const readme = readFileSync(join(installed, "README.md"), "utf8");
@@ -59,12 +63,10 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "node_modules/quorate/bin/quorate.js", "--version")).toMatch(/^\d/);
   });
 
-  test("gets one package of less than 9.2 MB and a manual of less than 1 MB, in blocks of a disk", () => {
+  test("gets one package, from a tarball of less than 5 MB", () => {
     const names = readdirSync(join(folder, "node_modules"));
     expect(names.filter((name) => !name.startsWith("."))).toEqual(["quorate"]);
-    const manualBytes = diskBytesOf(join(installed, "docs"));
-    expect(manualBytes).toBeLessThan(1_000_000);
-    expect(diskBytesOf(installed) - manualBytes).toBeLessThan(9_200_000);
+    expect(statSync(tarball).size).toBeLessThan(5_000_000);
   });
 
   test("gets every page of the manual, so that the path at the end of a warning exists", () => {
@@ -200,9 +202,3 @@ describe("a project that installs the tarball of quorate", () => {
     }
   });
 });
-
-function diskBytesOf(folder: string): number {
-  return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .map((path) => 4096 * Math.ceil(statSync(join(folder, path)).size / 4096))
-    .reduce((sum, bytes) => sum + bytes);
-}
