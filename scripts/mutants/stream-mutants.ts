@@ -137,7 +137,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: sender,
-        find: "    for (const { index } of this.#streams.values()) needed = Math.min(needed, index);\n",
+        find: "for (const { purpose } of this.#streams.values()) needed = Math.min(needed, purpose.index);\n",
         replace: "",
       },
     ],

@@ -183,6 +183,8 @@ export class BareNode {
     );
     this.sender = new SnapshotSender(chosen, {
       ...shared,
+      electionTimeoutMs: 100,
+      silentMs: () => Infinity,
       onSent: (peer, index) => this.told.push(`sent ${index} to ${peer}`),
       onGivenUp: (peer, error) => {
         const code = error instanceof RaftError ? error.code : String(error);

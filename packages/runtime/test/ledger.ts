@@ -75,6 +75,8 @@ export class DurableLedger implements StateMachine<null, readonly string[]> {
   flushesAlways = true;
   /** What an apply waits for before it ends; the state is the new one before. */
   applying: Promise<void> | undefined;
+  /** What a restore waits for before it ends. */
+  restoring: Promise<void> | undefined;
   /** How many states are pinned now, and how often each was read from the beginning. */
   pinnedCount = 0;
   readCount = 0;
@@ -103,6 +105,7 @@ export class DurableLedger implements StateMachine<null, readonly string[]> {
     },
     restore: async (chunks, index) => {
       this.commands = await commandsOf(chunks, []);
+      if (this.restoring !== undefined) await this.restoring;
       this.#index = index;
       this.flush();
       this.restoreCount++;

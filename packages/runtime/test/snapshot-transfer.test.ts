@@ -245,7 +245,8 @@ test("forget ends the stream to a node that is no member any more", async () => 
   sender.forget(3);
   await trio.land.run(500);
   expect(sender.sending).toEqual([]);
-  expect(sender.neededIndex).toBe(Infinity);
+  // Only the follower that has everything is left.
+  expect(sender.neededIndex).toBe(trio.post(1).node.lastIndex);
   expect(tap.chunkCount).toBe(0);
   await trio.close();
 });

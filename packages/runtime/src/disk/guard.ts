@@ -120,6 +120,11 @@ export class DiskGuard {
     return this.#isFull;
   }
 
+  /** Whether the disk is far from full, or does not tell. */
+  get isRoomy(): boolean {
+    return !this.#isFull && this.#deps.budget?.isRoomy !== false;
+  }
+
   /** Whether this replica should leave leadership to others. */
   get givesWay(): boolean {
     if (!this.#isFull || this.#deps.isAlone()) return false;

@@ -31,6 +31,7 @@ import {
   validateReplicaOptions,
   validateWithoutNetwork,
 } from "../options/replica.ts";
+import { keptWithinMemory } from "../options/memory.ts";
 import { refuse } from "../options/check.ts";
 import { checkStateMachine, isMaker, type StateMachineMaker } from "../options/state-machine.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
@@ -170,7 +171,7 @@ function walOptionsOf<Query, Answer>(
     start: startOf(options),
     reserveBytes,
     reserveGrows,
-    coveredBytesMax: options.snapshotKeepBytesMax,
+    coveredBytesMax: keptWithinMemory(options).snapshotKeepBytesMax,
     tailBytes: options.logTailBytes,
     keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),

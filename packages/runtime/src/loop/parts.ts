@@ -14,6 +14,7 @@ import { CommitNotifier } from "../leadership/commit-notifier.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import type { FastFailover } from "../leadership/fast-failover.ts";
 import { Bootstrap, replaceStart } from "../members/bootstrap.ts";
+import { isLearnerBehind } from "../snapshots/for-joiner.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
@@ -511,6 +512,11 @@ export class ReplicaParts<Query, Answer> {
       isBehind: () =>
         this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||
         this.applyBacklog.bytes > this.#options.unappliedBytesMax ||
+        isLearnerBehind(
+          this.#opened.node,
+          this.applyBacklog.bytes,
+          this.#options.unappliedBytesMax,
+        ) ||
         this.memory.isBehind,
       isSilent: () => this.#loop.isSilent(),
       isFutile: (message) => this.members.isFutile(message),

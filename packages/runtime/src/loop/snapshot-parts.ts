@@ -5,6 +5,8 @@ import { failureOf } from "../api/failure.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import type { Members } from "../members/members.ts";
 import type { Events } from "../observe/events.ts";
+import type { Observer } from "../observe/observer.ts";
+import { keptWithinMemory } from "../options/memory.ts";
 import { SnapshotReceiver } from "../snapshots/receiver.ts";
 import { SnapshotSender } from "../snapshots/sender.ts";
 import { Snapshotter } from "../snapshots/snapshotter.ts";
@@ -17,6 +19,7 @@ interface Neighbours {
   readonly snapshotter: Snapshotter;
   readonly sender: SnapshotSender;
   readonly diskGuard: DiskGuard;
+  readonly observer: Observer;
   readonly events: Events;
   readonly members: Members;
   readonly idleGroup: IdleGroup | undefined;
@@ -31,7 +34,7 @@ export function newSnapshotter<Query, Answer>(
   const { clock, random, stateMachine } = options;
   const { node, log, store } = opened;
   return new Snapshotter(
-    options,
+    keptWithinMemory(options),
     {
       node,
       clock,
@@ -43,6 +46,11 @@ export function newSnapshotter<Query, Answer>(
       interrupt: (task) => parts.interrupt(task),
       dropsFirstEntry: options.instance !== undefined,
       neededIndex: () => parts.sender.neededIndex,
+      sentBytes: () => (parts.diskGuard.isRoomy ? parts.sender.sentBytes : 0),
+      isFounding: () =>
+        parts.members.membership.table.members.every(
+          ({ incarnation }) => incarnation === undefined,
+        ),
       onProgress: () => parts.diskGuard.onSnapshotProgress(),
       onTaken: ({ snapshot: { index }, contentBytes: bytes }, ms) => {
         // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
@@ -77,6 +85,8 @@ export function newSender<Query, Answer>({
     stateMachine,
     members: () => encodeMembers(parts.members.membership.table),
     interrupt: (task) => parts.interrupt(task),
+    electionTimeoutMs: options.tickMs * options.electionTimeoutTicks,
+    silentMs: (peer) => parts.observer.contacts.silentMs(peer),
     onSent: (peer, index, ms) => parts.events.emit({ kind: "snapshot-sent", peer, index, ms }),
     onGivenUp: (peer, error) => {
       const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);

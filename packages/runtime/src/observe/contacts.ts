@@ -37,6 +37,11 @@ export class Contacts {
     return this.#contacts.get(peer)?.connected === true;
   }
 
+  /** For how long nothing has arrived from `peer`, in milliseconds; `Infinity` if nothing ever has. */
+  silentMs(peer: NodeId): number {
+    return this.#clock.now() - (this.#contacts.get(peer)?.heardAtMs ?? -Infinity);
+  }
+
   onConnected(peer: NodeId): void {
     const contact = this.#of(peer);
     contact.connected = true;

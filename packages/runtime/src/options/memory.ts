@@ -85,6 +85,14 @@ export function validateMemoryOptions(options: MemoryOptions): CompleteMemoryOpt
 /** The part of the memory that the log may take between two snapshots, and what it keeps after one. */
 const everyShare = 1 / 8;
 const tailShare = 1 / 16;
+/** How many entries are kept for followers at most, if they are kept in memory. */
+const keptInMemoryCountMax = 1_000_000;
+
+/** How much of the log may be in memory between two snapshots. */
+function logShareOf({ memoryBytesMax, logCountMax = Infinity }: CompleteMemoryOptions) {
+  const bytes = Math.floor(memoryBytesMax * everyShare);
+  return { bytes, count: Math.floor(Math.min(bytes / entryMemoryBytes, logCountMax / 2)) };
+}
 
 /**
  * Limits the snapshot options so that the log leaves most of the memory to the state, however small
@@ -92,11 +100,11 @@ const tailShare = 1 / 16;
  */
 export function withinMemory(
   options: CompleteSnapshotOptions,
-  { memoryBytesMax: bytesMax, logCountMax = Infinity }: CompleteMemoryOptions,
+  memory: CompleteMemoryOptions,
 ): CompleteSnapshotOptions {
-  const everyBytes = Math.floor(bytesMax * everyShare);
+  const { memoryBytesMax: bytesMax, logCountMax = Infinity } = memory;
+  const { bytes: everyBytes, count: everyCount } = logShareOf(memory);
   const tailBytes = Math.floor(bytesMax * tailShare);
-  const everyCount = Math.floor(Math.min(everyBytes / entryMemoryBytes, logCountMax / 2));
   const tailCount = Math.floor(Math.min(tailBytes / entryMemoryBytes, logCountMax / 4));
   return {
     ...options,
@@ -104,7 +112,23 @@ export function withinMemory(
     snapshotEveryCount: Math.max(1, Math.min(options.snapshotEveryCount, everyCount)),
     snapshotTailBytes: Math.min(options.snapshotTailBytes, tailBytes),
     snapshotTailCount: Math.min(options.snapshotTailCount, tailCount),
-    snapshotKeepBytesMax: Math.min(options.snapshotKeepBytesMax, everyBytes),
-    snapshotKeepCountMax: Math.min(options.snapshotKeepCountMax, everyCount),
+  };
+}
+
+/**
+ * Limits the log that is kept for followers, if that log takes memory. Usually it takes next to none, because
+ * all but `logTailBytes` of it are on the disk only.
+ */
+export function keptWithinMemory(
+  options: CompleteSnapshotOptions & CompleteMemoryOptions & { readonly logTailBytes: number },
+): CompleteSnapshotOptions {
+  const { bytes, count } = logShareOf(options);
+  const tailCount = Math.floor(options.logTailBytes / entryMemoryBytes);
+  if (tailCount < Infinity && tailCount <= count) return options;
+  return {
+    ...options,
+    snapshotKeepBytesMax: Math.min(options.snapshotKeepBytesMax, bytes),
+    snapshotKeepCountMax: Math.min(keptInMemoryCountMax, count),
+    snapshotKeepPerStateByte: 0,
   };
 }

@@ -35,10 +35,14 @@ export interface SnapshotOptions {
 
   /**
    * How many bytes of entries to keep at most for followers that need them: those that are being sent a
-   * snapshot, and those that are reachable but behind; at most a million entries. A follower that needs more
-   * is sent a snapshot, possibly again. At least `snapshotTailBytes`.
+   * snapshot or restore one, and those that are reachable but behind; at most four million entries. A
+   * follower that needs more is sent a snapshot, possibly again. At least `snapshotTailBytes`.
    *
-   * @default 256 MiB
+   * These entries stay on the disk. Only a replica that has its whole log in memory, or less than 32 MiB of
+   * `memoryBytesMax`, keeps no more than an eighth of that limit, and a million entries.
+   *
+   * @default 256 MiB, plus four times the size of the snapshot that was sent while the disk has plenty
+   * of room
    */
   readonly snapshotKeepBytesMax?: number;
 
@@ -91,10 +95,18 @@ export interface CompleteSnapshotOptions extends Required<SnapshotOptions> {
    * memory than their bytes.
    */
   readonly snapshotKeepCountMax: number;
+  /**
+   * How many bytes of entries are kept beyond `snapshotKeepBytesMax`, for each byte of a snapshot that
+   * was sent.
+   *
+   * @internal
+   */
+  readonly snapshotKeepPerStateByte: number;
 }
 
 const mebi = 1024 * 1024;
-const keepCountMax = 1_000_000;
+/** Each takes four bytes of memory, and a flight record can replay a log of this length. */
+const keepCountMax = 4_000_000;
 
 /** Fills in the defaults. Throws `invalid_options` for a value of the wrong type or range. */
 export function validateSnapshotOptions(options: SnapshotOptions): CompleteSnapshotOptions {
@@ -110,6 +122,7 @@ export function validateSnapshotOptions(options: SnapshotOptions): CompleteSnaps
     snapshotTailBytes: atLeast(0, "snapshotTailBytes", tailBytes),
     snapshotKeepBytesMax: atLeast(0, "snapshotKeepBytesMax", keepBytes),
     snapshotKeepCountMax: keepCountMax,
+    snapshotKeepPerStateByte: options.snapshotKeepBytesMax === undefined ? 4 : 0,
     snapshotBytesPerSecond: within(1, Infinity, "snapshotBytesPerSecond", rate),
     snapshotWindowBytes: atLeastOne("snapshotWindowBytes", windowBytes),
     snapshotChunkBytes: atLeastOne("snapshotChunkBytes", chunkBytes),

@@ -42,6 +42,13 @@ export function captureState(snapshot: Snapshot | undefined, deps: CaptureDeps):
   }
 }
 
+/**
+ * What replaces `stored` once a durable state machine has its content: the same snapshot without the content.
+ */
+export function withoutContent({ snapshot, members }: StoredSnapshot, random: Random): Capture {
+  return { metadata: { snapshot, members, id: newSnapshotId(random), external: true }, chunks: [] };
+}
+
 function failed(detail: string): RaftError {
   return new RaftError("snapshot_failed", detail);
 }

@@ -1,4 +1,4 @@
-import { confStateOf, newEntry, RaftNode } from "@quorate/core";
+import { confStateOf, entryOverheadBytes, newEntry, RaftNode } from "@quorate/core";
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
@@ -40,3 +40,52 @@ test("a full disk keeps evicted entries until they are applied, even if a snapsh
   await compactor.compactAll();
   expect(log.base.index).toBeGreaterThan(10);
 });
+
+test.each([
+  { options: {}, keptMiB: 256 + 4 * 100 },
+  { options: { snapshotKeepBytesMax: 2 ** 28 }, keptMiB: 256 },
+])(
+  "only the default limit grows with the snapshot that was sent: %o",
+  async ({ options, keptMiB }) => {
+    const identity = { clusterId: "test", nodeId: 1 };
+    const opened = await openWal(new MemoryDisk(), { identity, incarnation: new Uint8Array(16) });
+    const data = new Uint8Array(2 ** 20 - entryOverheadBytes);
+    const entries = Array.from({ length: 1000 }, (_, place) =>
+      newEntry({ term: 1, index: place + 1 }, "command", data),
+    );
+    const snapshot = { term: 1, index: 1000, confState: confStateOf([1, 2]) };
+    const [members, id] = [new Uint8Array(0), new Uint8Array(16)];
+    await (await opened.snapshots.create({ snapshot, members, id, external: true })).commit();
+    const storage = {
+      ...opened.storage,
+      entries,
+      hardState: { term: 1, vote: 0, commitIndex: 1000 },
+    };
+    const node = new RaftNode(1, [2], { storage, appliedIndex: 1000 });
+    const clock = new ManualClock();
+    let neededIndex = 0;
+    const compactor = new LogCompactor(
+      validateSnapshotOptions(options),
+      {
+        node,
+        store: opened.snapshots,
+        log: opened.wal,
+        clock,
+        neededIndex: () => neededIndex,
+        sentBytes: () => 100 * 2 ** 20,
+        onStorageFailed: (error) => expect.unreachable(String(error)),
+        resume: (work) => work(),
+      },
+      0,
+    );
+    compactor.add(entries);
+    compactor.compact();
+    expect(1001 - node.firstIndex).toBe(keptMiB);
+    // What exceeds the usual limit goes without another snapshot.
+    neededIndex = 1000;
+    clock.advance(10_000);
+    expect(1001 - node.firstIndex).toBeLessThanOrEqual(256);
+    expect(clock.timerCount).toBe(0);
+    await compactor.stop();
+  },
+);

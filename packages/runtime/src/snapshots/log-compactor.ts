@@ -13,8 +13,12 @@ export interface LogCompactorDeps {
     "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex" | "base"
   >;
   readonly clock: Clock;
-  /** Followers that are being sent a snapshot need the log after this index; `Infinity` if there are none. */
+  /** Some follower needs the log after this index; `Infinity` if none does. */
   neededIndex(): LogIndex;
+  /**
+   * The size of the snapshot that was sent to a follower, if the disk has room for a log that grows with it.
+   */
+  sentBytes?(): number;
   /** Whether the first entry goes with the first snapshot, so that a node without a log is sent that. */
   readonly dropsFirstEntry?: boolean;
   /** The disk can no longer be trusted. */
@@ -27,6 +31,8 @@ export interface LogCompactorDeps {
 const portionCount = 64;
 /** After how long the files that the log has kept are removed, if it has used none of them. */
 const keptMs = 10_000;
+/** How often a log that is kept beyond its usual limit is compacted again, in milliseconds. */
+const againMs = 10_000;
 
 /**
  * Removes what the latest snapshot covers: from memory, from the disk, and older snapshots. The part of the
@@ -45,6 +51,8 @@ export class LogCompactor {
   #needsRoom = false;
   /** Runs while the log has kept files. */
   #keptTimer: Timer | undefined;
+  /** Runs while the log is kept beyond its usual limit, since no further snapshot may come to shorten it. */
+  #againTimer: Timer | undefined;
   #isStopped = false;
 
   /** Measures the entries after `index`. */
@@ -86,6 +94,12 @@ export class LogCompactor {
     this.#meter.forget(index);
     this.#nextIndex = index;
     this.#working ??= this.#compactDisk();
+    this.#againTimer?.cancel();
+    if (this.unneededIndex(snapshot.index) >= this.#boundIndex(snapshot.index, 0)) return;
+    this.#againTimer = this.#deps.clock.setTimer(againMs, () =>
+      this.#deps.resume(() => this.compact()),
+    );
+    this.#againTimer.keepAlive?.(false);
   }
 
   /**
@@ -127,8 +141,9 @@ export class LogCompactor {
   surplus(): "removable" | "needed" | undefined {
     const { node, store } = this.#deps;
     const index = store.newest?.snapshot.index ?? none;
-    if (index > node.appliedIndex || this.#tailIndex(index) < node.firstIndex) return undefined;
-    return this.#compactionIndex(index) < node.firstIndex ? "needed" : "removable";
+    const firstIndex = Math.max(node.firstIndex, node.evictedIndex + 1);
+    if (index > node.appliedIndex || this.#tailIndex(index) < firstIndex) return undefined;
+    return this.#compactionIndex(index) < firstIndex ? "needed" : "removable";
   }
 
   /** Stops working. Resolves when nothing is left running. */
@@ -136,6 +151,7 @@ export class LogCompactor {
     this.#isStopped = true;
     this.#nextIndex = undefined;
     this.#keptTimer?.cancel();
+    this.#againTimer?.cancel();
     await this.#working;
   }
 
@@ -144,13 +160,16 @@ export class LogCompactor {
    * ends at `index`.
    */
   unneededIndex(index: LogIndex): LogIndex {
+    const needed = this.#deps.neededIndex();
+    const extraBytes = this.#options.snapshotKeepPerStateByte * (this.#deps.sentBytes?.() ?? 0);
+    return Math.min(index, Math.max(this.#boundIndex(index, extraBytes), needed));
+  }
+
+  /** How far back the log may reach for followers, given a snapshot that ends at `index`. */
+  #boundIndex(index: LogIndex, extraBytes: number): LogIndex {
     const { snapshotKeepCountMax, snapshotKeepBytesMax } = this.#options;
-    const laterBytes = this.#meter.bytesAfter(index);
-    const boundIndex = Math.max(
-      this.#meter.indexLeaving(laterBytes + snapshotKeepBytesMax),
-      index - snapshotKeepCountMax,
-    );
-    return Math.min(index, Math.max(boundIndex, this.#neededIndex()));
+    const bytes = this.#meter.bytesAfter(index) + snapshotKeepBytesMax + extraBytes;
+    return Math.min(index, Math.max(this.#meter.indexLeaving(bytes), index - snapshotKeepCountMax));
   }
 
   /** The index up to which the log can be compacted, given a snapshot that ends at `index`. */
@@ -164,15 +183,6 @@ export class LogCompactor {
     const { snapshotTailCount, snapshotTailBytes } = this.#options;
     const bytes = this.#meter.bytesAfter(index) + snapshotTailBytes;
     return Math.min(index, Math.max(index - snapshotTailCount, this.#meter.indexLeaving(bytes)));
-  }
-
-  /** Some follower is known to need the log after this index. */
-  #neededIndex(): LogIndex {
-    let needed = this.#deps.neededIndex();
-    for (const { kind, recentlyActive, matchIndex } of this.#deps.node.status().progress) {
-      if (recentlyActive && kind !== "snapshot") needed = Math.min(needed, matchIndex);
-    }
-    return needed;
   }
 
   async #compactDisk(): Promise<void> {

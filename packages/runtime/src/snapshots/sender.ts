@@ -21,7 +21,7 @@ import type { Clock, Network, Random, Timer } from "../api/ports.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { newSnapshotId, PinnedSource, type SnapshotSource, storedSource } from "./source.ts";
-import { SnapshotStream, type StreamEnding } from "./stream.ts";
+import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
@@ -37,6 +37,9 @@ export interface SnapshotSenderDeps {
   members(): Uint8Array;
   /** Queues work to be done between applies. */
   interrupt(task: ExclusiveTask): void;
+  readonly electionTimeoutMs: number;
+  /** For how long nothing has arrived from `peer`, in milliseconds. */
+  silentMs(peer: NodeId): number;
   /** A follower has the snapshot, `ms` after it was started. */
   onSent(peer: NodeId, index: LogIndex, ms: number): void;
   /** A snapshot could not be sent; it will be retried. If `error` is `corrupt`, the stored one is damaged. */
@@ -48,6 +51,12 @@ export interface SnapshotSenderDeps {
   /** Runs `work` as a separate event. */
   resume(work: () => void): void;
 }
+
+/**
+ * For how many times `snapshotStallMs` the log is kept for a silent follower that was sent a snapshot. A
+ * synchronous restore silences its process.
+ */
+const restoreStallCount = 10;
 
 /** Whether `message` goes to a `SnapshotSender`, and not to the network as it is. */
 export function isInstall(message: Message): message is InstallSnapshot {
@@ -72,6 +81,9 @@ export class SnapshotSender {
   readonly #pauses = new Map<NodeId, Timer>();
   /** Streams that have ended and are still being cleaned up. */
   readonly #leaving = new Set<Promise<void>>();
+  /** The last stream that each follower has received in full, and the length of the latest of them. */
+  readonly #delivered = new Map<NodeId, StreamPurpose>();
+  #deliveredBytes = 0;
   #lastStreamId: number;
   #isStopped = false;
 
@@ -96,11 +108,31 @@ export class SnapshotSender {
     return sending.sort((a, b) => a.peer - b.peer);
   }
 
-  /** Followers that are being sent a snapshot need the log after this index; `Infinity` if there are none. */
+  /** Some follower needs the log after this index, or else another snapshot; `Infinity` if none does. */
   get neededIndex(): LogIndex {
+    const { node, electionTimeoutMs } = this.#deps;
     let needed = Number.POSITIVE_INFINITY;
-    for (const { index } of this.#streams.values()) needed = Math.min(needed, index);
+    // A pinned state is newer than the snapshot that the core asked for, but the core continues from
+    // the latter.
+    for (const { purpose } of this.#streams.values()) needed = Math.min(needed, purpose.index);
+    for (const { id, kind, recentlyActive, matchIndex } of node.status().progress) {
+      if (kind === "snapshot") continue;
+      const silentMs = this.#deps.silentMs(id);
+      const delivered = this.#delivered.get(id);
+      const mayRestore = silentMs < restoreStallCount * this.#options.snapshotStallMs;
+      if (delivered?.term === node.term && mayRestore) {
+        needed = Math.min(needed, Math.max(matchIndex, delivered.index));
+      } else if (recentlyActive || silentMs < electionTimeoutMs) {
+        // The core clears `recentlyActive` at each check of its quorum, however well the follower answers.
+        needed = Math.min(needed, matchIndex);
+      }
+    }
     return needed;
+  }
+
+  /** How large the state is at least, by the snapshots that were sent, in bytes. */
+  get sentBytes(): number {
+    return Math.max(this.#deliveredBytes, ...this.sending.map(({ ackedBytes }) => ackedBytes));
   }
 
   /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
@@ -168,6 +200,7 @@ export class SnapshotSender {
 
   /** Stops sending to a node that is no longer a member. */
   forget(peer: NodeId): void {
+    this.#delivered.delete(peer);
     const stream = this.#streams.get(peer);
     if (stream !== undefined) this.#cancel(stream);
     this.#pauses.get(peer)?.cancel();
@@ -188,6 +221,9 @@ export class SnapshotSender {
     const { index } = stream;
     this.#cancel(stream);
     if (ending.kind === "installed") {
+      this.#delivered.set(peer, stream.purpose);
+      // A follower that already had the snapshot has acknowledged none of it.
+      if (stream.ackedBytes > 0) this.#deliveredBytes = stream.ackedBytes;
       this.#report(peer, term, true);
       this.#deps.onSent(peer, index, this.#deps.clock.now() - stream.beganAt);
       return;

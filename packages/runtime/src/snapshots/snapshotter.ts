@@ -14,7 +14,13 @@ import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
-import { type Capture, type CaptureDeps, captureState, writeSnapshot } from "./capture.ts";
+import {
+  type Capture,
+  type CaptureDeps,
+  captureState,
+  withoutContent,
+  writeSnapshot,
+} from "./capture.ts";
 import { orFailed } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 
@@ -25,6 +31,8 @@ export interface SnapshotterDeps extends LogCompactorDeps, CaptureDeps {
   interrupt(task: ExclusiveTask): void;
   /** A snapshot was taken in `ms` milliseconds: it is durable, and the core relies on it. */
   onTaken(stored: StoredSnapshot, ms: number): void;
+  /** Whether `Bootstrap` may still rewrite the first snapshot, which nothing else must do meanwhile. */
+  isFounding?(): boolean;
   /** Another piece of a snapshot was written. */
   onProgress?(): void;
   /** A snapshot could not be taken. Another attempt follows. */
@@ -59,7 +67,8 @@ const earlyShare = 1 / 4;
  *                        written, piece by piece ──► durable ──► log compacted, older snapshots removed
  *
  * If the state machine is durable by itself, the snapshot only records which entries it covers, and is
- * written only once the state machine says that all of them are durable.
+ * written only once the state machine says that all of them are durable. A snapshot that it was restored from
+ * is replaced by such a record, too.
  */
 export class Snapshotter {
   readonly #options: CompleteSnapshotOptions;
@@ -101,6 +110,7 @@ export class Snapshotter {
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = deps.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
+    if (this.#secondCopy() !== undefined) this.#begin();
   }
 
   /** Counts applied entries. */
@@ -246,9 +256,20 @@ export class Snapshotter {
       this.#isNeeded ||
       node.appliedIndex - newestIndex >= share * snapshotEveryCount ||
       this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
-    if (!isWanted || this.#isStopped) return false;
+    if (this.#isStopped) return false;
+    if (this.#secondCopy() !== undefined) return true;
+    if (!isWanted) return false;
     const index = this.#point()?.index ?? none;
     return index > newestIndex || (index === newestIndex && this.#isNeeded);
+  }
+
+  /** The newest snapshot, if it has content that a durable state machine has as well. */
+  #secondCopy(): StoredSnapshot | undefined {
+    if (this.#deps.stateMachine.snapshots?.kind !== "durable") return undefined;
+    const { newest } = this.#deps.store;
+    if (newest === undefined || newest.contentBytes === 0) return undefined;
+    const isApplied = newest.snapshot.index <= this.#lastCommand.index;
+    return isApplied && this.#deps.isFounding?.() !== true ? newest : undefined;
   }
 
   /**
@@ -286,6 +307,11 @@ export class Snapshotter {
       this.#onNoTurn();
       return;
     }
+    const copy = this.#waiting.length === 0 ? this.#secondCopy() : undefined;
+    if (copy !== undefined) {
+      this.#store(() => withoutContent(copy, this.#deps.random));
+      return;
+    }
     this.#served = this.#waiting;
     this.#waiting = [];
     const { newest } = this.#deps.store;
@@ -304,10 +330,15 @@ export class Snapshotter {
         return;
       }
     }
+    this.#store(() => captureState(point, this.#deps));
+  }
+
+  /** Writes in the background what `take` captures now. */
+  #store(take: () => Capture): void {
     let capture: Capture;
     this.#beganAt = this.#deps.clock.now();
     try {
-      capture = captureState(point, this.#deps);
+      capture = take();
     } catch (error) {
       this.#onFailed(error);
       return;
@@ -363,12 +394,10 @@ export class Snapshotter {
     const served = this.#served;
     this.#served = [];
     for (const requester of served) requester.onTaken(stored);
-    if (!isNew) {
-      this.#goOn();
-      return;
+    if (isNew) {
+      this.#deps.onTaken(stored, this.#deps.clock.now() - this.#beganAt);
+      this.compact();
     }
-    this.#deps.onTaken(stored, this.#deps.clock.now() - this.#beganAt);
-    this.compact();
     if (!this.#goOn()) this.onApplied();
   }
 
