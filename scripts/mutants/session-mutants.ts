@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const table = "packages/runtime/src/sessions/table.ts";
-const exactlyOnce = "packages/runtime/src/sessions/exactly-once.ts";
+const memoryKeeper = "packages/runtime/src/sessions/memory-keeper.ts";
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in what is remembered about commands that may be repeated. */
@@ -12,7 +12,7 @@ export const sessionMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: exactlyOnce,
+        file: memoryKeeper,
         find: "        return chained(sessions, inner.save());\n",
         replace: "        return sessions === undefined ? [] : inner.save();\n",
       },

@@ -1,12 +1,11 @@
-import { type Entry, newEntry, RaftError, recognizeCopies } from "@quorate/core";
+import { type Entry, RaftError, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
-import { checked, type Given, inTurn } from "../state/results.ts";
-import { type CommandOfSession, type CommandOnce, decodeSessionCommand } from "./command.ts";
-import { encodeSessionResult } from "./result.ts";
-import { encodeSessions, readSessions } from "./snapshot.ts";
-import { SessionTable } from "./table.ts";
+import type { Given } from "../state/results.ts";
+import { decodeSessionCommand } from "./command.ts";
+import type { SessionKeeper } from "./keeper.ts";
+import { MemoryKeeper } from "./memory-keeper.ts";
 import { sessionTraces } from "./traces.ts";
-import { isPromiseLike, type MemorySnapshots, type StateMachine } from "../api/state-machine.ts";
+import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
 /**
  * Wraps the state machine `inner` so that its commands may belong to a session (thesis §6.3). When a
@@ -40,7 +39,7 @@ export function exactlyOnce<Query, Answer>(
       "a state machine that is durable by itself must also keep its own sessions",
     );
   }
-  return new ExactlyOnce(inner, snapshots);
+  return new ExactlyOnce(inner, new MemoryKeeper(inner, snapshots));
 }
 
 /** A state machine that `exactlyOnce` has wrapped. */
@@ -49,23 +48,24 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     recognizeCopies(this, "ExactlyOnce");
   }
 
-  readonly snapshots: MemorySnapshots | undefined;
+  readonly snapshots: SessionKeeper["snapshots"];
   /** Present if the inner machine has one. */
   digest?: () => Uint8Array | Promise<Uint8Array>;
   /** Present if the inner machine has it, too. */
   memoryBytes?: () => number;
   frees?: (command: Uint8Array) => boolean;
-  readonly #inner: StateMachine<Query, Answer>;
-  readonly #table = new SessionTable();
+  readonly #inner: Omit<StateMachine<Query, Answer>, "apply">;
+  readonly #keeper: SessionKeeper;
   #isClaimed = false;
 
-  constructor(inner: StateMachine<Query, Answer>, snapshots: MemorySnapshots | undefined) {
+  constructor(inner: Omit<StateMachine<Query, Answer>, "apply">, keeper: SessionKeeper) {
+    this.#keeper = keeper;
     this.#inner = inner;
     sessionTraces.wrapped.add(inner);
-    this.snapshots = snapshots === undefined ? undefined : this.#with(snapshots);
+    this.snapshots = keeper.snapshots;
     if (inner.digest !== undefined) this.digest = () => this.#digest(inner.digest?.() ?? nothing);
     if (inner.memoryBytes !== undefined) {
-      this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + this.#table.bytes;
+      this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;
     }
     if (inner.frees !== undefined) this.frees = (bytes) => this.#frees(bytes);
   }
@@ -82,7 +82,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   }
 
   apply(entries: readonly Entry[]): Given {
-    return inTurn(this.#steps(entries));
+    return this.#keeper.apply(entries);
   }
 
   commandFlaw(bytes: Uint8Array): string | undefined {
@@ -106,12 +106,9 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
    */
   #digest(inner: Uint8Array | Promise<Uint8Array>): Uint8Array | Promise<Uint8Array> {
     if (isPromiseLike(inner)) return inner.then((given) => this.#digest(given));
-    const sum = new DataView(new ArrayBuffer(digestSumBytes));
-    sum.setUint32(0, crc32c(this.#table.summary(), crc32c(inner)));
-    const digest = new Uint8Array(Math.min(inner.length, innerDigestBytesMax) + digestSumBytes);
-    digest.set(inner.subarray(0, innerDigestBytesMax));
-    digest.set(new Uint8Array(sum.buffer), digest.length - digestSumBytes);
-    return digest;
+    const summary = this.#keeper.summary();
+    if (isPromiseLike(summary)) return summary.then((given) => combinedDigest(inner, given));
+    return combinedDigest(inner, summary);
   }
 
   /** See `StateMachine`. @internal */
@@ -138,90 +135,6 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     if (command.kind === "open" || command.kind === "close") return true;
     return "command" in command && this.#inner.frees?.(command.command) === true;
   }
-
-  #with(inner: MemorySnapshots): MemorySnapshots {
-    return {
-      kind: "memory",
-      save: () => {
-        // Both views are taken now, so that they match.
-        const sessions = encodeSessions(this.#table.view());
-        return chained(sessions, inner.save());
-      },
-      restore: async (chunks) => {
-        const source = chunks[Symbol.asyncIterator]();
-        try {
-          const { view, left } = await readSessions(source);
-          this.#table.restore(view);
-          await inner.restore(rest(left, source));
-        } finally {
-          await source.return?.();
-        }
-      },
-    };
-  }
-
-  /**
-   * Yields what the inner machine returns, and is resumed with its results. Consecutive plain commands are
-   * passed to it together. Commands of sessions are passed one by one, since what is forgotten depends on
-   * the sizes of earlier results, and must not depend on how the log is divided into batches.
-   */
-  *#steps(
-    entries: readonly Entry[],
-  ): Generator<Given, readonly Uint8Array[], readonly Uint8Array[]> {
-    const results: Uint8Array[] = [];
-    let plain: Entry[] = [];
-    for (const entry of entries) {
-      const command = decodeSessionCommand(entry.data);
-      if (command.kind === "plain") {
-        plain.push(command.command === entry.data ? entry : withData(entry, command.command));
-        continue;
-      }
-      if (plain.length > 0) {
-        const given = checked(yield this.#inner.apply(plain), plain.length);
-        for (const result of given) results.push(result);
-        plain = [];
-      }
-      switch (command.kind) {
-        case "open":
-          this.#table.open(entry.index, command.stamp, command.ttlMs);
-          results.push(encodeSessionResult({ kind: "done" }));
-          break;
-        case "close":
-          this.#table.close(command.session, command.stamp);
-          results.push(encodeSessionResult({ kind: "done" }));
-          break;
-        case "command":
-        case "once":
-          results.push(yield* this.#once(entry, command));
-          break;
-        case "malformed":
-          results.push(encodeSessionResult({ kind: "malformed" }));
-          break;
-        case "unsupported":
-          throw new RaftError(
-            "unsupported_version",
-            `the entry at ${entry.index} has a command of version ${command.version}; upgrade this node`,
-          );
-      }
-    }
-    if (plain.length === 0) return results;
-    const given = checked(yield this.#inner.apply(plain), plain.length);
-    return results.length === 0 ? given : [...results, ...given];
-  }
-
-  /** Applies a command unless it was applied before. Returns its result. */
-  *#once(
-    entry: Entry,
-    command: CommandOfSession | CommandOnce,
-  ): Generator<Given, Uint8Array, readonly Uint8Array[]> {
-    const admission = this.#table.admit(command);
-    if (admission.kind === "answer") return encodeSessionResult(admission.result);
-    const given = yield this.#inner.apply([withData(entry, command.command)]);
-    const [result = nothing] = checked(given, 1);
-    // Copied, since the proposer may modify the result that it receives.
-    this.#table.keep(command, entry.index, new Uint8Array(result));
-    return encodeSessionResult({ kind: "applied", result });
-  }
 }
 
 const nothing = new Uint8Array(0);
@@ -229,27 +142,11 @@ const nothing = new Uint8Array(0);
 const digestSumBytes = 4;
 const innerDigestBytesMax = 60;
 
-function withData({ term, index, kind }: Entry, data: Uint8Array): Entry {
-  return newEntry({ term, index }, kind, data);
-}
-
-async function* chained(
-  first: Iterable<Uint8Array>,
-  second: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array, void> {
-  yield* first;
-  yield* second;
-}
-
-/** The rest of a partly read chunk, and all chunks after it. */
-async function* rest(
-  left: Uint8Array,
-  source: AsyncIterator<Uint8Array>,
-): AsyncGenerator<Uint8Array, void> {
-  if (left.length > 0) yield left;
-  for (;;) {
-    const next = await source.next();
-    if (next.done === true) return;
-    yield next.value;
-  }
+function combinedDigest(inner: Uint8Array, summary: Uint8Array): Uint8Array {
+  const sum = new DataView(new ArrayBuffer(digestSumBytes));
+  sum.setUint32(0, crc32c(summary, crc32c(inner)));
+  const digest = new Uint8Array(Math.min(inner.length, innerDigestBytesMax) + digestSumBytes);
+  digest.set(inner.subarray(0, innerDigestBytesMax));
+  digest.set(new Uint8Array(sum.buffer), digest.length - digestSumBytes);
+  return digest;
 }
