@@ -1,8 +1,10 @@
 import { confStateOf } from "@quorate/core";
 import {
   decodeSessionCommand,
+  decodeSessionRecord,
   decodeSessionResult,
   encodeSessionCommand,
+  encodeSessionRecord,
   encodeSessionResult,
   decodeChangeMembers,
   decodeChanged,
@@ -37,6 +39,10 @@ const view = {
     { name: "a key", usedAt: 6, ttlMs: 1, floor: 1, results: new Map([[1, kept]]) },
   ],
 };
+const records = [
+  { kind: "table" as const, index: 9, logTime: stamp, count: 2 },
+  ...view.sessions.map((session) => ({ kind: "session" as const, index: 9, session })),
+];
 
 const changes = [
   { kind: "add", id: 4, address: "127.0.0.1:7004", as: "learner", priority: 2 },
@@ -102,6 +108,10 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
       decoded.kind === "malformed" || decoded.kind === "unsupported"
         ? []
         : encodeSessionCommand(decoded),
+  }),
+  decodeSessionRecord: target(decodeSessionRecord, records.map(encodeSessionRecord), {
+    codes: ["malformed", "unsupported_version"],
+    encode: encodeSessionRecord,
   }),
   decodeSessionResult: target(decodeSessionResult, results.map(encodeSessionResult), {
     codes: [],

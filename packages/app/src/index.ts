@@ -159,7 +159,9 @@ export type { ArgumentSchema } from "@quorate/runtime";
 // State machines.
 export type {
   StateMachine,
+  DurableBatch,
   DurableSnapshots,
+  DurableStateMachine,
   MemorySnapshots,
   PinnedState,
 } from "@quorate/runtime";

@@ -24,7 +24,9 @@ export type {
   SnapshotSending,
 } from "./api/status.ts";
 export type {
+  DurableBatch,
   DurableSnapshots,
+  DurableStateMachine,
   MemorySnapshots,
   PinnedState,
   StateMachine,

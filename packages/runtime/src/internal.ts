@@ -80,6 +80,7 @@ export {
   rejoiningRefusal,
   setLife,
 } from "./sessions/life.ts";
+export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { appliedOnce, ReplicaSession } from "./sessions/session.ts";
 export { submit } from "./sessions/submission.ts";

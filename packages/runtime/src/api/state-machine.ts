@@ -148,6 +148,57 @@ export interface PinnedState {
   release(): Promise<void>;
 }
 
+/**
+ * A state machine that keeps its state in a database, in the form that `exactlyOnce` takes. Beside its own
+ * data it stores the sessions, as records with a key and a value. The records are part of the state:
+ * `snapshots.pin` must include them, and `snapshots.restore` must replace them.
+ */
+export interface DurableStateMachine<Query, Answer> extends Omit<
+  StateMachine<Query, Answer>,
+  "apply"
+> {
+  readonly snapshots: DurableSnapshots;
+  /**
+   * Applies commands as `StateMachine.apply` does. One transaction must save their effects, `batch.index`
+   * and `batch.sessionChanges(results)`. `entries` has only your own commands, without those that were
+   * applied before, so it may be empty.
+   */
+  apply(
+    entries: readonly Entry[],
+    batch: DurableBatch,
+  ): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
+  /**
+   * Returns the values of all saved records, in any order. Called between applies: once after the start, and
+   * once after each restore. If it fails, the replica stops with `state_machine_failed`.
+   */
+  sessionRecords():
+    | Iterable<Uint8Array>
+    | AsyncIterable<Uint8Array>
+    | Promise<Iterable<Uint8Array>>;
+}
+
+/** What a `DurableStateMachine` saves in the same transaction as the effects of its commands. */
+export interface DurableBatch {
+  /**
+   * What `snapshots.appliedIndex` must return once the transaction is durable. It can be greater than the
+   * index of the last entry that `apply` was given.
+   */
+  readonly index: LogIndex;
+  /**
+   * Takes the results that `apply` is about to return, and returns the records to change, each key at most
+   * once. A transaction that is retried may call it again, and gets the same changes.
+   */
+  sessionChanges(results: readonly Uint8Array[]): readonly SessionChange[];
+}
+
+/** A change of one record in which a `DurableStateMachine` stores sessions. */
+export interface SessionChange {
+  /** At most 129 lower-case ASCII letters and digits. */
+  readonly key: string;
+  /** The new value, of less than 2 MiB. If it is undefined, delete the record, which may not exist. */
+  readonly value: Uint8Array | undefined;
+}
+
 /** Whether `value` is a promise. */
 export function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
   return (

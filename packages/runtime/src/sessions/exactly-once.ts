@@ -2,11 +2,24 @@ import { type Entry, RaftError, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { Given } from "../state/results.ts";
 import { decodeSessionCommand } from "./command.ts";
+import { DurableKeeper } from "./durable-keeper.ts";
 import type { SessionKeeper } from "./keeper.ts";
 import { MemoryKeeper } from "./memory-keeper.ts";
 import { sessionTraces } from "./traces.ts";
-import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
+import {
+  type DurableStateMachine,
+  isPromiseLike,
+  type StateMachine,
+} from "../api/state-machine.ts";
 
+/**
+ * Wraps a state machine that keeps its state in a database, so that a repeated command of a session is
+ * applied only once. `openSession` proposes such commands. `inner` saves the sessions in its own
+ * transactions, as `DurableStateMachine` describes.
+ */
+export function exactlyOnce<Query, Answer>(
+  inner: DurableStateMachine<Query, Answer>,
+): StateMachine<Query, Answer>;
 /**
  * Wraps the state machine `inner` so that its commands may belong to a session (thesis §6.3). When a
  * proposer does not know what became of a command and repeats it, the command can be in the log more than
@@ -21,25 +34,36 @@ import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
  * their commands, and on limits that are the same everywhere. If a clock is wrong, sessions expire too early
  * or too late, but nothing worse happens: a command of an unknown session is not applied.
  *
- * Throws `invalid_options` if `inner` is durable by itself: its sessions must be part of the transaction
- * that makes a command durable, so it has to keep a `SessionTable` of its own.
+ * Throws `invalid_options` if `inner` has durable snapshots, but is not a `DurableStateMachine`.
  */
 export function exactlyOnce<Query, Answer>(
   inner: StateMachine<Query, Answer>,
+): StateMachine<Query, Answer>;
+export function exactlyOnce<Query, Answer>(
+  inner: StateMachine<Query, Answer> | DurableStateMachine<Query, Answer>,
 ): StateMachine<Query, Answer> {
   if (typeof inner?.apply !== "function") {
     const message =
       "exactlyOnce takes a state machine with apply; replicated(…) has sessions without it";
     throw new RaftError("invalid_options", message);
   }
+  if (savesSessions(inner)) return new ExactlyOnce(inner, new DurableKeeper(inner));
   const { snapshots } = inner;
   if (snapshots?.kind === "durable") {
     throw new RaftError(
       "invalid_options",
-      "a state machine that is durable by itself must also keep its own sessions",
+      "a state machine that is durable by itself must also keep its own sessions: give it the method " +
+        "sessionRecords, and save batch.sessionChanges(results) in apply(entries, batch)",
     );
   }
   return new ExactlyOnce(inner, new MemoryKeeper(inner, snapshots));
+}
+
+function savesSessions<Query, Answer>(
+  machine: StateMachine<Query, Answer> | DurableStateMachine<Query, Answer>,
+): machine is DurableStateMachine<Query, Answer> {
+  const hasRecords = "sessionRecords" in machine && typeof machine.sessionRecords === "function";
+  return hasRecords && machine.snapshots?.kind === "durable";
 }
 
 /** A state machine that `exactlyOnce` has wrapped. */

@@ -60,7 +60,7 @@ export function* encodeSessions(view: SessionsView): Generator<Uint8Array, undef
   const { logTime, sessions } = view;
   let tableBytes = uint48Bytes + countBytes;
   for (const session of sessions) tableBytes += encodedBytes(session);
-  const writer = new Writer();
+  const writer = new Writer(new Uint8Array(chunkBytes));
   writer.reserve(headBytes + uint48Bytes + countBytes);
   for (const byte of magic) writer.uint8(byte);
   writer.uint8(version);
@@ -76,6 +76,15 @@ export function* encodeSessions(view: SessionsView): Generator<Uint8Array, undef
     }
   }
   yield* writer.reserve(chunkBytes);
+}
+
+/** Encodes one session with its results, after `offset` bytes that are left to the caller. */
+export function encodeSession(session: SessionView, offset: number): Uint8Array {
+  const bytes = new Uint8Array(offset + encodedBytes(session));
+  const writer = new Writer(bytes, offset);
+  writeSession(writer, session);
+  for (const [sequence, kept] of session.results) writeResult(writer, sequence, kept);
+  return bytes;
 }
 
 function encodedBytes({ name, results }: SessionView): number {
@@ -111,9 +120,16 @@ function writeResult(writer: Writer, sequence: number, kept: KeptResult): void {
 
 /** Writes into chunks, each with room for what was reserved. */
 class Writer {
-  #chunk = new Uint8Array(chunkBytes);
-  #view = new DataView(this.#chunk.buffer);
-  #used = 0;
+  #chunk: Uint8Array;
+  #view: DataView;
+  #used: number;
+
+  /** Begins at `offset` in the chunk `first`. */
+  constructor(first: Uint8Array, offset = 0) {
+    this.#chunk = first;
+    this.#view = viewOf(first);
+    this.#used = offset;
+  }
 
   /** Makes room for `bytes`. If the current chunk has too little room, it is returned. */
   reserve(bytes: number): readonly Uint8Array[] {
@@ -225,7 +241,8 @@ function readTable(bytes: Uint8Array): SessionsView {
   return { logTime, sessions: [...sessions.values()] };
 }
 
-function readSession(reader: ByteReader): SessionView {
+/** Reads one session with its results. */
+export function readSession(reader: ByteReader): SessionView {
   const keyBytes = reader.fixed(1);
   if (keyBytes > onceKeyBytesMax) throw malformed(`a key has ${keyBytes} bytes`);
   const name =

@@ -75,6 +75,8 @@ export type SessionAdmission =
  * last use by more than its `ttlMs`, so only a later command can make it expire.
  */
 export class SessionTable {
+  /** Called with the name of a session that the table no longer has, or never had. @internal */
+  onForgotten: ((name: SessionName) => void) | undefined;
   readonly #sessions = new UseOrder<SessionName, Session>();
   #logTime = 0;
   #bytes = 0;
@@ -92,6 +94,16 @@ export class SessionTable {
   /** The size of all kept results, as it counts towards the limits. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The greatest stamp of all commands so far. @internal */
+  get logTime(): number {
+    return this.#logTime;
+  }
+
+  /** Returns a session without using it. The next command may change the returned object. @internal */
+  get(name: SessionName): SessionView | undefined {
+    return this.#sessions.get(name);
   }
 
   /**
@@ -238,6 +250,7 @@ export class SessionTable {
   #forget(name: SessionName): void {
     this.#bytes -= this.#sessions.get(name)?.bytes ?? 0;
     this.#sessions.delete(name);
+    this.onForgotten?.(name);
   }
 
   #release(session: Session, bytes: number): void {
@@ -271,7 +284,7 @@ function sizeOf({ result }: KeptResult): number {
 }
 
 /** The number and the floor of a command. A command that is applied once is the only one of its session. */
-function placeOf(command: CommandOfSession | CommandOnce): {
+export function placeOf(command: CommandOfSession | CommandOnce): {
   readonly sequence: number;
   readonly floor: number;
 } {
@@ -279,6 +292,6 @@ function placeOf(command: CommandOfSession | CommandOnce): {
 }
 
 /** One character per byte of a key, since a map does not treat arrays with equal contents as the same key. */
-function nameOf(command: CommandOfSession | CommandOnce): SessionName {
+export function nameOf(command: CommandOfSession | CommandOnce): SessionName {
   return command.kind === "once" ? String.fromCharCode(...command.key) : command.session;
 }

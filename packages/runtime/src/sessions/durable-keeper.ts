@@ -1,0 +1,88 @@
+import { at, type Entry } from "@quorate/core";
+import type { DurableSnapshots, DurableStateMachine } from "../api/state-machine.ts";
+import { checked, type Given, inTurn } from "../state/results.ts";
+import { type DecodedSessionCommand, decodeSessionCommand } from "./command.ts";
+import { DurableTable, type SettledBatch } from "./durable-table.ts";
+import type { SessionKeeper } from "./keeper.ts";
+import { readSessionRecords } from "./records.ts";
+
+/**
+ * The sessions of a durable state. The inner machine saves them as records, in the transaction of each
+ * batch, so whatever a crash or a restore leaves of the state has the sessions that belong to it.
+ */
+export class DurableKeeper implements SessionKeeper {
+  readonly snapshots: DurableSnapshots;
+  readonly #inner: DurableStateMachine<never, unknown>;
+  readonly #table = new DurableTable();
+  /**
+   * Whether the table is known to match the records. They are read only when they are needed, since at the
+   * start they may be the remains of an unfinished restore.
+   */
+  #isCurrent = false;
+
+  constructor(inner: DurableStateMachine<never, unknown>) {
+    const { snapshots } = inner;
+    this.#inner = inner;
+    this.snapshots = {
+      kind: "durable",
+      appliedIndex: () => snapshots.appliedIndex(),
+      pin: () => snapshots.pin(),
+      restore: (chunks, index) => {
+        this.#isCurrent = false;
+        return snapshots.restore(chunks, index);
+      },
+    };
+  }
+
+  get bytes(): number {
+    return this.#table.bytes;
+  }
+
+  apply(entries: readonly Entry[]): Given {
+    if (entries.length === 0) return [];
+    // Decoded before any wait, which is how `SessionSupport` recognizes sessions inside another machine.
+    const commands = entries.map(({ data }) => decodeSessionCommand(data));
+    const steps = this.#steps(entries, commands);
+    return this.#isCurrent ? inTurn(steps) : this.#load().then(() => inTurn(steps));
+  }
+
+  summary(): Uint8Array | Promise<Uint8Array> {
+    return this.#isCurrent ? this.#table.summary() : this.#load().then(() => this.#table.summary());
+  }
+
+  async #load(): Promise<void> {
+    this.#table.restore(await readSessionRecords(await this.#inner.sessionRecords()));
+    this.#isCurrent = true;
+  }
+
+  *#steps(
+    entries: readonly Entry[],
+    commands: readonly DecodedSessionCommand[],
+  ): Generator<Given, readonly Uint8Array[], readonly Uint8Array[]> {
+    this.#checkIsNew(at(entries, 0));
+    // If the transaction fails, the table stays ahead of the records.
+    this.#isCurrent = false;
+    const admitted = this.#table.admit(entries, commands);
+    const { length } = admitted;
+    let settled: SettledBatch | undefined;
+    const given = yield this.#inner.apply(admitted, {
+      index: at(entries, entries.length - 1).index,
+      sessionChanges: (results) =>
+        (settled ??= this.#table.settle(checked(results, length))).changes,
+    });
+    checked(given, length);
+    if (settled === undefined) {
+      throw new TypeError("apply must call batch.sessionChanges(results), and save the changes");
+    }
+    this.#isCurrent = true;
+    return settled.results;
+  }
+
+  #checkIsNew({ index }: Entry): void {
+    if (index > this.#table.index) return;
+    throw new RangeError(
+      `the saved sessions include entry ${this.#table.index}, but appliedIndex was below ${index}: ` +
+        "apply must save batch.index as the applied index, in the same transaction as the sessions",
+    );
+  }
+}
