@@ -2,7 +2,9 @@ import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { beforeClose, type QuorateStore } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
+  captureContext,
   type DiscoverOptions,
+  guardedListener,
   hostName,
   networkInterfaces,
   orTemporary,
@@ -111,7 +113,8 @@ function adopt(options: DefaultStoreOptions): void {
   }
   if (shared.opening !== undefined) warnOfLateOptions(hooks, shared.hooks ?? {});
   shared.warn = warn;
-  shared.onForming = onForming ?? shared.onForming;
+  if (onForming !== undefined) shared.onForming = guardedListener(onForming, onError);
+  if (Object.keys(hooks).length > 0) shared.hooksContext = captureContext();
   shared.hooks = { ...shared.hooks, ...hooks };
 }
 
@@ -132,7 +135,9 @@ export function tryDefaultStore(): Promise<QuorateStore> {
   };
   const isAbsent = isBuilding() && variable(here, "ENDPOINTS") === undefined;
   if (isAbsent) return Promise.resolve(absentStore());
-  shared.opening = open(here, planOf(here, shared.hooks)).then(
+  const plan = planOf(here, shared.hooks);
+  const opening = shared.hooksContext?.(() => open(here, plan)) ?? open(here, plan);
+  shared.opening = opening.then(
     (store) => {
       beforeClose(store.raw, forget);
       return store;

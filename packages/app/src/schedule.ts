@@ -6,7 +6,7 @@ import {
   type Store,
 } from "@quorate/coordinate";
 import { inSection, RaftError, shown } from "@quorate/core";
-import { jobPlatform } from "@quorate/node";
+import { captureContext, jobPlatform } from "@quorate/node";
 import { tryDefaultStore } from "./default-store.ts";
 import { isBuilding, isReloading } from "./next.ts";
 import { onceOpen } from "./once-open.ts";
@@ -34,7 +34,8 @@ const nothing = (): Promise<void> => Promise.resolve();
  */
 export function schedule(cron: string, name: string, work: JobWork, options: JobOptions = {}): Job {
   const platform = { ...jobPlatform(), print: onError };
-  const { report, hasOnError } = jobSettingsOf(platform, [cron, name, work, options]);
+  const context = captureContext();
+  const { report, hasOnError } = jobSettingsOf(platform, [cron, name, work, options], context);
   if (isBuilding()) return { name, stop: nothing, [Symbol.asyncDispose]: nothing };
   const text = `${cron}\n${String(work)}`;
   const earlier = shared.jobs.get(name);
@@ -44,7 +45,7 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
   const stopping = new AbortController();
   const begin = async (): Promise<Job | undefined> => {
     await earlier?.stop();
-    const start = (store: Store): Job => store.schedule(cron, name, work, options);
+    const start = (store: Store): Job => context(() => store.schedule(cron, name, work, options));
     return onceOpen({ start, report, hasOnError }, stopping.signal);
   };
   const stop = async (): Promise<void> => {

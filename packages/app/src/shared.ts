@@ -1,7 +1,7 @@
 import type { JobTrouble, QuorateStore } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { printWarning, type Warn } from "@quorate/node";
-import type { FormingEvent } from "@quorate/runtime";
+import type { Context, FormingEvent } from "@quorate/runtime";
 import type { FormingHooks } from "./environment.ts";
 
 /** A job of `schedule` that has not been stopped. */
@@ -27,6 +27,8 @@ export const shared: {
   /** What it was last given for an instance. */
   onForming?: ((event: FormingEvent) => void) | undefined;
   hooks?: FormingHooks | undefined;
+  /** The context of the call that gave `hooks`. The store opens in it, whichever call opens it. */
+  hooksContext?: Context | undefined;
   /** Whether it was said that the store waits for a directory. */
   standsBy?: boolean | undefined;
   readonly jobs: Map<string, ScheduledJob>;

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { NodeClock } from "@quorate/node";
+import { guardedListener, NodeClock } from "@quorate/node";
 import { StoreMember } from "@quorate/store";
 import { CachedStatus } from "./api/cached-status.ts";
 import { type Served, served } from "./api/call.ts";
@@ -72,7 +72,8 @@ export async function createEtcdServer(options: EtcdServerOptions): Promise<Etcd
   }
   const limits = limitsOf(options.limits);
   const callers = await openCallers({ store, options: (call) => node.options(call) }, options.auth);
-  const { member = {}, retention, onError = () => {} } = options;
+  const { member = {}, retention } = options;
+  const onError = guardedListener(options.onError);
   const clock = new NodeClock();
   const memberList = new MemberList(store, replica, member.founders);
   const quota = new Quota(store, memberList, clock, options.quotaBytes);

@@ -40,6 +40,7 @@ const permit =
 export interface FacadeDeps {
   readonly clock: Clock;
   readonly callTimeoutMs: number;
+  readonly onFunctionError?: ((error: unknown) => void) | undefined;
   forming(): FormingStatus;
   /** Whether no leader has answered the member lately. A call then fails with the better reason by itself. */
   isCutOff(): boolean;
@@ -77,7 +78,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   constructor(deps: FacadeDeps) {
     this.#deps = deps;
     this.gate = new Gate(deps.clock, this.life);
-    this.#events = new Events(deps.clock, () => false);
+    this.#events = new Events(deps.clock, () => false, deps.onFunctionError);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
       plan: (wish, ifIndex) => this.#current.replica.members.plan(wish, { ifIndex }),

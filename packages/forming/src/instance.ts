@@ -3,6 +3,7 @@ import {
   type ContinuationPlan,
   type FormingEvent,
   type FormingStatus,
+  guarded,
   type Replica,
   Scope,
   StopSignal,
@@ -108,8 +109,9 @@ export class Instance<Query, Answer> {
     });
     this.#options = options;
     this.#backups = backups;
-    this.#notices = new Notices(clock, warn, onForming);
+    this.#notices = new Notices(clock, warn, guarded(clock, onForming, options.onFunctionError));
     this.#facade = new ReplicaFacade({
+      onFunctionError: options.onFunctionError,
       clock,
       callTimeoutMs,
       forming: () => this.status(),

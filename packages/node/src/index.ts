@@ -90,6 +90,7 @@ export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
+export { captureContext } from "./system/context.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
 export { hostName, networkInterfaces, openFileCountMax } from "./system/machine.ts";
 export { shellWord } from "./system/shell-word.ts";
@@ -107,7 +108,7 @@ export {
   warnOfSetting,
   warnOfUnknownVariables,
 } from "./system/variables.ts";
-export { printWarning, type Warn, warnThrough } from "./system/warnings.ts";
+export { guardedListener, printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
 export { certificateProblem, lacksTls } from "./tls/certificate-problem.ts";
 export { commonNameOf } from "./tls/common-name.ts";

@@ -94,7 +94,9 @@ export {
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
+export { type Context, currentContext, inCurrentContext } from "./time/context.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";
+export { guarded } from "./time/guarded.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export { type RetryPolicy, Scope } from "./time/scope.ts";

@@ -1,11 +1,12 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import {
   type ClaimedDirectory,
+  guardedListener,
   GuestClock,
   openInDirectory,
   openOnDisk,
-  type StartOptions,
   ReplicaWarnings,
+  type StartOptions,
   UnfakedClock,
   warnOfWeakSync,
   warnThrough,
@@ -38,24 +39,25 @@ export async function startAlone<Query, Answer>(
     if (options[name] === undefined || options[name] === false) continue;
     throw new RaftError("invalid_options", `${name} needs cluster: without it, no port is opened`);
   }
-  const { id, clusterId = "default", onFlightRecord = () => {} } = options;
+  const { id, clusterId = "default", onFlightRecord } = options;
+  const warn = warnThrough(options.onError);
   const alone = {
     ...options,
     clusterId,
     voters: [id],
     network: noNetwork,
     clock,
+    onFunctionError: warn,
   };
   const replica = await (dataDir === undefined
     ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
-    : openInDirectory(dataDir, onFlightRecord, alone));
+    : openInDirectory(dataDir, guardedListener(onFlightRecord, warn), alone));
   try {
     checkAlone(await loggedMembers(replica, options.signal));
   } catch (error) {
     await replica.close();
     throw error;
   }
-  const warn = warnThrough(options.onError);
   if (dataDir !== undefined) warnOfWeakSync(warn);
   new ReplicaWarnings(warn, clock).watch(replica);
   // A new member could never be reached, and would stay as a learner.

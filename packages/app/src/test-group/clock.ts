@@ -1,4 +1,5 @@
-import type { Clock, Routine, SkippableTimer } from "@quorate/runtime";
+import { captureContext } from "@quorate/node";
+import type { Clock, Context, Routine, SkippableTimer } from "@quorate/runtime";
 
 /** The time that all processes of a group have, and the work that is due without any. */
 export class Timeline {
@@ -75,6 +76,10 @@ export class ProcessClock implements Clock {
 
   wall(): number {
     return this.now() + this.#timeline.wallAheadMs;
+  }
+
+  captureContext(): Context {
+    return captureContext();
   }
 
   setTimer(delayMs: number, callback: () => void): SkippableTimer {

@@ -244,11 +244,11 @@ function standIn(store: QuorateStore): () => void {
         : "close the test group that has called useAsDefault before";
     throw new RaftError("invalid_options", `there is a default store already: ${remedy}`);
   }
-  const { warn, onForming, hooks } = shared;
+  const { warn, onForming, hooks, hooksContext } = shared;
   shared.standIn = store;
   return () => {
     forgetJobs();
-    Object.assign(shared, { standIn: undefined, warn, onForming, hooks });
+    Object.assign(shared, { standIn: undefined, warn, onForming, hooks, hooksContext });
   };
 }
 

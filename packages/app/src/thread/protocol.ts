@@ -39,6 +39,7 @@ export const crossings: Readonly<Record<string, Crossing>> = {
   onFlightRecord: "told",
   onMissing: "told",
   onMended: "told",
+  onFunctionError: "replaced",
   backup: "target",
   onError: "replaced",
   signal: "replaced",

@@ -1,7 +1,7 @@
 import type { Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { isBackupTarget } from "@quorate/forming";
-import type { Warn } from "@quorate/node";
+import { guardedListener, type Warn } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { serveTarget } from "./backup.ts";
@@ -41,30 +41,37 @@ export function requestOf(
 
 /** Lets the member's thread call the functions among `options`. */
 export function serveHooks(link: Link, options: AnyStoreOptions, warn: Warn): void {
-  const callSafely = (method: unknown, owner: unknown, args: readonly unknown[]): void => {
-    try {
-      if (typeof method === "function") Reflect.apply(method, owner, args);
-    } catch (error) {
-      warn(error);
-    }
-  };
+  const told = Object.keys(crossings).filter((name) => crossings[name] === "told");
+  const listeners = listenersOf(options, told, warn);
+  const observers = listenersOf(options.observer ?? {}, observerNames, warn);
   const target: unknown = Reflect.get(options, "backup");
   if (isBackupTarget(target)) serveTarget(link, target);
   link.serve<HooksProtocol>({
     callHook: ([name, args]): unknown => {
       const hook: unknown = Reflect.get(options, name);
       if (crossings[name] === "told" || typeof hook !== "function") {
-        return callSafely(hook, undefined, args);
+        return listeners.get(name)?.(...args);
       }
       return Promise.resolve(Reflect.apply(hook, undefined, args)).then(plainAnswer);
     },
     observe: ([observations]) => {
-      const { observer = {} } = options;
-      for (const [name, measurement] of observations) {
-        callSafely(Reflect.get(observer, name), observer, [measurement]);
-      }
+      for (const [name, measurement] of observations) observers.get(name)?.(measurement);
     },
   });
+}
+
+/** Returns the methods of `owner` that have these `names`, each guarded by itself. */
+function listenersOf(
+  owner: object,
+  names: readonly string[],
+  warn: Warn,
+): ReadonlyMap<string, (...args: unknown[]) => void> {
+  const listenerOf = (name: string) =>
+    guardedListener((...args: unknown[]): unknown => {
+      const method: unknown = Reflect.get(owner, name);
+      return typeof method === "function" ? Reflect.apply(method, owner, args) : undefined;
+    }, warn);
+  return new Map(names.map((name) => [name, listenerOf(name)]));
 }
 
 /** The member takes each address of `discover` as a text, and a copy would lose an object's `toString`. */

@@ -1,5 +1,6 @@
 import { withNumbers, type RaftError } from "@quorate/core";
-import { isSignal, type Scope } from "@quorate/runtime";
+import { captureContext } from "@quorate/node";
+import { inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { RequestAttempts } from "./attempts.ts";
@@ -79,7 +80,7 @@ export class ClientRequests {
     this.#choice = new EndpointChoice(endpoints.map(parseEndpoint), this.#connections);
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;
-    this.#onRetry = onRetry;
+    this.#onRetry = inCurrentContext({ captureContext }, onRetry);
     this.#retriesGateways = retriesGateways;
     this.#outage = new Outage(warn);
     this.#batches = new Batches(this.#connections);

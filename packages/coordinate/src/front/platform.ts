@@ -25,7 +25,10 @@ export interface StorePlatform {
   encodeText(text: string): Bytes;
   /** The text of UTF-8, with U+FFFD for what is malformed. A byte order mark stays. */
   decodeText(bytes: Bytes): string;
-  /** If it can, the signal calls `refresh` before it says whether it is aborted. */
+  /**
+   * A signal with `refresh` is for the user's code. If it can, it calls `refresh` before it says whether it
+   * is aborted, and runs its listeners in the asynchronous context of this call.
+   */
   newAbortController(refresh?: () => void): Aborter;
   /** Without this, the re-entry of a lock is explained only at its deadline. */
   newFlow?<Value>(): Flow<Value>;

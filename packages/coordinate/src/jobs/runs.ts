@@ -56,7 +56,8 @@ export class LocalRuns {
     for (const claim of state?.open ?? []) {
       if (claim.outcome !== "running" || claim.lease !== lease.id) continue;
       if (this.#runs.has(idOf(claim))) continue;
-      const run = new LocalRun(this.#platform, lease, claim);
+      // The listeners of the run's signal get the context in which the signal is made.
+      const run = this.#job.context(() => new LocalRun(this.#platform, lease, claim));
       this.#runs.set(idOf(claim), { run, release: shared.use(run) });
       this.#claimed.push(run);
       this.#onClaimed?.();

@@ -1,5 +1,5 @@
 import { hasCode, RaftError, shown } from "@quorate/core";
-import { type Routine, routinely, Scope, type Timer } from "@quorate/runtime";
+import { currentContext, type Routine, routinely, Scope, type Timer } from "@quorate/runtime";
 import type { ByteString, LeaseId, Operation } from "@quorate/store";
 import { invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
@@ -114,7 +114,7 @@ export class Scheduler implements ParticipantDeps {
   schedule(definition: JobDefinition): Job {
     const { jobs } = this.platform;
     if (jobs === undefined) throw invalid("the platform of this store cannot schedule jobs");
-    const job = jobSettingsOf(jobs, definition);
+    const job = jobSettingsOf(jobs, definition, currentContext(this.platform.clock));
     const { name } = job;
     if (this.#names.has(name)) {
       throw invalid(`job ${shown(name)} is scheduled already: use another name`);

@@ -1,4 +1,5 @@
 import { shown } from "@quorate/core";
+import type { Context } from "@quorate/runtime";
 import { checkChoice, checkWhole } from "@quorate/store";
 import { checkFields, invalid } from "../front/checks.ts";
 import type { JobPlatform, SlotAfter } from "../front/platform.ts";
@@ -16,6 +17,8 @@ export interface JobSettings {
   /** Warnings about parts of the expression or the time zone that may not mean what they seem to. */
   readonly warnings: readonly string[];
   readonly work: JobWork;
+  /** The context of the call of `schedule`. */
+  readonly context: Context;
   readonly overlap: "wait" | "skip" | "allow";
   readonly retries: number;
   readonly retryDelayMs: number;
@@ -32,8 +35,12 @@ export interface JobSettings {
 /** The arguments of `schedule`. */
 export type JobDefinition = [cron: string, name: string, work: JobWork, options?: JobOptions];
 
-/** Checks a definition, and adds the defaults. Throws `invalid_argument`. */
-export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition): JobSettings {
+/** Checks a definition that was given in `context`, and adds the defaults. Throws `invalid_argument`. */
+export function jobSettingsOf(
+  platform: JobPlatform,
+  definition: JobDefinition,
+  context: Context = (work) => work(),
+): JobSettings {
   const [given, name, work, options = {}] = definition;
   if (typeof given !== "string" || typeof name !== "string" || typeof work !== "function") {
     throw invalid(
@@ -82,6 +89,7 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
     slotAfter,
     warnings: warnings.filter((warning) => warning !== undefined),
     work,
+    context,
     overlap,
     retries: options.retries ?? 0,
     retryDelayMs: options.retryDelayMs ?? 5000,
@@ -90,6 +98,6 @@ export function jobSettingsOf(platform: JobPlatform, definition: JobDefinition):
     timeoutMs: options.timeoutMs,
     ttlMs,
     hasOnError: options.onError !== undefined,
-    report: (error, slot) => void report(error, slot),
+    report: (error, slot) => void context(() => report(error, slot)),
   };
 }

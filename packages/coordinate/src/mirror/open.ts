@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import { type CallOptions, type Clock, inCurrentContext } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
@@ -44,17 +44,28 @@ export async function openMirror(
     close();
     throw error;
   }
-  return disposable(new LocalMirror(contents, freshness, tracker, close), async () => close());
+  return disposable(
+    new LocalMirror(platform.clock, contents, freshness, tracker, close),
+    async () => close(),
+  );
 }
 
 /** What readers get: a map without the methods that change it. */
 class LocalMirror implements ReadonlyMap<string, unknown> {
+  readonly #clock: Clock;
   readonly #contents: MirrorContents;
   readonly #freshness: Freshness;
   readonly #tracker: Tracker;
   readonly #close: () => void;
 
-  constructor(contents: MirrorContents, freshness: Freshness, tracker: Tracker, close: () => void) {
+  constructor(
+    clock: Clock,
+    contents: MirrorContents,
+    freshness: Freshness,
+    tracker: Tracker,
+    close: () => void,
+  ) {
+    this.#clock = clock;
     this.#contents = contents;
     this.#freshness = freshness;
     this.#tracker = tracker;
@@ -107,7 +118,7 @@ class LocalMirror implements ReadonlyMap<string, unknown> {
     }
     const { listeners } = this.#tracker;
     // The same function may listen twice.
-    const own: typeof listener = (keys) => listener(keys);
+    const own = inCurrentContext(this.#clock, listener);
     listeners.add(own);
     return () => void listeners.delete(own);
   }

@@ -1,5 +1,5 @@
 import { hasCode } from "@quorate/core";
-import { type CallOptions, Scope, WaitQueue } from "@quorate/runtime";
+import { type CallOptions, type Context, currentContext, Scope, WaitQueue } from "@quorate/runtime";
 import type { KeyRange, Revision, WatchBatch } from "@quorate/store";
 import type { Connection, OpenMirror } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
@@ -25,6 +25,8 @@ export class Tracker implements OpenMirror {
   readonly listeners: Set<(names: readonly string[]) => unknown> = new Set();
   readonly #connection: Connection;
   readonly #contents: MirrorContents;
+  /** The context of the call of `mirror`. Any writer may begin a check, which calls the codec. */
+  readonly #context: Context;
   readonly #closing: Aborter;
   /** Notified when the contents have a new revision, a check has failed, or the watch has ended. */
   readonly #waiters = new WaitQueue();
@@ -43,6 +45,7 @@ export class Tracker implements OpenMirror {
     this.#contents = contents;
     this.#follower = new RangeFollower(connection.raw, { isBackground: true });
     this.freshness = freshness;
+    this.#context = currentContext(connection.platform.clock);
     this.#closing = connection.platform.newAbortController();
   }
 
@@ -88,7 +91,7 @@ export class Tracker implements OpenMirror {
   /** Begins a check, unless one is under way. Never rejects. */
   #check(): Promise<void> {
     if (this.isClosed || this.freshness.isResting) return Promise.resolve();
-    return this.#checking ?? this.#asCheck(this.#catchUp());
+    return this.#checking ?? this.#asCheck(this.#context(() => this.#catchUp()));
   }
 
   #asCheck(check: Promise<void>): Promise<void> {

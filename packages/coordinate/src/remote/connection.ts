@@ -1,4 +1,4 @@
-import { assert, expected, hasCode, none, RaftError } from "@quorate/core";
+import { asError, assert, expected, hasCode, none, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   Alerts,
@@ -77,7 +77,11 @@ export class MemberConnection<Request> {
     if (ports.isStandIn === true) this.#activities.end();
     this.#holds = new RemoteHolds(link, ports.clock);
     this.#stopping = ports.newAbortController();
-    this.#events = new Events(ports.clock, () => false);
+    this.#events = new Events(
+      ports.clock,
+      () => false,
+      (error) => ports.warn(asError(error)),
+    );
     link.watch((error) => silences.note("silence") && ports.warn(error));
     link.serve<ApplicationProtocol>({
       onOutline: ([outline]) => this.#onOutline(outline),

@@ -1,5 +1,12 @@
 import { hasCode, messageOf, RaftError } from "@quorate/core";
-import { type AbortSignalLike, type Clock, refuse, Scope } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  type Clock,
+  type Context,
+  currentContext,
+  refuse,
+  Scope,
+} from "@quorate/runtime";
 import type { DiskFile } from "@quorate/wal";
 import { checkShape, flag, listOf, objectOf, text, whole } from "@quorate/wire";
 import { backupTimes } from "./limits.ts";
@@ -53,11 +60,13 @@ export function isOutage(error: unknown): boolean {
 export class GuardedTarget implements BackupTarget {
   readonly #target: BackupTarget;
   readonly #clock: Clock;
+  readonly #context: Context;
   readonly #scope: Scope;
 
   constructor(target: BackupTarget, clock: Clock, signal: AbortSignalLike) {
     this.#target = target;
     this.#clock = clock;
+    this.#context = currentContext(clock);
     this.#scope = new Scope(clock, signal);
   }
 
@@ -134,7 +143,7 @@ export class GuardedTarget implements BackupTarget {
     const failure = (reason: string, cause?: unknown): RaftError =>
       new TargetError("unavailable", `the backup target cannot ${what}: ${reason}`, { cause });
     if (!scope.isRunning) throw closed();
-    const working = work().then(
+    const working = this.#context(work).then(
       (result) => ({ result }),
       (cause: unknown) => {
         throw failure(cause instanceof RaftError ? cause.reason : messageOf(cause), cause);

@@ -1,5 +1,6 @@
 import { asError, isDiskFull, type NodeId, none, RaftError } from "@quorate/core";
 import {
+  type Context,
   createLog,
   type Disk,
   type Random,
@@ -35,6 +36,8 @@ import type { HostWarnings } from "./warnings.ts";
 export interface Definition {
   readonly stateMachine: GivenMachine;
   readonly limits: GroupLimits;
+  /** The context of the call that gave the state machine. The copies of the group run in it. */
+  readonly context: Context;
 }
 
 /** What a group on a host works with. */
@@ -215,10 +218,12 @@ export class HostedGroup implements GroupPlace {
       if (this.#deps.machines.isHeld(definition.stateMachine)) return this.#wait("machine");
     }
     this.#wait(undefined);
-    if (own.state === "new") await turns.take(() => this.#create(record, definition));
+    const { context } = definition;
+    if (own.state === "new")
+      await turns.take(() => context(() => this.#create(record, definition)));
     else {
       await catalog.save([this.id]);
-      await turns.take(() => this.#start(record, definition));
+      await turns.take(() => context(() => this.#start(record, definition)));
     }
   }
 

@@ -1,4 +1,10 @@
-import { refuse, type ReplicaOptions, validateWithoutNetwork } from "@quorate/runtime";
+import {
+  type Context,
+  currentContext,
+  refuse,
+  type ReplicaOptions,
+  validateWithoutNetwork,
+} from "@quorate/runtime";
 import type { GroupLimits, GroupMachine } from "../api/host.ts";
 import type { OpenHostOptions } from "../api/options.ts";
 import type { Definition } from "../copies/hosted-group.ts";
@@ -23,6 +29,8 @@ const notLimits: ReadonlySet<string> = new Set([
 /** Completes and checks what a program says about its groups, wherever their copies will be. */
 export class Definitions {
   readonly #options: OpenHostOptions;
+  /** The context of the call that gave the option `groups`. */
+  readonly #context: Context;
   /** The options of some replica, beside which limits can be checked. */
   readonly #example: Omit<ReplicaOptions<undefined, undefined>, "network">;
 
@@ -32,6 +40,7 @@ export class Definitions {
     example: Omit<ReplicaOptions<undefined, undefined>, "network">,
   ) {
     this.#options = options;
+    this.#context = currentContext(options.clock);
     this.#example = example;
     this.#limitsOf({});
   }
@@ -48,7 +57,8 @@ export class Definitions {
         "each shard needs a state machine of its own: as stateMachine, give a function that makes one",
       );
     }
-    return { stateMachine, limits: this.#limitsOf(options) };
+    const context = currentContext(this.#options.clock);
+    return { stateMachine, limits: this.#limitsOf(options), context };
   }
 
   /**
@@ -56,10 +66,12 @@ export class Definitions {
    * `groups` throws.
    */
   named(name: string, isShards: boolean): Definition | undefined {
-    const options = this.#options.groups?.(name);
-    if (options === undefined) return undefined;
-    checkObject(options);
-    return this.of(options, isShards);
+    return this.#context(() => {
+      const options = this.#options.groups?.(name);
+      if (options === undefined) return undefined;
+      checkObject(options);
+      return this.of(options, isShards);
+    });
   }
 
   #limitsOf(own: GroupLimits): GroupLimits {

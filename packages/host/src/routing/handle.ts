@@ -55,7 +55,7 @@ export class Handle implements Replica<unknown, unknown> {
     const { route } = deps;
     this.#deps = deps;
     this.#route = route;
-    this.#events = new Events(deps.clock, () => false);
+    this.#events = new Events(deps.clock, () => false, deps.limits.onFunctionError);
     this.members = new MembersCalls({
       list: () => route.copy?.members.list() ?? absentMembers(route),
       plan: refuseChange,

@@ -1,10 +1,12 @@
 import { promises as dns } from "node:dns";
 import { isIP } from "node:net";
 import { messageOf, RaftError, shown } from "@quorate/core";
+import { type Clock, inCurrentContext, Scope } from "@quorate/runtime";
 import { type Address, formatAddress, isPeerAddress, parseAddress } from "../addresses/address.ts";
 import { systemCode } from "../system/system-code.ts";
 import { Provenance } from "./provenance.ts";
 import { serviceNameOf } from "./service-name.ts";
+import { GuestClock } from "../system/clock.ts";
 
 /**
  * How instances find one another. This is either a function that returns addresses, or one or more
@@ -57,6 +59,8 @@ interface Source {
 }
 
 const findMs = 5000;
+/** After this time, a call of the user's function is taken to hang, so that another can begin. */
+const functionMs = 30_000;
 const foundCountMax = 400;
 /** A service has two names while it is renamed. More names are those of hosts. */
 const nameCountMax = 2;
@@ -68,10 +72,13 @@ const nameCountMax = 2;
 export function discoveryOf(
   discover: Discover,
   ignore: string | readonly string[] = [],
+  clock: Clock = new GuestClock(),
 ): Discovery {
   const ignored = ignoredIn(ignore);
   const sources =
-    typeof discover === "function" ? [functionSource(discover)] : itemsOf(discover).map(sourceOf);
+    typeof discover === "function"
+      ? [functionSource(discover, clock)]
+      : itemsOf(discover).map(sourceOf);
   const ports = new Set(sources.map(({ port }) => port));
   const timers = new Set<NodeJS.Timeout>();
   const finders = sources.map(({ text, find }) => ({ text, find: oneAtATime(find, timers) }));
@@ -161,9 +168,15 @@ function sourceOf(text: string): Source {
   return { text, port: address.port, name, find: () => addressesOf(address, resolver), resolver };
 }
 
-function functionSource(discover: () => readonly string[] | Promise<readonly string[]>): Source {
+function functionSource(
+  discover: () => readonly string[] | Promise<readonly string[]>,
+  clock: Clock,
+): Source {
+  const ask = inCurrentContext(clock, async () => ({ texts: await discover() }));
   const find = async (): Promise<Address[]> => {
-    const texts: unknown = await discover();
+    const answer = await new Scope(clock).within(functionMs, ask(), { keepAlive: false });
+    if (answer === undefined) throw new Error(`no answer within ${functionMs / 1000} s`);
+    const texts: unknown = answer.texts;
     if (!Array.isArray(texts)) {
       throw new Error(`it returned ${shown(texts)}, not a list of HOST:PORT`);
     }

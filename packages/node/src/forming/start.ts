@@ -24,7 +24,7 @@ import { warnOfWeakSync } from "../system/host.ts";
 import { warnOfLostSignal } from "../system/launchers.ts";
 import { hostName, processName } from "../system/machine.ts";
 import { NodeRandom } from "../system/random.ts";
-import { warnThrough } from "../system/warnings.ts";
+import { guardedListener, warnThrough } from "../system/warnings.ts";
 import type { PeerTlsOptions } from "../tls/peers.ts";
 import { tlsOfSecrets } from "../tls/secret.ts";
 import { withCommandHint } from "./command-hint.ts";
@@ -257,7 +257,7 @@ function newInstance<Query, Answer>(
   }: Omit<Prepared, "tls"> &
     InstanceSetting & { endpoint: TcpEndpoint; control: ControlSocket; warnsOfFindings: boolean },
 ): Instance<Query, Answer> {
-  const { clusterId = "default", onFlightRecord = () => {} } = options;
+  const { clusterId = "default" } = options;
   const warn = warnThrough(options.onError);
   const stateMachine = stateMachineOf(options.stateMachine);
   const registry = registryOf(stateMachine);
@@ -277,6 +277,7 @@ function newInstance<Query, Answer>(
     clock: new NodeClock(),
     random: new NodeRandom(),
     endpoint,
+    onFunctionError: warn,
     warn: (error) =>
       warn(withCommandHint(withWhereabouts(error, options, statusCommand), control.directory)),
     onEnded: async () => {
@@ -300,7 +301,7 @@ function newInstance<Query, Answer>(
   instance.joined.then(
     (replica) => {
       hasJoined = true;
-      recorded = recordFailure(replica, home.path, onFlightRecord);
+      recorded = recordFailure(replica, home.path, guardedListener(options.onFlightRecord, warn));
       if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
     },
     () => {},
@@ -358,7 +359,7 @@ async function endpointOf(
     },
     // Refusals are normal where addresses are reused. If one lasts, the instance warns of the resulting
     // wait.
-    onRefused: options.onRefused ?? (() => {}),
+    onRefused: guardedListener(options.onRefused, warnThrough(options.onError)),
   });
   return endpoint;
 }

@@ -71,6 +71,7 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
   onFlightRecord: true,
   onMissing: true,
   onMended: true,
+  onFunctionError: true,
   tickMs: true,
   callTimeoutMs: true,
   memberTimeoutMs: true,

@@ -26,7 +26,7 @@ import { warnOfWeakSync } from "../system/host.ts";
 import { openFileCountMax } from "../system/machine.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
-import { sectionOfWarning, warnThrough } from "../system/warnings.ts";
+import { guardedListener, sectionOfWarning, warnThrough } from "../system/warnings.ts";
 import { openHostDisks } from "./disks.ts";
 import type { HostOptions } from "./options.ts";
 
@@ -73,7 +73,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
   const { id, dataDir, clusterId = "default", join, connections, limits = {} } = options;
   const addresses = validateCluster(options.cluster);
   const own = ownAddressIn(addresses, id);
-  const { listen = own, advertise = own, onFlightRecord = () => {} } = options;
+  const { listen = own, advertise = own, onRefused, onFlightRecord } = options;
   validateDataDir(dataDir);
   const warn = warnThrough(options.onError);
   const warnings = new ReplicaWarnings((error) => warn(errorForHosts(error)));
@@ -87,11 +87,11 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     advertise,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls: options.tls,
-    onRefused: options.onRefused ?? ((refusal) => warnings.onRefused(refusal)),
+    onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const clock = new GuestClock();
   const { memoryBytesMax, logCountMax, isMemoryFull } = limitsOfProcess();
-  const host = await openInDirectory(dataDir, onFlightRecord, {
+  const host = await openInDirectory(dataDir, guardedListener(onFlightRecord, warn), {
     id,
     clusterId,
     join,
@@ -102,7 +102,12 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     groups: options.groups,
     signal: options.signal,
     memoryBytesMax: options.memoryBytesMax ?? memoryBytesMax,
-    limits: { logCountMax, isMemoryFull: shared(isMemoryFull, clock), ...limits },
+    limits: {
+      logCountMax,
+      isMemoryFull: shared(isMemoryFull, clock),
+      ...limits,
+      onFunctionError: warn,
+    },
     onError: (error) => warn(aboutGroups(error)),
     network,
     clock,

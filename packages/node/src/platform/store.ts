@@ -13,6 +13,7 @@ import { NodeRandom } from "../system/random.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 import { nodeProcesses } from "./processes.ts";
+import { captureContext } from "../system/context.ts";
 
 /** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
 export function storeOver(raw: RawStore): QuorateStore {
@@ -100,7 +101,7 @@ const refreshing: PropertyDescriptor = {
   },
 };
 
-function newAbortController(refresh?: () => void): AbortController {
+function newAbortController(refresh?: () => void): ReturnType<StorePlatform["newAbortController"]> {
   const controller = new AbortController();
   if (refresh === undefined) return controller;
   const { signal } = controller;
@@ -110,5 +111,6 @@ function newAbortController(refresh?: () => void): AbortController {
   Object.defineProperty(signal, refreshKey, { value: refresh });
   Object.defineProperty(signal, "aborted", refreshing);
   Object.defineProperty(signal, "throwIfAborted", { value: throwIfAborted });
-  return controller;
+  const context = captureContext();
+  return { signal, abort: (reason) => context(() => controller.abort(reason)) };
 }

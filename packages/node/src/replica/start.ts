@@ -26,7 +26,7 @@ import { GuestClock, NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
-import { warnThrough } from "../system/warnings.ts";
+import { guardedListener, warnThrough } from "../system/warnings.ts";
 import type { AnyStartOptions } from "./options.ts";
 import { ReplicaWarnings } from "./warnings.ts";
 import {
@@ -73,7 +73,7 @@ async function start<Query, Answer>(
     tls,
     onRefused,
     onError,
-    onFlightRecord = () => {},
+    onFlightRecord,
     ...rest
   } = options;
   const { id } = rest;
@@ -94,11 +94,12 @@ async function start<Query, Answer>(
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls,
-    onRefused: onRefused ?? ((refusal) => warnings.onRefused(refusal)),
+    onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const mayEnd = isGuest && addresses.size === 1;
-  const replica = await openInDirectory(claimed ?? dataDir, onFlightRecord, {
+  const replica = await openInDirectory(claimed ?? dataDir, guardedListener(onFlightRecord, warn), {
     ...rest,
+    onFunctionError: warn,
     onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
     stateMachine,
     voters: rest.join === true ? [] : [...addresses.keys()],

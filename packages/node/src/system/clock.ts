@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
-import type { Clock, Timer } from "@quorate/runtime";
+import type { Clock, Context, Timer } from "@quorate/runtime";
+import { captureContext } from "./context.ts";
 
 /** The longest delay that `setTimeout` supports, in milliseconds; it turns longer ones into 1. */
 const delayMsMax = 2 ** 31 - 1;
@@ -37,6 +38,11 @@ export class NodeClock implements Clock {
 
   wall(): number {
     return Date.now();
+  }
+
+  /** @internal */
+  captureContext(): Context {
+    return captureContext();
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {

@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { scheduler } from "node:timers/promises";
-import type { Clock, Timer } from "@quorate/runtime";
+import type { Clock, Context, Timer } from "@quorate/runtime";
+import { captureContext } from "./context.ts";
 
 // Test runners replace the global timers and the exports of the timers' modules, perhaps before this module
 // is loaded. They leave alone the prototype of `scheduler`, and the `performance` of `node:perf_hooks`.
@@ -59,6 +60,10 @@ export class UnfakedClock implements Clock {
 
   defer(callback: () => void): void {
     void nextTurn().then(callback);
+  }
+
+  captureContext(): Context {
+    return captureContext();
   }
 
   setTimer(delayMs: number, callback: () => void): Required<Timer> {

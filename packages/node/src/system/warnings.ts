@@ -9,6 +9,9 @@ import {
   type Section,
   shown,
 } from "@quorate/core";
+import { guarded } from "@quorate/runtime";
+import { NodeClock } from "./clock.ts";
+import { captureContext } from "./context.ts";
 
 /** Tells the user of an error that no call can reject with; `job` if it concerns one. Never throws. */
 export type Warn = (error: unknown, job?: JobTrouble) => void;
@@ -54,7 +57,16 @@ export function warnThrough(onError: ErrorHandler | undefined): Warn {
       if (failure !== thrown) printWarning(new Error("onError has failed", { cause: failure }));
     }
   };
-  return (error, job) => void tell(error, job);
+  const context = captureContext();
+  return (error, job) => void context(() => tell(error, job));
+}
+
+/** Returns what to call in place of an optional listener of the user's: see `guarded`. */
+export function guardedListener<Args extends unknown[]>(
+  listener: ((...args: Args) => unknown) | undefined,
+  warn: Warn = printWarning,
+): (...args: Args) => void {
+  return guarded(new NodeClock(), listener ?? (() => {}), warn);
 }
 
 /** The codes that lead to one section whenever they are a warning. Others need `inSection`. */

@@ -5,6 +5,7 @@ import type { UsedCertificate } from "@quorate/runtime";
 import { certificatesOf, type Pem, privateKeyOf } from "./pem.ts";
 import { WatchedFiles } from "../system/watched-files.ts";
 import { isFile } from "./secret-text.ts";
+import { guardedListener } from "../system/warnings.ts";
 
 /** Certificates or a key in PEM format: the text itself, or the file that contains it, which is watched. */
 export type PemSource = string | Uint8Array | { readonly file: string };
@@ -74,6 +75,7 @@ export class TlsCredentials {
   constructor(source: TlsSource, options: TlsCredentialsOptions = {}) {
     const { ca, cert, key, versionMin } = source;
     const paths = [ca, cert, key].flatMap((pem) => (isFile(pem) ? [pem.file] : []));
+    const onChange = guardedListener(options.onChange);
     this.#files = new WatchedFiles({
       paths,
       parse: (contents) => {
@@ -94,9 +96,9 @@ export class TlsCredentials {
       },
       onChange: ({ options: secure, certificate }) => {
         for (const server of this.#servers) server.setSecureContext(secure);
-        options.onChange?.({ kind: "reloaded", validTo: certificate.validTo });
+        onChange({ kind: "reloaded", validTo: certificate.validTo });
       },
-      onFlaw: (error) => options.onChange?.({ kind: "kept", error }),
+      onFlaw: (error) => onChange({ kind: "kept", error }),
       checkMs: options.checkMs,
     });
   }

@@ -21,6 +21,12 @@ export interface Clock {
    * arrives together is handled together. Adds no other delay.
    */
   defer(callback: () => void): void;
+  /**
+   * Returns a function that runs `work` in the asynchronous context of the code that is running now, as
+   * `AsyncLocalStorage.snapshot` does. Without this method, the state machine and listeners may run in the
+   * context of any caller.
+   */
+  captureContext?(): <Result>(work: () => Result) => Result;
 }
 
 /** A timer that can be cancelled. */

@@ -4,6 +4,7 @@ import type { InnerCompanion, InnerHost } from "../api/companion.ts";
 import type { CallReply } from "./call.ts";
 import { type CallsDeps, encodeReply } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
+import { guarded } from "../time/guarded.ts";
 
 type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
 
@@ -43,12 +44,12 @@ export class CompanionLink<Query, Answer> {
     });
   }
 
-  /** Ends all questions with `error`. */
-  stop(error: RaftError): void {
+  /** Ends all questions with `error`. `warn` gets what the companion throws. */
+  stop(error: RaftError, warn?: (error: unknown) => void): void {
     if (!this.#isRunning) return;
     this.#isRunning = false;
     for (const peer of this.#asked.keys()) this.#giveUp(peer, error);
-    this.#companion?.stop();
+    guarded(this.#deps.clock, () => this.#companion?.stop(), warn)();
   }
 
   checkVoter(id: NodeId): RaftError | "wait" | undefined {

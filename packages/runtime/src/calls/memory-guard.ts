@@ -4,9 +4,13 @@ import type { MemoryUse } from "../api/status.ts";
 import type { CompleteMemoryOptions } from "../options/memory.ts";
 import type { Shortening, Snapshotter } from "../snapshots/snapshotter.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+import type { Clock } from "../api/ports.ts";
+import { guarded } from "../time/guarded.ts";
 
 /** The limit on memory, and the state machine that it applies to. */
 export interface MemoryGuardOptions extends CompleteMemoryOptions {
+  readonly clock: Clock;
+  readonly onFunctionError?: ((error: unknown) => void) | undefined;
   readonly stateMachine: Pick<
     StateMachine<never, unknown>,
     "snapshots" | "memoryBytes" | "frees" | "mayUseReserve" | "fitsWhenFull"
@@ -62,6 +66,10 @@ export class MemoryGuard {
   readonly #options: MemoryGuardOptions;
   readonly #deps: MemoryGuardDeps;
   readonly #parts: InstrumentedParts;
+  /** The user's functions, which give undefined if they fail. */
+  readonly #memoryBytes: () => number | undefined;
+  readonly #isMemoryFull: () => boolean | undefined;
+  readonly #frees: (command: Uint8Array) => boolean | undefined;
   #stateBytes = 0;
   #logBytes = 0;
   /** What is kept for the commands that come before the current snapshot is done. */
@@ -79,6 +87,10 @@ export class MemoryGuard {
     this.#options = options;
     this.#deps = deps;
     this.#parts = parts;
+    const { clock, stateMachine, onFunctionError } = options;
+    this.#memoryBytes = guarded(clock, () => stateMachine.memoryBytes?.(), onFunctionError);
+    this.#frees = guarded(clock, (command) => stateMachine.frees?.(command), onFunctionError);
+    this.#isMemoryFull = guarded(clock, options.isMemoryFull, onFunctionError);
   }
 
   /** What is in memory. */
@@ -174,7 +186,7 @@ export class MemoryGuard {
 
   /** Whether `command` is accepted however little memory there is. */
   frees(command: Uint8Array): boolean {
-    return this.#options.stateMachine.frees?.(command) === true;
+    return this.#frees(command) === true;
   }
 
   /** The error for a command that cannot wait any longer. */
@@ -219,7 +231,7 @@ export class MemoryGuard {
 
   #askProcess(): void {
     this.#unaskedBytes = 0;
-    this.#isExhausted = this.#options.isMemoryFull();
+    this.#isExhausted = this.#isMemoryFull() ?? false;
   }
 
   /** How many of the entries after `index` are in memory. */
@@ -256,7 +268,8 @@ export class MemoryGuard {
 
   #sizeOfState(): number {
     const { stateMachine } = this.#options;
-    if (stateMachine.memoryBytes !== undefined) return stateMachine.memoryBytes();
+    const bytes = stateMachine.memoryBytes && this.#memoryBytes();
+    if (bytes !== undefined) return bytes;
     if (stateMachine.snapshots?.kind === "durable") return 0;
     return this.#sizeOfSnapshotAndLog();
   }

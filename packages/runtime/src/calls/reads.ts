@@ -16,6 +16,7 @@ import { clockTrustOf, leaseMsOf, type LeaseTerms } from "../options/read-lease.
 import { type ReadDemand, readDemandOf } from "../options/read.ts";
 import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
+import { type Context, currentContext } from "../time/context.ts";
 
 /** How many reads may wait, how long refused ones wait, and what the length of a lease depends on. */
 export interface ReadLimits extends LeaseTerms {
@@ -42,6 +43,7 @@ export interface ReadsDeps<Query, Answer> {
 /** A read that waits for its answer. */
 class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
   readonly query: Query;
+  context: Context | undefined = undefined;
   /** The core's id for the round that it shares, or `none` before it was requested. */
   readId: ReadId = none;
   /** The index that must be applied before it is answered. */
@@ -165,6 +167,7 @@ export class Reads<Query, Answer> {
         return;
       }
       const read = new Read(this, query, demand.atLeast, resolve, reject);
+      read.context = currentContext(this.#deps.clock);
       this.#pending.add(read);
       read.deadlineKey = this.#deps.deadlines.add(read, timeoutMs);
       if (options.signal !== undefined) this.#listen(read, options.signal);

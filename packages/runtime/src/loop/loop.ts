@@ -37,6 +37,7 @@ import { isOver, proposalRefusalIn, refusalIn, type ReplicaState, unhandedIn } f
 import { replicaStatusOf } from "./status.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
+import { type Context, currentContext } from "../time/context.ts";
 
 const noOptions: ProposalOptions = {};
 
@@ -77,7 +78,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly members: ReplicaMembers;
   /** The handlers for what the network delivers. */
   readonly receiver: Receiver = {
-    onFrame: (from, frame) => this.#onFrame(from, frame),
+    onFrame: (from, frame) => this.#context(() => this.#onFrame(from, frame)),
     onConnected: (peer, incarnation) => this.#event(() => this.#onConnected(peer, incarnation)),
     onDisconnected: (peer, reason) => this.#event(() => this.#onDisconnected(peer, reason)),
     onConnectFailed: (peer, reason) => this.#parts.observer.onConnectFailed(peer, reason),
@@ -87,6 +88,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     onForeignSeen: (node) => this.#event(() => this.#parts.members.onForeignSeen(node)),
   };
   readonly #options: LoopOptions<Query, Answer>;
+  /** The context of the call that opened the replica. Events run in it, whichever caller has caused them. */
+  readonly #context: Context;
   readonly #node: RaftNode;
   readonly #log: Opened["log"];
   readonly #store: Opened["store"];
@@ -120,6 +123,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { node, log, store } = opened;
     this.id = node.id;
     this.#options = options;
+    this.#context = currentContext(options.clock);
     this.#node = node;
     this.#log = log;
     this.#store = store;
@@ -171,9 +175,9 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  async read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
+  read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
     const refusal = this.#refusalOf(options);
-    if (refusal !== undefined) throw refusal;
+    if (refusal !== undefined) return Promise.reject(refusal);
     const { timeoutMs = this.#options.callTimeoutMs } = options;
     return this.#parts.reads.submit(query, options, timeoutMs);
   }
@@ -196,7 +200,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     try {
       const { snapshot, contentBytes } = await scope.wait(
         "a snapshot",
-        this.#parts.snapshotter.take(),
+        this.#context(() => this.#parts.snapshotter.take()),
       );
       return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
     } catch (error) {
@@ -267,7 +271,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
    */
   #event(work: () => void): void {
     try {
-      work();
+      this.#context(work);
     } catch (error) {
       this.#onBroken(error);
     }
@@ -481,7 +485,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const closed = unhandedIn(this.#state);
     this.#ticker?.stop();
     this.#parts.observer.contacts.clear();
-    await this.#parts.stop(closed, pending);
+    await this.#context(() => this.#parts.stop(closed, pending));
     await Promise.allSettled([
       this.#log.close(),
       this.#store.close(),

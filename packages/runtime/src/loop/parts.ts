@@ -127,18 +127,18 @@ export class ReplicaParts<Query, Answer> {
     read: Entries,
     loop: LoopControl,
   ) {
-    const { clock, network, random } = options;
+    const { clock, network, random, onFunctionError: warn } = options;
     this.#options = options;
     this.#opened = opened;
     this.#loop = loop;
-    this.#instrumentation = options.observer && new Instrumentation(options.observer, clock);
+    this.#instrumentation = options.observer && new Instrumentation(options.observer, clock, warn);
     this.#sessionSupport = new SessionSupport(options.stateMachine);
     const announces = options.companion?.awaitsCommits === true;
     this.commitNotifier = announces
       ? new CommitNotifier(opened.node, clock, loop, options.companion?.afterProposers)
       : undefined;
     this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
-    this.events = new Events(clock, (id) => isMember(opened.node.confState, id));
+    this.events = new Events(clock, (id) => isMember(opened.node.confState, id), warn);
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
     this.heartbeats =
       options.instance && new HeartbeatFilter(opened.node, options.electionTimeoutTicks);
@@ -271,7 +271,7 @@ export class ReplicaParts<Query, Answer> {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
     this.calls.stop(untouched, pending);
-    for (const companion of this.companions) companion.stop(pending);
+    for (const companion of this.companions) companion.stop(pending, this.#options.onFunctionError);
     this.leadership.stop(pending);
     this.failover.close();
     this.idleGroup?.stop();

@@ -2,6 +2,7 @@ import { type NodeId, none, RaftError, shown } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import { Alerts } from "../time/alerts.ts";
+import { guarded } from "../time/guarded.ts";
 
 /** The minimum time between two `message-refused` events about the same peer, in milliseconds. */
 const refusalMs = 1000;
@@ -10,13 +11,15 @@ const refusalMs = 1000;
 export class Events {
   readonly #clock: Clock;
   readonly #isMember: (id: NodeId) => boolean;
+  readonly #warn: ((error: unknown) => void) | undefined;
   readonly #listeners = new Set<(event: ReplicaEvent) => void>();
   /** The recent refusals, by member; `none` stands for all other nodes. */
   readonly #refusals: Alerts<NodeId>;
   readonly #counts = new Map<ReplicaEvent["kind"], number>();
 
-  /** `isMember` distinguishes members from others, who may use any id. */
-  constructor(clock: Clock, isMember: (id: NodeId) => boolean) {
+  /** `isMember` distinguishes members from others, who may use any id. `warn` gets what listeners throw. */
+  constructor(clock: Clock, isMember: (id: NodeId) => boolean, warn?: (error: unknown) => void) {
+    this.#warn = warn;
     this.#clock = clock;
     this.#isMember = isMember;
     this.#refusals = new Alerts({ windowMs: refusalMs }, clock);
@@ -31,7 +34,7 @@ export class Events {
       );
     }
     // A separate function, so that a listener that subscribes twice is called twice.
-    const subscriber = (event: ReplicaEvent): void => listener(event);
+    const subscriber = guarded(this.#clock, listener, this.#warn);
     this.#listeners.add(subscriber);
     return () => {
       this.#listeners.delete(subscriber);
@@ -43,7 +46,7 @@ export class Events {
     return this.#counts.get(kind) ?? 0;
   }
 
-  /** Calls all subscribers. If one throws, the error surfaces separately, outside the replica. */
+  /** Calls all subscribers. Without `warn`, what one throws surfaces separately, outside the replica. */
   emit(event: ReplicaEvent): void {
     this.#counts.set(event.kind, this.countOf(event.kind) + 1);
     for (const listener of [...this.#listeners]) {

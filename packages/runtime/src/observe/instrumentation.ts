@@ -1,31 +1,41 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
 import type { Append } from "@quorate/wal";
 import { CommitMonitor } from "./commit-monitor.ts";
-import type { ReplicaObserver } from "../api/replica-observer.ts";
+import type { AppliedBatch, PersistedBatch, ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Proposal } from "../calls/proposal.ts";
 import { ProposalMonitor } from "../calls/proposal-monitor.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
+import { guarded } from "../time/guarded.ts";
 
 /** Takes the measurements for a replica's observer. */
 export class Instrumentation {
-  readonly #observer: ReplicaObserver;
+  readonly #onPersisted: (batch: PersistedBatch) => void;
+  readonly #onApplied: (batch: AppliedBatch) => void;
   readonly #clock: Clock;
   /** Follows commands; undefined if nobody observes them. */
   readonly monitor: ProposalMonitor<Proposal> | undefined;
   readonly #commits: CommitMonitor | undefined;
 
-  constructor(observer: ReplicaObserver, clock: Clock) {
-    this.#observer = observer;
+  constructor(observer: ReplicaObserver, clock: Clock, warn?: (error: unknown) => void) {
+    const guard = <Measured>(tell: (measured: Measured) => void) => guarded(clock, tell, warn);
+    this.#onPersisted = guard((batch) => observer.onPersisted?.(batch));
+    this.#onApplied = guard((batch) => observer.onApplied?.(batch));
     this.#clock = clock;
     this.monitor =
       observer.onProposal === undefined
         ? undefined
-        : new ProposalMonitor(clock, (stages) => observer.onProposal?.(stages));
+        : new ProposalMonitor(
+            clock,
+            guard((stages) => observer.onProposal?.(stages)),
+          );
     this.#commits =
       observer.onCommitted === undefined
         ? undefined
-        : new CommitMonitor(clock, (batch) => observer.onCommitted?.(batch));
+        : new CommitMonitor(
+            clock,
+            guard((batch) => observer.onCommitted?.(batch)),
+          );
   }
 
   /** Measures a write that was just started, and settles as it does. */
@@ -34,7 +44,7 @@ export class Instrumentation {
     this.#commits?.written(entries);
     await write;
     this.monitor?.persisted(entries.at(-1)?.index ?? none);
-    this.#observer.onPersisted?.({
+    this.#onPersisted({
       entryCount: entries.length,
       bytes: entries.reduce((sum, { data }) => sum + data.length, 0),
       ms: this.#clock.now() - begin,
@@ -68,7 +78,7 @@ export class Instrumentation {
     const results = stateMachine.apply(entries);
     const tell = (): void => {
       const ms = this.#clock.now() - begin;
-      this.#observer.onApplied?.({ entryCount: entries.length, ms });
+      this.#onApplied({ entryCount: entries.length, ms });
     };
     if (!isPromiseLike(results)) {
       tell();

@@ -18,16 +18,16 @@ export function loadObserver(
     ...(other.onCommitted && { onCommitted: other.onCommitted.bind(other) }),
     onPersisted: (batch) => {
       load()?.addSync(batch.ms);
-      other.onPersisted?.(batch);
+      return other.onPersisted?.(batch);
     },
     onApplied: (batch) => {
       load()?.countApplied(batch.entryCount);
-      other.onApplied?.(batch);
+      return other.onApplied?.(batch);
     },
     onProposal: (stages) => {
       const { queuedMs, persistedMs, committedMs, appliedMs } = stages;
       load()?.addWrite(queuedMs + persistedMs + committedMs + appliedMs);
-      other.onProposal?.(stages);
+      return other.onProposal?.(stages);
     },
   };
 }

@@ -211,6 +211,14 @@ export interface ReplicaOptions<Query, Answer>
   readonly onMended?: (mended: Mended) => void;
 
   /**
+   * Receives the errors of those functions of the user's that a replica can do without, such as listeners.
+   *
+   * @default the errors are not caught
+   * @internal
+   */
+  readonly onFunctionError?: ((error: unknown) => void) | undefined;
+
+  /**
    * Aborts the start: reading and repairing the log, and restoring the state machine, whose chunks then end
    * in an error. The start rejects with `aborted`, and nothing is left open or half-repaired on the disk:
    * the next start continues from there. Has no effect once the replica has started: see `Replica.close`.
@@ -347,6 +355,7 @@ export function validateWithoutNetwork<Query, Answer>(
     unappliedBytesMax: atLeastOne("unappliedBytesMax", options.unappliedBytesMax ?? 64 * mebi),
     signal: validateSignal(options.signal),
     observer: options.observer,
+    onFunctionError: options.onFunctionError,
     companion: options.companion,
     flightRecorderBytes: validateRecorderBytes(options.flightRecorderBytes ?? 4 * mebi),
     ...validateLogOptions(options),

@@ -16,6 +16,7 @@ import { emptyMemberTable, goneOf } from "../members/table.ts";
 import type { Network } from "../api/ports.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 import type { StartDisk } from "./disk.ts";
+import { guarded } from "../time/guarded.ts";
 
 /** A log that was opened, and the network to use from then on, which may already be open. */
 export interface OpenedLog {
@@ -91,7 +92,8 @@ class LogRepair<Query, Answer> {
   }
 
   async open(): Promise<OpenedLog> {
-    const { onMended } = this.#options;
+    const { clock, onFunctionError } = this.#options;
+    const onMended = guarded(clock, this.#options.onMended, onFunctionError);
     for (let repairedCount = 0; ; repairedCount++) {
       try {
         const wal = await openWal(this.#disk, this.#walOptions);
@@ -114,7 +116,8 @@ class LogRepair<Query, Answer> {
    * impossible.
    */
   async #repair(refusal: RaftError): Promise<Mended> {
-    const { signal, onMissing } = this.#options;
+    const { signal, clock, onFunctionError } = this.#options;
+    const onMissing = guarded(clock, this.#options.onMissing, onFunctionError);
     const found = await findDamage(this.#disk, this.#walOptions.identity);
     if (found === undefined) throw refusal;
     const ways = found.ways.map((way) => this.#unbroken(way));

@@ -11,10 +11,13 @@ import {
 import { nextDigestIndex } from "../options/digests.ts";
 import { checked, settle } from "./results.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
+import type { Context } from "../time/context.ts";
 
 /** A query that waits for the state machine. */
 export interface Requester<Query, Answer> {
   readonly query: Query;
+  /** The context of the reader, in which the query runs. */
+  readonly context?: Context | undefined;
   /** The state must have been applied up to this index (thesis §6.4). */
   readonly readIndex: LogIndex;
   /** The answer, and up to which index the state was applied. */
@@ -346,7 +349,8 @@ export class ApplyQueue<Query, Answer> {
     // Counted before the call, which may lead back here through its replica.
     this.#askingCount++;
     try {
-      answer = this.#stateMachine.query(requester.query);
+      const ask = (): Answer | Promise<Answer> => this.#stateMachine.query(requester.query);
+      answer = requester.context === undefined ? ask() : requester.context(ask);
     } catch (error) {
       this.#endAsking(() => requester.onError(error));
       return;

@@ -3,7 +3,7 @@ import type { Server as NetServer, Socket } from "node:net";
 import { assert, isOn, RaftError, withNumbers } from "@quorate/core";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, onlyReads, timeoutMsMax } from "@quorate/client/internal";
-import { NodeClock, type RegisteredTracer } from "@quorate/node";
+import { guardedListener, NodeClock, type RegisteredTracer } from "@quorate/node";
 import { type ReplicaStatus, Scope } from "@quorate/runtime";
 import {
   type Answering,
@@ -117,7 +117,8 @@ class KvHttpServer implements InstanceHttpServer {
   constructor(options: HttpServerOptions, waitsFor: () => string | undefined) {
     this.#options = options;
     this.#waitsFor = waitsFor;
-    this.#onDefect = options.onDefect ?? (() => {});
+    this.#onDefect = guardedListener(options.onDefect);
+    const onTokens = guardedListener(options.onTokens);
     this.#continueTrace = options.continueTrace ?? ((_headers, work) => work());
     this.#connections = new HttpConnections(options);
     this.#page = pageFor(options);
@@ -135,7 +136,7 @@ class KvHttpServer implements InstanceHttpServer {
       tokenFile: options.tokenFile,
       onTokens: (error) => {
         this.#service?.review();
-        options.onTokens?.(error);
+        onTokens(error);
       },
       checkMs: options.tokenCheckMs,
     });

@@ -1,6 +1,7 @@
 import { type LogIndex, RaftError } from "@quorate/core";
 import {
   exactlyOnce,
+  inCurrentContext,
   type ReadOptions,
   type StateMachineMaker,
   withRegistry,
@@ -135,7 +136,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       if (typeof listener !== "function") {
         throw new RaftError("invalid_argument", "onApplied takes a replica and a function");
       }
-      return listen(checked(replica), platform, typed(listener));
+      return listen(checked(replica), platform, typed(inCurrentContext(platform.clock, listener)));
     },
     calls: typed(
       methods((name, given) => {

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { guardedListener } from "@quorate/node";
 import { clientAddressOf } from "./client-address.ts";
 
 /** A connection that was closed at once, because of a limit. */
@@ -55,7 +56,7 @@ export class HttpConnections {
   constructor(limits: ConnectionLimits) {
     this.countMax = limits.connectionCountMax ?? 1024;
     this.perClientMax = limits.connectionsPerClientMax ?? 256;
-    this.#onRefused = limits.onRefusedClient ?? (() => {});
+    this.#onRefused = guardedListener(limits.onRefusedClient);
   }
 
   get count(): number {
