@@ -130,6 +130,16 @@ export const streamMutants: readonly Mutant[] = [
     why: "The core is not told of a snapshot that was given up, and waits for its end.",
   },
   {
+    id: "S8-log-cut-under-a-restore",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/runtime/test/large-state.test.ts"],
+    patches: [
+      { file: sender, find: "      this.#delivered.set(peer, stream.purpose);\n", replace: "" },
+    ],
+    why: "The log after a snapshot is forgotten while a silent follower restores, which then needs another.",
+  },
+  {
     id: "S8-log-cut-under-a-stream",
     property: "LIVE",
     level: "unit",
@@ -153,10 +163,10 @@ export const streamMutants: readonly Mutant[] = [
         file: sender,
         find:
           "      this.#deps.interrupt({\n" +
-          "        run: () => this.#pin(isWanted).then(resolve, reject),\n" +
+          "        run: () => this.#pin(peer, isWanted).then(resolve, reject),\n" +
           '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
           "      });\n",
-        replace: "      this.#pin(isWanted).then(resolve, reject);\n",
+        replace: "      this.#pin(peer, isWanted).then(resolve, reject);\n",
       },
     ],
     why: "A state is pinned for a follower while a command is being applied to it.",
@@ -182,8 +192,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: snapshotter,
-        find: "    if (metadata.external) await this.#untilDurable(metadata.snapshot.index);\n",
-        replace: "    if (this.#isStopped) await this.#untilDurable(metadata.snapshot.index);\n",
+        find: "if (external) {",
+        replace: "if (external && this.#isStopped) {",
       },
     ],
     why: "The log is forgotten for a state that the state machine has not made durable.",

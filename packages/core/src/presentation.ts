@@ -26,6 +26,7 @@ export type Section =
   | "backups-fail"
   | "a-certificate-is-about-to-expire"
   | "large-packets-get-lost"
+  | "snapshots-or-background-tasks-keep-failing"
   | "a-member-has-stopped"
   | "the-data-directory-is-damaged"
   | "replicas-hold-different-data"

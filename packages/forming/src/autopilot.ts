@@ -109,8 +109,12 @@ export class Autopilot {
 
   async #takeTurns(): Promise<void> {
     const { clock, node } = this.#deps;
+    const task = this.#deps.replica.background?.task("change-members");
     while (this.#scope.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
+      // The turns do not back off, since they also watch the health of the members.
+      if (isUnderWay instanceof RaftError) task?.fail(isUnderWay);
+      else task?.clear();
       this.#removing = [];
       this.#isSwapping = false;
       this.#answerHeld();

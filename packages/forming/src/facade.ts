@@ -226,6 +226,11 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     };
   }
 
+  /** @internal */
+  get background(): Replica<Query, Answer>["background"] {
+    return this.#link?.replica.background;
+  }
+
   get #mustWait(): boolean {
     return !this.gate.isOpen && !this.#isOver && !this.#deps.isCutOff();
   }

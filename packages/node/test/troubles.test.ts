@@ -3,6 +3,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
+import { Ledger } from "../../runtime/test/ledger.ts";
 import { ReplicaWarnings } from "../src/replica/warnings.ts";
 import { warnThrough } from "../src/system/warnings.ts";
 
@@ -48,6 +49,23 @@ test("each lack of a majority is told once, and so is a peer that never answers"
   expect(await run(45)).toEqual(saying(/not connected to node 3/));
   await cluster.crash(2);
   expect(await run(30)).toEqual(noMajority);
+});
+
+test("a save that keeps throwing is told once, and again only after it has worked", async () => {
+  const cluster = new Cluster(1, { ...slow, snapshotEveryCount: 1 });
+  const stateMachine = new Ledger();
+  const member = await cluster.start(1, undefined, { stateMachine });
+  const { run } = watched(cluster, member);
+  await cluster.untilLed();
+  for (const cause of ["first", "second"]) {
+    stateMachine.saveFailure = new Error(cause);
+    await cluster.write(member, "x");
+    expect(await run(40)).toEqual(
+      saying(new RegExp(`^snapshot_failed: Node 1 cannot take.*${cause}`)),
+    );
+    stateMachine.saveFailure = undefined;
+    expect(await run(25)).toEqual([]);
+  }
 });
 
 test("a full disk is told once", async () => {

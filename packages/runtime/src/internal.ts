@@ -113,3 +113,4 @@ export {
 } from "./versions/registry.ts";
 export { voterRefusal } from "./versions/words.ts";
 export type { ContinuationPlan } from "./api/forming.ts";
+export type { Background, BackgroundTask, TaskName } from "./api/background.ts";

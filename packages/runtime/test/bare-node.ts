@@ -6,7 +6,6 @@ import {
   type LogIndex,
   type Message,
   type NodeId,
-  RaftError,
   RaftNode,
   type Ready,
   snapshotAtStart,
@@ -32,6 +31,7 @@ import { validateSnapshotOptions } from "../src/options/snapshots.ts";
 import { SnapshotReceiver } from "../src/snapshots/receiver.ts";
 import { restoreAtStart } from "../src/snapshots/restore.ts";
 import { SnapshotSender } from "../src/snapshots/sender.ts";
+import { BackgroundTasks } from "../src/time/background.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf } from "./journal.ts";
 import { MemoryGroup, type MemoryProcess } from "./memory-group.ts";
@@ -155,6 +155,7 @@ export class BareNode {
     this.#applyQueue = this.#newApplyQueue();
     const chosen = validateSnapshotOptions({ ...small, ...options.snapshots });
     const shared = {
+      background: new BackgroundTasks(clock),
       node,
       clock,
       random: new SeededRandom(id * 1000 + memory.operationCount),
@@ -186,8 +187,7 @@ export class BareNode {
       electionTimeoutMs: 100,
       silentMs: () => Infinity,
       onSent: (peer, index) => this.told.push(`sent ${index} to ${peer}`),
-      onGivenUp: (peer, error) => {
-        const code = error instanceof RaftError ? error.code : String(error);
+      onGivenUp: (peer, { code }) => {
         this.told.push(`given up ${peer} ${code}`);
         if (code === "corrupt") this.snapshotter.need();
       },
@@ -195,6 +195,7 @@ export class BareNode {
     });
     this.receiver = new SnapshotReceiver(chosen, {
       ...shared,
+      task: shared.background.task("receive-snapshot"),
       canRestore: machine.snapshots !== undefined,
       onRestored: (index) => this.told.push(`restored ${index}`),
       onReceived: ({ snapshot }, from) => this.told.push(`received ${snapshot.index} from ${from}`),

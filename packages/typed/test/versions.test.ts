@@ -1,4 +1,4 @@
-import type { Companion, CompanionHost } from "@quorate/runtime";
+import { type Companion, type CompanionHost, explain } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ReplicatedQuery } from "../src/machine/machine.ts";
 import { TypedRegistry } from "../src/machine/registry.ts";
@@ -224,4 +224,21 @@ test("a companion keeps its questions to itself", async () => {
   expect(await group.call(1, "reset")).toContain(`${refused}node 2 lacks`);
   expect(await group.done(hosts[0]?.ask(2, Uint8Array.of(7), 1000))).toEqual(Uint8Array.of(1));
   expect(asked).toEqual([[7]]);
+});
+
+test("a report of commands that keeps being refused is a finding until it succeeds", async () => {
+  const group = new Group();
+  const encode = vi
+    .spyOn(TypedRegistry.prototype, "encodeReports")
+    .mockReturnValue(new Uint8Array(2000));
+  onTestFinished(() => encode.mockRestore());
+  const { replica } = await group.start(1, young, { voters: [1], raft: { commandBytesMax: 1000 } });
+  await group.run(36_000);
+  expect(explain(replica.status())).toMatchObject([
+    { code: "task_failing", subject: "report-version" },
+  ]);
+  expect(encode.mock.calls.length).toBeLessThan(15);
+  encode.mockRestore();
+  await group.run(5000);
+  expect(explain(replica.status())).toEqual([]);
 });

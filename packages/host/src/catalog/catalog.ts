@@ -153,6 +153,8 @@ export class Catalog {
   }
 
   async #propose(): Promise<void> {
+    const task = this.replica.background?.task("change-catalog");
+    const retryMs = this.#electionMs / 10;
     let batch: Submission[] = [];
     while (this.#scope.isRunning && (batch = this.#filled(batch)).length > 0) {
       try {
@@ -160,10 +162,11 @@ export class Catalog {
         const { index } = await this.replica.propose(command);
         await this.replica.read(undefined, { consistency: "local", atLeast: index });
       } catch (error) {
-        expected(error);
-        await this.#scope.sleep(this.#electionMs / 10);
+        const failure = expected(error);
+        await this.#scope.sleep(task?.fail(failure, retryMs, () => this.#isProposing) ?? retryMs);
         continue;
       }
+      task?.clear();
       for (const { waiters } of batch.splice(0)) for (const { resolve } of waiters) resolve();
     }
     this.#isProposing = false;

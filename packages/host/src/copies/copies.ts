@@ -95,6 +95,11 @@ export class Copies {
     return group;
   }
 
+  /** The groups that this host has something of. */
+  all(): Iterable<HostedGroup> {
+    return this.#groups.values();
+  }
+
   /** Acts on the groups that have waited too long. */
   onLook(): void {
     const { id: host, catalog, electionMs, warnings, waiting } = this.#deps;

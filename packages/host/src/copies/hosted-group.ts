@@ -7,6 +7,7 @@ import {
   registryOf,
   type Replica,
   type ReplicaEvent,
+  Scope,
   StopSignal,
 } from "@quorate/runtime";
 import { clusterIdBytesMax, decodeUtf8, encodeUtf8 } from "@quorate/wire";
@@ -31,6 +32,9 @@ import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
 import { type CopySetup, OpenCopy, type OpenCopyDeps } from "./open-copy.ts";
 import type { HostWarnings } from "./warnings.ts";
+
+/** How long opening a copy may take before that is reported, in milliseconds. */
+const openingMsMax = 120_000;
 
 /** What the program has said about a group. */
 export interface Definition {
@@ -219,12 +223,19 @@ export class HostedGroup implements GroupPlace {
     }
     this.#wait(undefined);
     const { context } = definition;
-    if (own.state === "new")
-      await turns.take(() => context(() => this.#create(record, definition)));
-    else {
+    if (own.state === "new") {
+      await turns.take(() => this.#watched(context(() => this.#create(record, definition))));
+    } else {
       await catalog.save([this.id]);
-      await turns.take(() => context(() => this.#start(record, definition)));
+      await turns.take(() => this.#watched(context(() => this.#start(record, definition))));
     }
+  }
+
+  /** A copy that is being opened has no status yet, so the catalog's replica reports it if that hangs. */
+  #watched(opening: Promise<void>): Promise<void> {
+    const task = this.#deps.catalog.replica.background?.task("open-copy");
+    const what = `the state machine or the log of the group ${JSON.stringify(this.name)}`;
+    return task?.watch(what, openingMsMax, opening) ?? opening;
   }
 
   /**
@@ -314,11 +325,12 @@ export class HostedGroup implements GroupPlace {
     disk: Disk,
     isNew: boolean,
   ): Promise<CopySetup> {
-    const { clusterId, random, machines, warnings } = this.#deps;
-    this.#machine ??= await machines.take(stateMachine, this.id - named.first, {
-      isNew,
-      group: this.id,
-    });
+    const { clusterId, clock, random, machines, warnings, signal } = this.#deps;
+    // A state machine that hangs here must not keep the host from closing.
+    this.#machine ??= await new Scope(clock, signal).wait(
+      "the state machine",
+      machines.take(stateMachine, this.id - named.first, { isNew, group: this.id }),
+    );
     const registry = registryOf(this.#machine);
     if (registry !== undefined) {
       registry.warn = (warning) => warnings.note(warning.message, undefined, () => warning);

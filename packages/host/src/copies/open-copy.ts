@@ -60,7 +60,7 @@ export class OpenCopy {
       share.end();
       deps.journals.end(id);
     };
-    this.#mover = new Mover(replica.members, deps);
+    this.#mover = new Mover(replica, deps);
     this.#leaderReturn = new LeaderReturn(replica, deps);
     replica.subscribe((event) => this.#onEvent(event));
     const { role, term } = replica.status();

@@ -9,6 +9,8 @@ import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
+import { aboutHosts } from "../observe/words.ts";
+import { noteFailingTasks } from "./failing.ts";
 import type { Removals } from "./removals.ts";
 
 /** What the watch works with. */
@@ -28,7 +30,8 @@ const overdueTimeouts = 60;
 
 /**
  * The one timer of placement on a host. Once in an election timeout, it looks at what is waiting: hosts that
- * are not heard, moves, removals, and copies that do not run. It never looks at a group that is well.
+ * are not heard, moves, removals, and copies that do not run. Of a group that is well, it never asks
+ * for the status.
  */
 export class Watch {
   readonly #deps: WatchDeps;
@@ -88,9 +91,14 @@ export class Watch {
       const group = catalog.state.groups.get(id);
       if (group === undefined || !this.isOverdue(id)) continue;
       this.#planner.wake();
-      if (!isAnySilent && copies.find(id)?.copy !== undefined) {
-        warnings.note("overdue", nameOf(group), overdue);
-      }
+      const copy = copies.find(id)?.copy;
+      if (isAnySilent || copy === undefined) continue;
+      const failing = copy.background?.failing()?.find(({ name }) => name === "move-copy");
+      warnings.note("overdue", nameOf(group), (groups) => overdue(groups, failing?.reason));
+    }
+    noteFailingTasks(catalog.replica, undefined, warnings);
+    for (const group of copies.all()) {
+      if (group.copy !== undefined) noteFailingTasks(group.copy, group.name, warnings);
     }
     warnings.flush();
   }
@@ -156,10 +164,11 @@ function unadded(self: NodeId): RaftError {
   return new RaftError("unavailable", message);
 }
 
-function overdue(groups: string): RaftError {
+function overdue(groups: string, failure: string | undefined): RaftError {
+  const last = failure === undefined ? "" : `. The last attempt failed with ${aboutHosts(failure)}`;
   return new RaftError(
     "catch_up_failed",
     `a copy of ${groups} has been moving for a long time, and the move continues: ` +
-      "explain() on its hosts says what it waits for",
+      `explain() on its hosts says what it waits for${last}`,
   );
 }

@@ -1,7 +1,9 @@
 import { expected, isMember, none } from "@quorate/core";
 import {
+  type BackgroundTask,
   type CallOptions,
   type Clock,
+  type Replica,
   type ReplicaMembers,
   Scope,
   StopSignal,
@@ -19,10 +21,12 @@ export interface MoverDeps {
 /** Carries out the moves of a group while the copy here leads it, and tells the catalog. */
 export class Mover {
   readonly #members: ReplicaMembers;
+  readonly #task: BackgroundTask | undefined;
   readonly #deps: MoverDeps;
   #work: { readonly key: string; readonly stop: StopSignal } | undefined;
 
-  constructor(members: ReplicaMembers, deps: MoverDeps) {
+  constructor({ members, background }: Replica<never, unknown>, deps: MoverDeps) {
+    this.#task = background?.task("move-copy");
     this.#members = members;
     this.#deps = deps;
   }
@@ -47,11 +51,14 @@ export class Mover {
     while (scope.isRunning) {
       try {
         const kind = await carryOut(this.#members, move, { signal });
+        this.#task?.clear();
         void catalog.submit({ kind, group: id, generation });
         return;
       } catch (error) {
-        expected(error);
-        await scope.sleep(electionMs / 2);
+        const failure = expected(error);
+        if (signal.aborted) return;
+        const retryMs = electionMs / 2;
+        await scope.sleep(this.#task?.fail(failure, retryMs, () => scope.isRunning) ?? retryMs);
       }
     }
   }

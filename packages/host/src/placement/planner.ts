@@ -1,4 +1,4 @@
-import { expected, membersOf, type NodeId } from "@quorate/core";
+import { expected, membersOf, type NodeId, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -104,14 +104,18 @@ export class Planner {
 
   async #changeVoters(): Promise<void> {
     const { catalog } = this.#deps;
-    const { id, members } = catalog.replica;
+    const { id, members, background } = catalog.replica;
     const { confState, index } = members.list();
     const isFit = (host: NodeId): boolean =>
       this.#deps.isAlive(host) && catalog.state.drains.get(host) !== "leaving";
     const wish = voterChange(confState, id, isFit);
+    const task = background?.task("change-members");
+    if (wish === undefined) task?.clear();
     if (wish === undefined || this.#isChangingVoters) return;
     this.#isChangingVoters = true;
-    await members.change(wish, { ifIndex: index }).catch(expected);
+    const result = await members.change(wish, { ifIndex: index }).catch(expected);
+    if (result instanceof RaftError) task?.fail(result);
+    else task?.clear();
     this.#isChangingVoters = false;
   }
 }

@@ -62,6 +62,9 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   commit_stalled: noLeader,
   not_a_member: { ...noLeader, afterCount: 30 },
   apply_stalled: { subject: "state machine", code: "unavailable", afterCount: 30 },
+  // These findings appear only once their task has failed for a while.
+  snapshot_failing: { subject: "task", code: "snapshot_failed", afterCount: 1 },
+  task_failing: { subject: "task", code: "unavailable", afterCount: 5 },
   peer_one_way: peerAway,
   peer_unreachable: peerAway,
   peer_silent: peerAway,
@@ -114,7 +117,7 @@ export class ReplicaWarnings {
     for (const finding of explain(status)) {
       const rule = ruleOf(finding, status);
       if (rule === undefined) continue;
-      const key = rule.subject === "peer" ? `peer ${String(finding.peers)}` : rule.subject;
+      const key = alertKeyOf(finding, rule);
       if (found.has(key)) continue;
       found.add(key);
       if (this.#alerts.note(key, rule)) this.#warn(warningOf(finding, rule.code));
@@ -210,6 +213,12 @@ const remedies: { readonly [Code in ErrorCode]?: string } = {
   malformed: " Only members may connect to this port: all with TLS, or all without.",
   stranger: ` ${idsRemedy}`,
 };
+
+/** Each peer and each task has an alert of its own. */
+function alertKeyOf(finding: Finding, { subject }: Rule): string {
+  if (subject === "peer") return `peer ${String(finding.peers)}`;
+  return subject === "task" ? `task ${String(finding.subject)}` : subject;
+}
 
 function isAlive({ state }: ReplicaStatus): boolean {
   return state === "running" || state === "full";

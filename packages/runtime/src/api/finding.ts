@@ -70,6 +70,9 @@ export const findingCodes = [
   // Why calls are refused, or wait.
   "writes_busy",
   "reads_stalled",
+  // Which work in the background keeps failing, or hangs.
+  "snapshot_failing",
+  "task_failing",
   // What is wrong with the jobs of applications.
   "job_damaged",
   "job_unscheduled",

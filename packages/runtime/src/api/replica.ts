@@ -1,4 +1,5 @@
 import type { LogIndex, NodeId, Term } from "@quorate/core";
+import type { Background } from "./background.ts";
 import type { MemberPlan } from "./member-plan.ts";
 import type { MemberOrNew, MemberWish, NewMember } from "./member-wish.ts";
 import type { MembersView } from "./members-view.ts";
@@ -242,6 +243,8 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
 
   /** The members of the group, and how to change them. */
   readonly members: ReplicaMembers;
+  /** Where the store or the host around this replica reports work that has no caller. @internal */
+  readonly background?: Background | undefined;
 
   /**
    * Do not call this overload. It exists so that an implementation of `Replica` that was written

@@ -256,6 +256,17 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   diskLacks: optional(word),
   format: optional(format),
   forming: optional(forming),
+  failingTasks: optional(
+    shortListOf(
+      objectOf({
+        name: text,
+        peer: optional(whole),
+        failureCount: whole,
+        reason: text,
+        forMs: figure,
+      }),
+    ),
+  ),
   memory: objectOf({
     stateBytes: figure,
     logBytes: figure,

@@ -1,4 +1,5 @@
 import type { LogIndex, NodeId, Status, Term } from "@quorate/core";
+import type { FailingTask } from "./background.ts";
 import type { ReplicaFigures } from "./figures.ts";
 import type { FormingStatus } from "./forming.ts";
 import type { Observations } from "./observations.ts";
@@ -50,6 +51,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly forming?: FormingStatus | undefined;
   /** The format of typed state; undefined for other state machines. A store has a status of its own. */
   readonly format?: FormatStatus | undefined;
+  /** The work in the background that keeps failing or hangs, if any does. @internal */
+  readonly failingTasks?: readonly FailingTask[] | undefined;
 }
 
 /** Which format a group uses, as one of its members sees it. */

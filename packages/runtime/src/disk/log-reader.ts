@@ -16,12 +16,16 @@ import {
   type RaftNode,
 } from "@quorate/core";
 import type { Wal } from "@quorate/wal";
+import type { BackgroundTask } from "../api/background.ts";
+import { failureOf } from "../api/failure.ts";
 import { LogMeter } from "../state/log-meter.ts";
 
 /** What the reader of a log works with. */
 export interface LogReaderDeps {
   readonly node: Pick<RaftNode, "role" | "term" | "firstIndex" | "evictedIndex" | "evict">;
   readonly log: Pick<Wal, "read">;
+  /** Hears of the reads that are repeated for lack of a file descriptor. */
+  readonly task?: BackgroundTask;
   /** Sends an append that had to wait for the disk. */
   send(append: AppendEntries): void;
   /** Applies committed entries that had to wait for the disk. */
@@ -247,9 +251,14 @@ export class LogReader {
       if (!this.#isStopped) this.#deps.resume(work);
     };
     const read: Promise<void> = this.#filled(entries, lane).then(
-      (whole) => end(() => then(whole)),
-      (error: unknown) =>
-        end(lacksDescriptor(error) ? onNoDescriptor : () => this.#deps.onFailed(error)),
+      (whole) => {
+        this.#deps.task?.clear();
+        end(() => then(whole));
+      },
+      (error: unknown) => {
+        this.#deps.task?.fail(failureOf("storage_failed", error));
+        end(lacksDescriptor(error) ? onNoDescriptor : () => this.#deps.onFailed(error));
+      },
     );
     this.#reads.add(read);
   }

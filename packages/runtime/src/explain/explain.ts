@@ -1,4 +1,5 @@
 import type { ReplicaStatus } from "../api/status.ts";
+import { explainBackground } from "./background.ts";
 import { explainCertificates } from "./certificates.ts";
 import { explainForming } from "./forming.ts";
 import { explainLeader } from "./leader.ts";
@@ -28,7 +29,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
   const end = explainEnd(status);
   if (end !== undefined) return [end];
   const { forming } = status;
-  return ranked([
+  const findings = [
     ...explainNode(status),
     ...explainMemory(status),
     ...explainCertificates(status),
@@ -37,5 +38,6 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
       ? [...explainOrigins(status), ...explainLeader(status), ...explainPeers(status)]
       : explainForming({ ...status, forming })),
     ...explainWork(status),
-  ]);
+  ];
+  return ranked([...findings, ...explainBackground(status, findings)]);
 }

@@ -1,6 +1,7 @@
 // This file creates the parts of `disk/`, and connects them to the other parts.
 import { none } from "@quorate/core";
 import type { Runs } from "@quorate/wire";
+import type { Background } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { DiskBudget } from "../disk/budget.ts";
 import { DiskGuard } from "../disk/guard.ts";
@@ -17,6 +18,7 @@ import type { ApplyQueue } from "../state/apply-queue.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
+  readonly background: Background;
   readonly runs: Runs;
   readonly diskGuard: DiskGuard;
   readonly events: Events;
@@ -56,6 +58,7 @@ export function newLogReader<Query, Answer>({
   return new LogReader(options.logTailBytes, {
     node,
     log,
+    task: parts.background.task("read-log"),
     send: (append) => {
       parts.outbox.add([append]);
       loop.wake();

@@ -9,6 +9,7 @@ import {
   type Ready,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
+import type { Background } from "../api/background.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import { interruptionOf } from "../api/failure.ts";
@@ -76,6 +77,7 @@ const noOptions: ProposalOptions = {};
 export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   readonly id: NodeId;
   readonly members: ReplicaMembers;
+  readonly background: Background;
   /** The handlers for what the network delivers. */
   readonly receiver: Receiver = {
     onFrame: (from, frame) => this.#context(() => this.#onFrame(from, frame)),
@@ -132,6 +134,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#parts = new ReplicaParts(options, opened, read, this.#control());
     if (this.#parts.diskGuard.isFull) this.#state = { kind: "full" };
     this.members = this.#parts.membersCalls;
+    this.background = this.#parts.background;
     // The network must be told the members before it is opened.
     this.#parts.members.start();
   }
@@ -427,6 +430,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (isOver(this.#state)) return;
     const leader = this.#roleMonitor.leaderChange();
     if (leader === undefined) return;
+    this.#parts.background.onLeaderChanged();
     events.emit(leader);
     proposals.retry();
     reads.retry();

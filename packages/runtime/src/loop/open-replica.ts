@@ -36,6 +36,7 @@ import { refuse } from "../options/check.ts";
 import { checkStateMachine, isMaker, type StateMachineMaker } from "../options/state-machine.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
 import { StartDisk } from "../start/disk.ts";
+import { Scope } from "../time/scope.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
@@ -198,7 +199,11 @@ async function begin<Query, Answer>(
   { wal: log, snapshots: store, reserve, storage, members }: OpenedWal,
 ): Promise<Omit<Opened, "network">> {
   const { id, stateMachine, raft, random } = options;
-  const appliedIndex = await restoreAtStart(stateMachine, store);
+  const appliedIndex = await restoreAtStart(
+    stateMachine,
+    store,
+    new Scope(options.clock, options.signal),
+  );
   checkHolds(storage, appliedIndex);
   const start = { ...raft, storage, appliedIndex, seed: newSeed(random) };
   const node = newNode(id, start, options.flightRecorderBytes);

@@ -22,6 +22,7 @@ import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type ExclusiveTask, type Restorable } from "../state/apply-queue.ts";
 import { Calls, type CallsDeps, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
+import { BackgroundTasks } from "../time/background.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
 import type { LogReader } from "../disk/log-reader.ts";
@@ -69,6 +70,7 @@ import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
  */
 export class ReplicaParts<Query, Answer> {
   readonly deadlines: Deadlines;
+  readonly background: BackgroundTasks;
   /** The encoded records of the entries that have yet to be sent or written. */
   readonly runs: Runs = new Runs();
   readonly events: Events;
@@ -137,6 +139,7 @@ export class ReplicaParts<Query, Answer> {
     this.commitNotifier = announces
       ? new CommitNotifier(opened.node, clock, loop, options.companion?.afterProposers)
       : undefined;
+    this.background = new BackgroundTasks(clock);
     this.deadlines = new Deadlines(clock, (work) => loop.resume(work));
     this.events = new Events(clock, (id) => isMember(opened.node.confState, id), warn);
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
@@ -420,6 +423,7 @@ export class ReplicaParts<Query, Answer> {
     const registry = registryOf(stateMachine);
     if (registry === undefined) return undefined;
     return new CommandGate(registry, {
+      background: this.background,
       tickMs,
       propose: (command, reply) => this.proposals.submit(command, callTimeoutMs, {}, reply, reply),
       onChanged: () => this.proposals.retry(),

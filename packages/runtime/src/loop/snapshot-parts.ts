@@ -1,6 +1,6 @@
 // This file creates the parts of `snapshots/`, and connects them to the other parts.
-import { RaftError } from "@quorate/core";
 import { encodeMembers } from "@quorate/wire";
+import type { Background } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import type { Members } from "../members/members.ts";
@@ -19,6 +19,7 @@ interface Neighbours {
   readonly snapshotter: Snapshotter;
   readonly sender: SnapshotSender;
   readonly diskGuard: DiskGuard;
+  readonly background: Background;
   readonly observer: Observer;
   readonly events: Events;
   readonly members: Members;
@@ -42,6 +43,7 @@ export function newSnapshotter<Query, Answer>(
       stateMachine,
       store,
       log,
+      background: parts.background,
       members: () => encodeMembers(parts.members.membership.table),
       interrupt: (task) => parts.interrupt(task),
       dropsFirstEntry: options.instance !== undefined,
@@ -85,11 +87,11 @@ export function newSender<Query, Answer>({
     stateMachine,
     members: () => encodeMembers(parts.members.membership.table),
     interrupt: (task) => parts.interrupt(task),
+    background: parts.background,
     electionTimeoutMs: options.tickMs * options.electionTimeoutTicks,
     silentMs: (peer) => parts.observer.contacts.silentMs(peer),
     onSent: (peer, index, ms) => parts.events.emit({ kind: "snapshot-sent", peer, index, ms }),
-    onGivenUp: (peer, error) => {
-      const failure = error instanceof RaftError ? error : failureOf("snapshot_failed", error);
+    onGivenUp: (peer, failure) => {
       // A damaged snapshot is of no use to anybody, so a new one is taken to replace it.
       if (failure.code === "corrupt") parts.snapshotter.need();
       parts.events.emit({ kind: "snapshot-given-up", peer, error: failure });
@@ -114,6 +116,7 @@ export function newReceiver<Query, Answer>({
     clock,
     network,
     store,
+    task: parts.background.task("receive-snapshot"),
     canRestore: stateMachine.snapshots !== undefined,
     onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
       parts.events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),

@@ -8,6 +8,7 @@ import type { ReplicaState } from "./state.ts";
 type StatusParts = Pick<
   ReplicaParts<never, never>,
   | "applyBacklog"
+  | "background"
   | "diskQueue"
   | "diskGuard"
   | "digests"
@@ -50,5 +51,6 @@ export function replicaStatusOf(
     diskLacks: diskGuard.lack,
     memory: memory.use,
     format: gate?.format,
+    failingTasks: parts.background.failing(),
   });
 }

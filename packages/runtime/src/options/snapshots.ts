@@ -73,7 +73,7 @@ export interface SnapshotOptions {
    * How long a follower may accept nothing of a snapshot before sending it is given up, in milliseconds, 1 to
    * 3,600,000. Delays on the sending side do not count, such as those of a state machine that pins or reads
    * its state. The receiver keeps what it has for four times as long, so that the next attempt can continue
-   * from there.
+   * from there. A snapshot function that has not returned for this long causes a finding and a warning.
    *
    * @default 30000
    */
@@ -81,7 +81,7 @@ export interface SnapshotOptions {
 
   /**
    * How long to wait before retrying a snapshot that could not be taken or sent, in milliseconds, 1 to
-   * 3,600,000.
+   * 3,600,000. The pause doubles with each further failure, up to eight times this value.
    *
    * @default 1000
    */

@@ -1,7 +1,7 @@
 import { RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import type { Random } from "../api/ports.ts";
-import { type SnapshotChunks, SnapshotContent, snapshotFailed } from "./content.ts";
+import { type SnapshotChunks, SnapshotContent, snapshotFailed, type Watch } from "./content.ts";
 import { newSnapshotId } from "./source.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
@@ -60,26 +60,26 @@ function failed(detail: string): RaftError {
  */
 export async function writeSnapshot(
   store: SnapshotStore,
-  metadata: SnapshotMetadata,
-  chunks: SnapshotChunks,
+  { metadata, chunks }: Capture,
   pieceBytes: number,
   pause: () => Promise<void>,
+  watch: Watch,
 ): Promise<StoredSnapshot> {
   const content = new SnapshotContent(chunks);
-  const writer = await store.create(metadata);
+  const writer = await watch("the disk", store.create(metadata));
   try {
     const memory = new Uint8Array(pieceBytes);
     for (;;) {
-      const piece = await content.readInto(memory);
-      if (piece.length > 0) await writer.write(piece);
+      const piece = await watch("the next chunk of `save`", content.readInto(memory));
+      if (piece.length > 0) await watch("the disk", writer.write(piece));
       if (piece.length < pieceBytes) break;
       await pause();
     }
-    return await writer.commit();
+    return await watch("the disk", writer.commit());
   } catch (error) {
     await writer.abort();
     // If the state machine fails again, the first failure is the one to report.
-    await content.close().catch(() => undefined);
+    await watch("the iterator of `save` to end", content.close()).catch(() => undefined);
     throw error;
   }
 }

@@ -4,6 +4,7 @@ import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { validateSnapshotOptions } from "../options/snapshots.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
+import { BackgroundTasks } from "../time/background.ts";
 import { LogCompactor } from "./log-compactor.ts";
 
 test("a full disk keeps evicted entries until they are applied, even if a snapshot covers them", async () => {
@@ -28,6 +29,7 @@ test("a full disk keeps evicted entries until they are applied, even if a snapsh
       store,
       log,
       clock: new ManualClock(),
+      background: new BackgroundTasks(new ManualClock()),
       neededIndex: () => Infinity,
       onStorageFailed: (error) => expect.unreachable(String(error)),
       resume: (work) => work(),
@@ -72,6 +74,7 @@ test.each([
         log: opened.wal,
         clock,
         neededIndex: () => neededIndex,
+        background: new BackgroundTasks(clock),
         sentBytes: () => 100 * 2 ** 20,
         onStorageFailed: (error) => expect.unreachable(String(error)),
         resume: (work) => work(),

@@ -1,5 +1,6 @@
 import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { SnapshotStore, Wal } from "@quorate/wal";
+import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
@@ -13,6 +14,7 @@ export interface LogCompactorDeps {
     "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex" | "base"
   >;
   readonly clock: Clock;
+  readonly background: Background;
   /** Some follower needs the log after this index; `Infinity` if none does. */
   neededIndex(): LogIndex;
   /**
@@ -187,6 +189,8 @@ export class LogCompactor {
 
   async #compactDisk(): Promise<void> {
     const { node, log, store } = this.#deps;
+    const task = this.#deps.background.task("compact-log");
+    const limitMs = this.#options.snapshotStallMs;
     try {
       while (this.#nextIndex !== undefined) {
         // The log on disk may not know yet how much of it is committed.
@@ -198,9 +202,9 @@ export class LogCompactor {
         const needsRoom = this.#needsRoom;
         this.#nextIndex = undefined;
         this.#needsRoom = false;
-        await (needsRoom ? log.compact(index) : log.recycle(index));
+        await task.watch("the disk", limitMs, needsRoom ? log.compact(index) : log.recycle(index));
         if (this.#keptTimer === undefined || log.keptBytes !== keptBytes) this.#watchKept();
-        await store.prune();
+        await task.watch("the disk", limitMs, store.prune());
       }
     } catch (error) {
       this.#fail(error);

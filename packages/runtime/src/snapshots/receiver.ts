@@ -16,6 +16,7 @@ import {
   type SnapshotChunk,
   type SnapshotOffer,
 } from "@quorate/wire";
+import type { BackgroundTask } from "../api/background.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Clock, Network, Timer } from "../api/ports.ts";
@@ -29,6 +30,7 @@ export interface SnapshotReceiverDeps {
   readonly clock: Clock;
   readonly network: Network;
   readonly store: SnapshotStore;
+  readonly task: BackgroundTask;
   /** Whether the state machine can be restored. */
   readonly canRestore: boolean;
   /**
@@ -331,6 +333,12 @@ export class SnapshotReceiver {
     if (streamId !== none) {
       const payload = encodeSnapshotReceipt(receipt);
       this.#deps.network.send(from, encodeFrame("snapshot-receipt", payload));
+    }
+    if (error.code !== "busy" && error.code !== "not_leader") {
+      const { node, task } = this.#deps;
+      const { commitIndex } = node;
+      // A node that has moved on has got a snapshot, or has done without.
+      task.fail(error, 0, () => node.commitIndex === commitIndex);
     }
     this.#deps.onRefused(from, error);
   }

@@ -9,6 +9,7 @@ import {
 } from "@quorate/core";
 import type { SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import type { Restorable } from "../state/apply-queue.ts";
+import type { Scope } from "../time/scope.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
 /** The state of `snapshot`, with the content of `stored`. */
@@ -45,16 +46,21 @@ async function* chunksOf(
  *
  * Rejects with `snapshot_failed` if the log no longer holds what the state machine lacks, with `corrupt` if
  * the snapshot is damaged, with `state_machine_failed` if the index is invalid, or with the error of the
- * state machine.
+ * state machine. The end of `scope` ends a wait for `appliedIndex`.
  */
 export async function restoreAtStart(
   stateMachine: Pick<StateMachine<never, unknown>, "snapshots">,
   store: SnapshotStore,
+  scope?: Scope,
 ): Promise<LogIndex> {
   const { snapshots } = stateMachine;
   const { newest } = store;
   const index = newest?.snapshot.index ?? none;
-  const appliedIndex = snapshots?.kind === "durable" ? await snapshots.appliedIndex() : none;
+  let appliedIndex: LogIndex = none;
+  if (snapshots?.kind === "durable") {
+    const asked = Promise.resolve(snapshots.appliedIndex());
+    appliedIndex = await (scope?.wait("appliedIndex", asked) ?? asked);
+  }
   if (!isSafe(appliedIndex)) {
     const detail = `appliedIndex must give an index: got ${shown(appliedIndex)}`;
     throw new RaftError("state_machine_failed", detail);

@@ -15,10 +15,13 @@ import {
   encodeSnapshotOffer,
   type SnapshotReceipt,
 } from "@quorate/wire";
+import type { Background } from "../api/background.ts";
+import { failureOf } from "../api/failure.ts";
+import { Scope } from "../time/scope.ts";
 import type { SnapshotSending } from "../api/status.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { Clock, Network, Random, Timer } from "../api/ports.ts";
-import { orFailed } from "./content.ts";
+import { closeWaitMs, orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { newSnapshotId, PinnedSource, type SnapshotSource, storedSource } from "./source.ts";
 import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
@@ -29,6 +32,7 @@ import type { StateMachine } from "../api/state-machine.ts";
 export interface SnapshotSenderDeps {
   readonly node: RaftNode;
   readonly clock: Clock;
+  readonly background: Background;
   readonly random: Random;
   readonly network: Network;
   readonly store: SnapshotStore;
@@ -43,7 +47,7 @@ export interface SnapshotSenderDeps {
   /** A follower has the snapshot, `ms` after it was started. */
   onSent(peer: NodeId, index: LogIndex, ms: number): void;
   /** A snapshot could not be sent; it will be retried. If `error` is `corrupt`, the stored one is damaged. */
-  onGivenUp(peer: NodeId, error: unknown): void;
+  onGivenUp(peer: NodeId, error: RaftError): void;
   /** A stream has ended, however it did, and needs neither its snapshot nor the log after it any more. */
   onReleased(): void;
   /** The core has new work. */
@@ -159,7 +163,8 @@ export class SnapshotSender {
         clock: this.#deps.clock,
         options: this.#options,
         throttle: this.#throttle,
-        open: () => this.#open(() => this.#streams.get(peer)?.purpose.streamId === streamId),
+        open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
+        close: (source) => this.#close(source),
         sendOffer: (to, offer) =>
           this.#deps.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
         sendChunk: (to, chunk, onSent) =>
@@ -207,20 +212,26 @@ export class SnapshotSender {
     this.#pauses.delete(peer);
   }
 
-  /** Ends all streams without reporting anything. Resolves when nothing is left running. */
+  /**
+   * Ends all streams without reporting anything. Resolves when nothing is left running but a call of
+   * the state machine that hangs.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const pause of this.#pauses.values()) pause.cancel();
     this.#pauses.clear();
     for (const stream of [...this.#streams.values()]) this.#cancel(stream);
-    await Promise.all(this.#leaving);
+    if (this.#leaving.size === 0) return;
+    await new Scope(this.#deps.clock).within(closeWaitMs, Promise.all(this.#leaving));
   }
 
   #onEnded(stream: SnapshotStream, ending: StreamEnding): void {
     const { peer, term } = stream.purpose;
     const { index } = stream;
     this.#cancel(stream);
+    const task = this.#deps.background.task("send-snapshot", peer);
     if (ending.kind === "installed") {
+      task.clear();
       this.#delivered.set(peer, stream.purpose);
       // A follower that already had the snapshot has acknowledged none of it.
       if (stream.ackedBytes > 0) this.#deliveredBytes = stream.ackedBytes;
@@ -228,14 +239,36 @@ export class SnapshotSender {
       this.#deps.onSent(peer, index, this.#deps.clock.now() - stream.beganAt);
       return;
     }
-    const pause = this.#deps.clock.setTimer(this.#options.snapshotRetryMs, () =>
+    const failure = asFailure(ending.error);
+    const pauseMs = task.fail(failure, this.#options.snapshotRetryMs, () =>
+      this.#needsSnapshot(peer),
+    );
+    const pause = this.#deps.clock.setTimer(pauseMs, () =>
       this.#deps.resume(() => {
         this.#pauses.delete(peer);
         this.#report(peer, term, false);
       }),
     );
     this.#pauses.set(peer, pause);
-    this.#deps.onGivenUp(peer, ending.error);
+    this.#deps.onGivenUp(peer, failure);
+  }
+
+  #needsSnapshot(peer: NodeId): boolean {
+    const { progress, firstIndex } = this.#deps.node.status();
+    return progress.some(({ id, matchIndex }) => id === peer && matchIndex + 1 < firstIndex);
+  }
+
+  async #close(source: SnapshotSource): Promise<void> {
+    // A file that was only read has nothing to lose.
+    if (!(source instanceof PinnedSource)) return source.close().catch(() => undefined);
+    const task = this.#deps.background.task("release-state");
+    try {
+      const what = "`chunks` to end and `release` to return";
+      await task.watch(what, this.#options.snapshotStallMs, source.close());
+      task.clear();
+    } catch (error) {
+      task.fail(asFailure(error));
+    }
   }
 
   #report(peer: NodeId, term: Term, ok: boolean): void {
@@ -257,20 +290,20 @@ export class SnapshotSender {
    * The newest snapshot: the stored one, or the current state if the state machine keeps it itself.
    * `isWanted` says whether its stream still runs.
    */
-  async #open(isWanted: () => boolean): Promise<SnapshotSource> {
+  async #open(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
     const { newest } = this.#deps.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
     if (!newest.external) return storedSource(await this.#deps.store.read(newest));
     return new Promise((resolve, reject) => {
       this.#deps.interrupt({
-        run: () => this.#pin(isWanted).then(resolve, reject),
+        run: () => this.#pin(peer, isWanted).then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica was closed")),
       });
     });
   }
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */
-  async #pin(isWanted: () => boolean): Promise<SnapshotSource> {
+  async #pin(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
     const { snapshots } = this.#deps.stateMachine;
     if (snapshots?.kind !== "durable") {
       throw new RaftError("snapshot_failed", "the stored snapshot has no content");
@@ -278,10 +311,18 @@ export class SnapshotSender {
     const snapshot = this.#deps.node.snapshotPoint();
     const members = this.#deps.members();
     const id = newSnapshotId(this.#deps.random);
-    const pinned = await orFailed(() => snapshots.pin());
-    return new PinnedSource({ snapshot, members, id }, pinned, async () => {
+    const task = this.#deps.background.task("send-snapshot", peer);
+    const watch: Watch = (what, step) => task.watch(what, this.#options.snapshotStallMs, step);
+    const pinning = orFailed(() => snapshots.pin());
+    const pinned = await watch("`pin` to return", pinning);
+    const pause = async (): Promise<void> => {
       await new Promise<void>((resolve) => this.#deps.clock.defer(resolve));
       if (!isWanted()) throw new RaftError("closed", "the snapshot is no longer being sent");
-    });
+    };
+    return new PinnedSource({ snapshot, members, id }, pinned, pause, watch);
   }
+}
+
+function asFailure(error: unknown): RaftError {
+  return error instanceof RaftError ? error : failureOf("snapshot_failed", error);
 }

@@ -5,11 +5,13 @@ import {
   none,
   origin,
   RaftError,
+  shown,
   type Snapshot,
   type Term,
 } from "@quorate/core";
 import type { StoredSnapshot, Wal } from "@quorate/wal";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
+import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
@@ -21,7 +23,7 @@ import {
   withoutContent,
   writeSnapshot,
 } from "./capture.ts";
-import { orFailed } from "./content.ts";
+import { closeWaitMs, orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 
 /** What taking snapshots works with. */
@@ -57,6 +59,10 @@ export interface SnapshotProgress {
 
 /** How early to take a snapshot where memory is needed, as a part of the usual entries. */
 const earlyShare = 1 / 4;
+/**
+ * For how many times `snapshotStallMs` a durable state machine may put off syncing before that is reported.
+ */
+const unsyncedStallCount = 10;
 
 /**
  * Takes snapshots of the state machine, and then compacts the log (§7).
@@ -88,16 +94,22 @@ export class Snapshotter {
   #isRestored = false;
   /** Whether a snapshot is needed regardless of the size of the log. */
   #isNeeded = false;
+  /** False if the last attempt was asked for when there could be no snapshot, which is no fault. */
+  #wasPossible = true;
   /** Runs after a snapshot has failed: until it fires, none is started unless somebody asks for one. */
   #retry: Timer | undefined;
   /** Settles when the last snapshot has been written or given up; never rejects. */
   #writing: Promise<void> = Promise.resolve();
   readonly #scope: Scope;
+  readonly #task: BackgroundTask;
+  readonly #watch: Watch = (what, step) =>
+    this.#task.watch(what, this.#options.snapshotStallMs, step);
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
   constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: Iterable<Entry> = []) {
     this.#options = options;
     this.#deps = deps;
+    this.#task = deps.background.task("take-snapshot");
     this.#scope = new Scope(deps.clock);
     const { appliedIndex } = deps.node;
     const [first] = log;
@@ -230,7 +242,10 @@ export class Snapshotter {
     return this.#compactor.bytesAfter(index);
   }
 
-  /** Takes no more snapshots, and gives up the current one. Resolves when nothing is left running. */
+  /**
+   * Takes no more snapshots, and gives up the current one. Resolves when nothing is left running but a
+   * call of the state machine that hangs.
+   */
   async stop(): Promise<void> {
     this.#scope.stop();
     this.#retry?.cancel();
@@ -239,7 +254,10 @@ export class Snapshotter {
     this.#served = [];
     this.#waiting = [];
     for (const requester of asking) requester.onFailed(closed());
-    await Promise.all([this.#writing, this.#compactor.stop()]);
+    const writing = this.#isBusy
+      ? new Scope(this.#deps.clock).within(closeWaitMs, this.#writing)
+      : undefined;
+    await Promise.all([writing, this.#compactor.stop()]);
   }
 
   #setLastCommand(term: Term, index: LogIndex): void {
@@ -308,6 +326,8 @@ export class Snapshotter {
       return;
     }
     const copy = this.#waiting.length === 0 ? this.#secondCopy() : undefined;
+    const point = this.#point();
+    this.#wasPossible = (copy ?? point) !== undefined;
     if (copy !== undefined) {
       this.#store(() => withoutContent(copy, this.#deps.random));
       return;
@@ -315,7 +335,6 @@ export class Snapshotter {
     this.#served = this.#waiting;
     this.#waiting = [];
     const { newest } = this.#deps.store;
-    const point = this.#point();
     if (point === undefined && this.#served.length === 0) {
       // It was due, and will be again.
       this.#isBusy = false;
@@ -351,23 +370,44 @@ export class Snapshotter {
     );
   }
 
-  async #write({ metadata, chunks }: Capture): Promise<StoredSnapshot> {
-    if (metadata.external) await this.#untilDurable(metadata.snapshot.index);
+  async #write(capture: Capture): Promise<StoredSnapshot> {
+    const {
+      external,
+      snapshot: { index },
+    } = capture.metadata;
+    if (external) {
+      const limitMs = unsyncedStallCount * this.#options.snapshotStallMs;
+      await this.#task.watch(
+        `\`appliedIndex\` to reach ${index}`,
+        limitMs,
+        this.#untilDurable(index),
+      );
+    }
     const { snapshotChunkBytes } = this.#options;
-    const progress = { index: metadata.snapshot.index, writtenBytes: 0 };
+    const progress = { index, writtenBytes: 0 };
     this.#progress = progress;
-    return writeSnapshot(this.#deps.store, metadata, chunks, snapshotChunkBytes, () => {
+    const pause = (): Promise<void> => {
       progress.writtenBytes += snapshotChunkBytes;
       this.#deps.onProgress?.();
       return this.#pause(0);
-    });
+    };
+    return writeSnapshot(this.#deps.store, capture, snapshotChunkBytes, pause, this.#watch);
   }
 
   /** Waits until a state machine that keeps its own state has made the command at `index` durable. */
   async #untilDurable(index: LogIndex): Promise<void> {
     const { snapshots } = this.#deps.stateMachine;
     assert(snapshots?.kind === "durable", "the state machine stores the state itself");
-    while ((await orFailed(() => snapshots.appliedIndex())) < index) {
+    for (;;) {
+      const asked = orFailed(() => snapshots.appliedIndex());
+      const applied: unknown = await this.#watch("`appliedIndex` to return", asked);
+      if (Number(applied) >= index) return;
+      if (Number.isNaN(Number(applied))) {
+        throw new RaftError(
+          "snapshot_failed",
+          `appliedIndex must give an index: got ${shown(applied)}`,
+        );
+      }
       await this.#pause(this.#options.snapshotRetryMs);
     }
   }
@@ -395,6 +435,7 @@ export class Snapshotter {
     this.#served = [];
     for (const requester of served) requester.onTaken(stored);
     if (isNew) {
+      this.#task.clear();
       this.#deps.onTaken(stored, this.#deps.clock.now() - this.#beganAt);
       this.compact();
     }
@@ -415,7 +456,7 @@ export class Snapshotter {
       return;
     }
     this.#retry?.cancel();
-    this.#retry = this.#deps.clock.setTimer(this.#options.snapshotRetryMs, () =>
+    this.#retry = this.#deps.clock.setTimer(this.#noteFailure(failure), () =>
       this.#deps.resume(() => {
         this.#retry = undefined;
         this.onApplied();
@@ -423,6 +464,20 @@ export class Snapshotter {
     );
     if (failure.code !== "closed") this.#deps.onFailed(failure);
     this.#goOn();
+  }
+
+  /** Reports a failure, and returns the pause before the next attempt. */
+  #noteFailure(failure: RaftError): number {
+    const { snapshotRetryMs } = this.#options;
+    if (!this.#wasPossible) return snapshotRetryMs;
+    if (failure.code === "disk_full") {
+      this.#task.fail(failure, 0, () => this.#isBusy || this.#isDue());
+      // Writes may be waiting for the room that a snapshot frees.
+      return snapshotRetryMs;
+    }
+    // Only a snapshot that succeeds can show that the fault is gone.
+    this.#isNeeded = true;
+    return this.#task.fail(failure, snapshotRetryMs);
   }
 
   /** Starts the next snapshot if somebody asked for it while the last one was in progress. */

@@ -2,7 +2,7 @@ import { RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotReader } from "@quorate/wal";
 import { crc32c, snapshotIdBytes } from "@quorate/wire";
 import type { Random } from "../api/ports.ts";
-import { orFailed, SnapshotContent } from "./content.ts";
+import { orFailed, SnapshotContent, type Watch } from "./content.ts";
 import type { PinnedState } from "../api/state-machine.ts";
 
 /** Room for what a file has between the bytes of a chunk. */
@@ -54,6 +54,7 @@ export class PinnedSource implements SnapshotSource {
   readonly bytes = 0;
   readonly #pinned: PinnedState;
   readonly #pause: () => Promise<void>;
+  readonly #watch: Watch;
   #content: SnapshotContent | undefined;
   /** How much of the content was read, and the checksum of that part. */
   #position = 0;
@@ -67,12 +68,14 @@ export class PinnedSource implements SnapshotSource {
     metadata: Omit<SnapshotMetadata, "external">,
     pinned: PinnedState,
     pause: () => Promise<void>,
+    watch: Watch = (_, step) => step,
   ) {
     this.snapshot = metadata.snapshot;
     this.members = metadata.members;
     this.id = metadata.id;
     this.#pinned = pinned;
     this.#pause = pause;
+    this.#watch = watch;
   }
 
   get checksum(): number {
@@ -80,8 +83,8 @@ export class PinnedSource implements SnapshotSource {
   }
 
   async read(offset: number, length: number, spare: Uint8Array): Promise<Uint8Array> {
-    if (offset < this.#position) {
-      await this.#content?.close();
+    if (this.#content !== undefined && offset < this.#position) {
+      await this.#watch("the iterator of `chunks` to end", this.#content.close());
       this.#content = undefined;
       this.#position = 0;
       this.#checksum = 0;
@@ -107,7 +110,7 @@ export class PinnedSource implements SnapshotSource {
   }
 
   async #take(content: SnapshotContent, into: Uint8Array): Promise<Uint8Array> {
-    const piece = await content.readInto(into);
+    const piece = await this.#watch("the next of the pinned `chunks`", content.readInto(into));
     this.#position += piece.length;
     this.#checksum = crc32c(piece, this.#checksum);
     return piece;

@@ -80,6 +80,7 @@ async function newStream(
         await opening;
         return source;
       },
+      close: (opened) => opened.close(),
       sendOffer: () => {
         told.push("offer");
         return true;

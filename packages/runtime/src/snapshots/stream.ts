@@ -17,6 +17,8 @@ export interface SnapshotStreamDeps {
   readonly throttle: SnapshotThrottle;
   /** Opens the snapshot to send. May take a while. */
   open(): Promise<SnapshotSource>;
+  /** Closes what `open` has returned. Never rejects. */
+  close(source: SnapshotSource): Promise<void>;
   /** Returns false if the frame was certainly not sent. */
   sendOffer(to: NodeId, offer: SnapshotOffer): boolean;
   /** May call `onSent` once the data of `chunk` is no longer needed. */
@@ -322,13 +324,8 @@ export class SnapshotStream {
     this.#deps.onEnded(this, ending);
   }
 
-  /** Never rejects: an error can do no harm now. */
   async #close(): Promise<void> {
     await this.#inFlight;
-    try {
-      await this.#source?.close();
-    } catch {
-      // The stream has ended either way.
-    }
+    if (this.#source !== undefined) await this.#deps.close(this.#source);
   }
 }

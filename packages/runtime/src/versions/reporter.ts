@@ -6,6 +6,7 @@ import {
   RaftError,
   type RaftNode,
 } from "@quorate/core";
+import type { Background, BackgroundTask } from "../api/background.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
 import { Alerts } from "../time/alerts.ts";
@@ -13,13 +14,21 @@ import { type CommandRegistry, type CommandReport, isReportedToLack } from "./re
 import type { PeerAnswer, Survey } from "./survey.ts";
 import { addedWarning, lackedWarning } from "./words.ts";
 
-/** How long to wait after a proposal has failed, in milliseconds. */
-export const retryMs = 500;
+/** How long to wait after a proposal has first failed, in milliseconds. */
+const retryMs = 500;
+
+/** Reports to `task` how a proposal has ended, and returns the pause before the next one. */
+export function pauseAfter(result: Applied | RaftError, task: BackgroundTask): number {
+  if (result instanceof RaftError) return task.fail(result, retryMs);
+  task.clear();
+  return 0;
+}
 
 /** What a reporter works with. */
 export interface ReporterDeps {
   readonly node: Pick<RaftNode, "id" | "confState" | "appliedIndex">;
   readonly clock: Clock;
+  readonly background: Background;
   /** Proposes `command`, and calls `reply` once. */
   propose(command: Uint8Array, reply: (result: Applied | RaftError) => void): void;
 }
@@ -81,7 +90,7 @@ export class Reporter {
     }
     this.#nextAt = Number.POSITIVE_INFINITY;
     this.#deps.propose(this.#registry.encodeReports(reports), (result) => {
-      this.#nextAt = clock.now() + (result instanceof RaftError ? retryMs : 0);
+      this.#nextAt = clock.now() + pauseAfter(result, this.#deps.background.task("report-version"));
       if (result instanceof RaftError) return;
       this.#nextIndex = result.index;
       for (const answer of answers) this.#logged.add(answer);

@@ -1,7 +1,7 @@
-import { membersOf, type NodeId, RaftError, type RaftNode } from "@quorate/core";
+import { membersOf, type NodeId, type RaftNode } from "@quorate/core";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
-import { type ReporterDeps, retryMs } from "./reporter.ts";
+import { pauseAfter, type ReporterDeps } from "./reporter.ts";
 import type { Survey } from "./survey.ts";
 
 /** What an upgrader works with. */
@@ -52,7 +52,7 @@ export class Upgrader {
     if (agreed <= format) return;
     this.#nextAt = Number.POSITIVE_INFINITY;
     this.#deps.propose(this.#registry.encodeSwitch(agreed), (result) => {
-      this.#nextAt = clock.now() + (result instanceof RaftError ? retryMs : 0);
+      this.#nextAt = clock.now() + pauseAfter(result, this.#deps.background.task("upgrade-format"));
     });
   }
 

@@ -1,5 +1,5 @@
 import { expected } from "@quorate/core";
-import { routinely, type Timer } from "@quorate/runtime";
+import { routinely, type TaskName, type Timer } from "@quorate/runtime";
 import type { Group } from "./group.ts";
 
 /** The longest delay for which a timer is set, in milliseconds. */
@@ -7,11 +7,18 @@ const delayMsMax = 3_600_000;
 
 /** Work that a member does in the background, in rounds. */
 interface Chore {
+  readonly name: TaskName;
   /** When the next round is due, on the member's clock: `-Infinity` for now, and `Infinity` for never. */
   dueAt(): number;
-  /** Proposes what is due. The round has failed if it resolves with false, or rejects with a `RaftError`. */
+  /**
+   * Proposes what is due. Resolves with false if the chore has to wait, and rejects with a `RaftError`
+   * if the round has failed. Failures that go on become a finding.
+   */
   round(): Promise<boolean | void>;
-  /** How long to wait after a failure, in milliseconds. An event in the group ends the wait early. */
+  /**
+   * How long to wait before another attempt, in milliseconds, which grows with each failure. An event
+   * in the group ends the wait early.
+   */
   readonly retryMs: number;
 }
 
@@ -64,12 +71,17 @@ export class ChoreRunner {
     // Yield first, so that the work does not run inside the state machine or an event of the replica.
     await Promise.resolve();
     while (this.#dueAt <= this.#group.clock.now()) {
+      const task = this.#group.replica.background?.task(this.#chore.name);
+      let pauseMs = this.#chore.retryMs;
       try {
-        if ((await this.#chore.round()) !== false) continue;
+        const isDone = (await this.#chore.round()) !== false;
+        task?.clear();
+        if (isDone) continue;
       } catch (error) {
-        expected(error);
+        const failure = expected(error);
+        pauseMs = task?.fail(failure, pauseMs, () => this.#dueAt < Infinity) ?? pauseMs;
       }
-      await this.#group.sleep(this.#chore.retryMs);
+      await this.#group.sleep(pauseMs);
     }
     this.#isWorking = false;
     this.plan();

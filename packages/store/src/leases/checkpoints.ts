@@ -96,6 +96,7 @@ export class Checkpoints {
     this.#slicer = new TimeSlicer(2000, parts.group.clock);
     this.#leadership = new Leadership(parts.group, parts.untilBumped);
     this.#runner = new ChoreRunner(parts.group, {
+      name: "record-leases",
       dueAt: () => this.#roundAt,
       round: () => this.#round(),
       retryMs: 100,

@@ -33,6 +33,7 @@ export class Expiry {
     this.#times = times;
     this.#leadership = new Leadership(group, untilBumped);
     this.#runner = new ChoreRunner(group, {
+      name: "expire-leases",
       dueAt: () => (group.ledTerm === none ? Infinity : Math.max(times.dueAt, this.#restsUntil)),
       round: () => this.#round(),
       retryMs: 50,

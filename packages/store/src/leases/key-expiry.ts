@@ -59,6 +59,7 @@ export class KeyExpiry {
     this.#parts = parts;
     this.#alerts = new Alerts({ clearsAfterMs: calmMs }, parts.group.clock);
     this.#runner = new ChoreRunner(parts.group, {
+      name: "expire-keys",
       dueAt: () => Math.min(this.dueAt, this.#isNeeded ? this.#lookAt : Infinity),
       round: () => this.#round(),
       retryMs: 50,

@@ -67,6 +67,7 @@ export class Bumper {
     this.#machine = machine;
     this.#formats = formats;
     this.#runner = new ChoreRunner(group, {
+      name: "raise-revision",
       dueAt: () => (this.#canWork ? -Infinity : Infinity),
       round: () => this.#round(),
       retryMs,
@@ -131,7 +132,8 @@ export class Bumper {
   }
 
   async #round(): Promise<boolean> {
-    await this.#settle().catch(expected);
+    const failure = await this.#settle().catch(expected);
+    if (failure instanceof RaftError && this.#canWork) throw failure;
     if (this.#canWork) return false;
     this.#onDone();
     return true;

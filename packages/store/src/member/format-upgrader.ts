@@ -51,6 +51,7 @@ export class FormatUpgrader {
     this.#machine = machine;
     this.#options = options;
     this.#runner = new ChoreRunner(group, {
+      name: "upgrade-format",
       dueAt: () => (this.#isBehind || this.#owesLimits ? -Infinity : Infinity),
       round: () => this.#round(),
       retryMs: surveyMs,
@@ -117,7 +118,9 @@ export class FormatUpgrader {
   async #round(): Promise<boolean> {
     const eventCount = this.#eventCount;
     const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
-    return isDone === true || eventCount !== this.#eventCount;
+    if (eventCount !== this.#eventCount) return true;
+    if (isDone instanceof RaftError) throw isDone;
+    return isDone;
   }
 
   /** Makes one attempt to upgrade, and returns whether the group now uses a newer format. */

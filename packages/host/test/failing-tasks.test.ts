@@ -1,0 +1,64 @@
+import { RaftError } from "@quorate/core";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
+import { DurableLedger, Ledger } from "../../runtime/test/ledger.ts";
+import { OpenCopy } from "../src/copies/open-copy.ts";
+import { Cluster, found, words } from "./cluster.ts";
+
+test("a save that throws in many groups is one warning, and one finding until it works", async () => {
+  const cluster = await Cluster.start(1, { limits: { snapshotEveryCount: 1 } });
+  const host = cluster.node(1);
+  const ledgers: Ledger[] = [];
+  const stateMachine = (): Ledger => {
+    const ledger = new Ledger();
+    ledger.saveFailure = new Error("out of luck");
+    ledgers.push(ledger);
+    return ledger;
+  };
+  await cluster.done(host.shards("carts", { stateMachine, count: 3, copies: 1 }));
+  await cluster.run(20_000);
+  expect(cluster.errors).toEqual([
+    expect.stringMatching(
+      /snapshot_failed: In .*carts.*Host 1 cannot take a snapshot.*out of luck/,
+    ),
+  ]);
+  expect(host.explain()).toMatchObject([{ code: "snapshot_failing" }]);
+  for (const ledger of ledgers) ledger.saveFailure = undefined;
+  await cluster.run(9000);
+  expect(host.explain()).toEqual([]);
+});
+
+test("a copy whose state machine hangs at its start is reported, and lets the host close", async () => {
+  const cluster = await Cluster.start(1);
+  const stateMachine = new DurableLedger();
+  stateMachine.snapshots.appliedIndex = () => new Promise(() => {});
+  cluster
+    .node(1)
+    .replica("orders", { stateMachine, copies: 1 })
+    .catch(() => {});
+  await cluster.run(125_000);
+  expect(cluster.errors).toEqual([expect.stringMatching(/Host 1 cannot open a copy.*"orders"/)]);
+  await cluster.done(cluster.node(1).close());
+});
+
+longTest("the warning and the finding of a move that keeps failing name the error", async () => {
+  const open = vi.spyOn(OpenCopy, "open");
+  onTestFinished(() => open.mockRestore());
+  const cluster = await Cluster.start(2);
+  await cluster.onAll((host) => host.replica("orders", { ...words, copies: 1 }));
+  const host = cluster.node(cluster.copyCounts.indexOf(1) + 1);
+  const { members } = found(open.mock.settledResults.find((one) => one.type === "fulfilled")).value
+    .replica;
+  const replace = vi
+    .spyOn(members, "replace")
+    .mockRejectedValue(new RaftError("busy", "out of luck"));
+  host.members.drain(host.id).catch(() => {});
+  await cluster.run(45_000);
+  expect(host.explain()).toContainEqual(expect.objectContaining({ subject: "move-copy" }));
+  await cluster.run(20_000);
+  expect(cluster.errors.filter((text) => text.startsWith(`${host.id} `))).toEqual([
+    expect.stringContaining("out of luck"),
+  ]);
+  replace.mockRestore();
+  await cluster.until(() => host.explain().length === 0);
+});

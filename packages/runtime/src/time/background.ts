@@ -1,0 +1,130 @@
+import type { NodeId, RaftError } from "@quorate/core";
+import type { Background, BackgroundTask, FailingTask, TaskName } from "../api/background.ts";
+import type { Clock } from "../api/ports.ts";
+import { backoffMs } from "./backoff.ts";
+
+/** When the failures of a task are worth telling, and when they are over. */
+interface Rule {
+  /** So many attempts in a row must fail, over at least so many milliseconds. */
+  readonly afterCount: number;
+  readonly afterMs: number;
+  /** After this time without an attempt that failed, the task counts as given up. */
+  readonly forgetMs: number;
+  /** Whether the failures say nothing about attempts under another leader. */
+  readonly needsLeader: boolean;
+}
+
+const local: Rule = { afterCount: 3, afterMs: 2000, forgetMs: Infinity, needsLeader: false };
+const transfer: Rule = { ...local, needsLeader: true };
+/** The usual task proposes something, which fails for a while during any election or deploy. */
+const proposing: Rule = { afterCount: 3, afterMs: 30_000, forgetMs: 60_000, needsLeader: true };
+
+const rules: { readonly [Name in TaskName]?: Rule } = {
+  "take-snapshot": local,
+  "send-snapshot": transfer,
+  "receive-snapshot": transfer,
+  // A state is released only once, so there is no second failure to wait for.
+  "release-state": { ...local, afterCount: 1, afterMs: 0, forgetMs: 60_000 },
+  "read-log": { ...local, forgetMs: 10_000 },
+  // One attempt at these may last a minute.
+  "move-copy": { ...proposing, afterCount: 2, forgetMs: Infinity },
+  "change-members": { ...proposing, forgetMs: 120_000 },
+};
+
+/** The longest pause between two attempts, as a multiple of the first. */
+const pauseFactorMax = 8;
+/** An error may come from the user's code or from another node, and travels in every status. */
+const reasonLengthMax = 500;
+
+interface Trouble {
+  readonly name: TaskName;
+  readonly peer: NodeId | undefined;
+  readonly reason: string;
+  readonly beganAt: number;
+}
+
+interface Failures extends Trouble {
+  readonly count: number;
+  readonly lastAt: number;
+  readonly isWanted: (() => boolean) | undefined;
+}
+
+/**
+ * Keeps work that has no caller from failing in silence. Each task reports its attempts, and gets its backoff
+ * in return. What keeps failing or hangs is listed in the replica's status, from which findings and warnings
+ * follow. No timer is set, and nothing is remembered of a task that is well.
+ */
+export class BackgroundTasks implements Background {
+  readonly #clock: Pick<Clock, "now">;
+  readonly #failures = new Map<string, Failures>();
+  readonly #waits = new Set<Trouble & { readonly key: string; readonly limitMs: number }>();
+
+  constructor(clock: Pick<Clock, "now">) {
+    this.#clock = clock;
+  }
+
+  task(name: TaskName, peer?: NodeId): BackgroundTask {
+    const key = peer === undefined ? name : `${name} ${peer}`;
+    return {
+      fail: (error: RaftError, retryMs = 0, isWanted?: () => boolean) => {
+        const lastAt = this.#clock.now();
+        this.#sweep(lastAt);
+        const before = this.#failures.get(key);
+        const [count, beganAt] = [(before?.count ?? 0) + 1, before?.beganAt ?? lastAt];
+        const reason = error.message.slice(0, reasonLengthMax);
+        this.#failures.set(key, { name, peer, reason, beganAt, count, lastAt, isWanted });
+        return retryMs * backoffMs(count, { firstMs: 1, longestMs: pauseFactorMax });
+      },
+      clear: () => void this.#failures.delete(key),
+      watch: (reason, limitMs, step) => {
+        const wait = { key, name, peer, reason, beganAt: this.#clock.now(), limitMs };
+        const end = (): void => void this.#waits.delete(wait);
+        this.#waits.add(wait);
+        step.then(end, end);
+        return step;
+      },
+    };
+  }
+
+  failing(): readonly FailingTask[] | undefined {
+    if (this.#failures.size + this.#waits.size === 0) return undefined;
+    const now = this.#clock.now();
+    this.#sweep(now);
+    const found = new Map<string, FailingTask>();
+    const add = (
+      key: string,
+      { name, peer, reason, beganAt }: Trouble,
+      failureCount: number,
+    ): void => {
+      if (!found.has(key)) {
+        found.set(key, { name, peer, failureCount, reason, forMs: now - beganAt });
+      }
+    };
+    for (const wait of this.#waits) if (now - wait.beganAt >= wait.limitMs) add(wait.key, wait, 0);
+    for (const [key, failures] of this.#failures) {
+      const { name, count, beganAt, lastAt } = failures;
+      const { afterCount, afterMs } = ruleOf(name);
+      if (count >= afterCount && lastAt - beganAt >= afterMs) add(key, failures, count);
+    }
+    return found.size === 0 ? undefined : [...found.values()];
+  }
+
+  /** Gives the tasks that depend on a leader a fresh start. */
+  onLeaderChanged(): void {
+    for (const [key, { name }] of this.#failures) {
+      if (ruleOf(name).needsLeader) this.#failures.delete(key);
+    }
+  }
+
+  #sweep(now: number): void {
+    for (const [key, { name, lastAt, isWanted }] of this.#failures) {
+      if (now - lastAt >= ruleOf(name).forgetMs || isWanted?.() === false) {
+        this.#failures.delete(key);
+      }
+    }
+  }
+}
+
+function ruleOf(name: TaskName): Rule {
+  return rules[name] ?? proposing;
+}
