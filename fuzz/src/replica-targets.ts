@@ -12,7 +12,9 @@ import {
   decodeFlight,
   decodeEntriesResponse,
   decodeEntriesRequest,
+  decodeApplyReport,
   decodeNode,
+  encodeApplyReport,
   encodeChangeMembers,
   encodeChanged,
   encodeAbilities,
@@ -98,6 +100,19 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
     decodeEntriesRequest,
     [0, 2].map((lastTerm) => encodeEntriesRequest({ first: 2, last: 300, lastTerm })),
     { encode: encodeEntriesRequest },
+  ),
+  decodeApplyReport: target(
+    decodeApplyReport,
+    [
+      encodeApplyReport({
+        appliedIndex: 7,
+        commitIndex: 300,
+        isRestoring: false,
+        canLead: true,
+        applyMs: 12,
+      }),
+    ],
+    { encode: encodeApplyReport },
   ),
   decodeNode: target(decodeNode, [0, 300].map(encodeNode), {
     encode: encodeNode,

@@ -30,6 +30,7 @@ import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
+import { stateMachineMutants } from "./state-machine-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
 import { counterMutants } from "./store/counters.ts";
@@ -79,6 +80,7 @@ export const catalogue: readonly Mutant[] = [
   ...bootstrapMutants,
   ...digestMutants,
   ...stuckMutants,
+  ...stateMachineMutants,
   ...fullDiskMutants,
   ...spotMutants,
   ...transactionMutants,

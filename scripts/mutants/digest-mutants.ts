@@ -53,8 +53,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/apply-queue.ts",
-        find: "    if (every === 0) return entries;\n",
-        replace: "    if (every >= 0) return entries;\n",
+        find: "every === 0 ?",
+        replace: "every >= 0 ?",
       },
     ],
     why: "Entries beyond the agreed index are in the digest, on some replicas and not on others.",

@@ -40,6 +40,7 @@ const elections: readonly Row[] = [
   row("E24", "a group of one does not elect itself"),
   row("E25", "a candidate's time is up before it has asked anybody"),
   row("E26", "a rumor that the leader is gone does harm"),
+  row("E27", "a slow or hanging state machine stops its group"),
 ];
 
 const replication: readonly Row[] = [
@@ -123,6 +124,7 @@ const membership: readonly Row[] = [
   row("M15", "replication goes on to removed nodes, or stops for learners"),
   row("M16", "a dead node that is added blocks the leader"),
   row("M17", "a half replicated change blocks elections"),
+  row("M18", "a learner votes before it has restored its snapshot"),
 ];
 
 const clients: readonly Row[] = [

@@ -25,6 +25,7 @@ export { formingStatuses, isUp, presentStatuses } from "./overview/members.ts";
 export { type Cost, nextCost } from "./overview/next-cost.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
+export { decodeApplyReport, encodeApplyReport } from "./calls/apply-survey.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";

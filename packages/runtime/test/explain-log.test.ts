@@ -190,7 +190,8 @@ test("a state machine that does not end is named, with the reads that wait for i
     /Entry 3 is committed but .* up to 2: its state machine is behind, and has not moved for 2 s/,
   );
   expect(finding(found(leader), "reads_stalled").message).toMatch(
-    /for 2 s, one of 1 pending read: node \d has applied entries up to 2, but 3 is committed\./,
+    // The next leader has committed an entry of its own.
+    /for 2 s, one of 1 pending read: node \d has applied entries up to 2, but 4 is committed\./,
   );
   expect(about(leader, 3).code).toBe("index_not_applied");
   leader.journal.holdsApplies = false;
@@ -361,7 +362,8 @@ test("a replica that has come to an end says so, and nothing else", async () => 
     {
       code: "replica_failed",
       severity: "error",
-      message: "Node 1 stopped by itself: state_machine_failed: out of memory.",
+      message:
+        "Node 1 stopped by itself: state_machine_failed: out of memory (while applying log index 3).",
       remedy:
         "Fix the cause that this message names, then start node 1 again. It does not restart by itself.",
     },

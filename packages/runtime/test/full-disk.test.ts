@@ -283,7 +283,13 @@ test("a full disk keeps room for the snapshot of a state machine that is behind"
     query: () => machine.query(),
     snapshots: machine.snapshots,
   };
-  const cluster = new Cluster(1, { ...usual, stateMachine: late });
+  // After an election timeout, the leader would hold commands back, and the disk would not fill.
+  const cluster = new Cluster(1, {
+    ...usual,
+    stateMachine: late,
+    raft: { electionTimeoutTicks: 1000 },
+    leadsAlone: true,
+  });
   const member = await cluster.start(1);
   await cluster.until(() => member.replica.status().role === "leader");
   for (let number = 0; number < 9; number++) {

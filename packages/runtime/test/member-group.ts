@@ -100,6 +100,8 @@ export class MemberNode {
     });
     const self = { id, address: `host-${id}`, incarnation: incarnationOf(id) };
     this.members = new Members({ membership, committed: membership }, self, {
+      // These nodes have no state machines, so they answer as versions that do not know the question.
+      survey: { poll: (_, askedAt) => ({ askedAt, report: undefined }) },
       node: this.raft,
       clock,
       random: new SeededRandom(seed),
@@ -114,8 +116,8 @@ export class MemberNode {
       onOrigin: () => {},
       onRecorded: wake,
     });
-    this.calls.define(methods.changeMembers, (payload, timeoutMs, reply) =>
-      this.members.perform(payload, timeoutMs, reply),
+    this.calls.define(methods.changeMembers, (payload, _, reply, extend) =>
+      this.members.perform(payload, reply, extend),
     );
     this.users = membersCallsOf(this.members, this.calls, 60_000);
     this.members.start();

@@ -329,7 +329,8 @@ test("a read that waits when the state machine fails names that failure", async 
   await cluster.until(() => read.isSettled);
   expect(read.error).toMatchObject({
     message:
-      "closed: the replica failed before the call was handed over: state_machine_failed: out of cheese",
+      "closed: the replica failed before the call was handed over: state_machine_failed: out of cheese " +
+      "(while applying log index 3)",
     outcome: "not-applied",
     cause: { code: "state_machine_failed" },
   });

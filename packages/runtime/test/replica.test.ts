@@ -87,6 +87,10 @@ test("calls made before there is a leader wait for one", async () => {
 test("commands proposed in one turn share one write and one sync", async () => {
   const cluster = await Cluster.ready(1);
   const { disk, journal } = cluster.leader;
+  // Calls of apply are small until the replica has measured one.
+  await cluster.done(
+    Promise.all(Array.from({ length: 32 }, () => cluster.leader.replica.propose("x"))),
+  );
   const before = disk.syncCount;
   const batches = journal.batches.length;
   const calls = Array.from({ length: 100 }, (_, n) => cluster.propose(cluster.leader, `${n}`));

@@ -42,6 +42,8 @@ interface Rule {
 }
 
 const noLeader: Rule = { subject: "progress", code: "unavailable", afterCount: 10 };
+const stalled: Rule = { subject: "state machine", code: "unavailable", afterCount: 10 };
+const longRestore: Rule = { ...stalled, afterCount: 30 };
 const peerAway: Rule = { subject: "peer", code: "unavailable", afterCount: 120 };
 const peerNeverHeard: Rule = { ...peerAway, afterCount: 30 };
 
@@ -61,10 +63,12 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   leader_silent: noLeader,
   commit_stalled: noLeader,
   not_a_member: { ...noLeader, afterCount: 30 },
-  apply_stalled: { subject: "state machine", code: "unavailable", afterCount: 30 },
   // These findings appear only once their task has failed for a while.
   snapshot_failing: { subject: "task", code: "snapshot_failed", afterCount: 1 },
   task_failing: { subject: "task", code: "unavailable", afterCount: 5 },
+  apply_stalled: stalled,
+  apply_slow: { subject: "slow state machine", code: "busy", afterCount: 10 },
+  apply_blocks: { subject: "slow state machine", code: "unavailable", afterCount: 1 },
   peer_one_way: peerAway,
   peer_unreachable: peerAway,
   peer_silent: peerAway,
@@ -110,6 +114,8 @@ export class ReplicaWarnings {
   }
 
   #poll(status: ReplicaStatus): void {
+    const call = status.strain.runningCall;
+    if (status.state === "closed" && call !== undefined) return this.#pollClosing(status, call);
     if (!isAlive(status)) return this.#end(status);
     if (status.forming === undefined) this.#compareOrigin(status);
     this.#polledMs += pollMs;
@@ -123,6 +129,18 @@ export class ReplicaWarnings {
       if (this.#alerts.note(key, rule)) this.#warn(warningOf(finding, rule.code));
     }
     this.#alerts.sweep();
+  }
+
+  /** Says why `close` takes long. */
+  #pollClosing(status: ReplicaStatus, call: string): void {
+    this.#polledMs += pollMs;
+    if (!this.#alerts.note("closing", { afterCount: 5 })) return;
+    const message =
+      `Node ${status.id} is closing, and a call of ${call} in its state machine has not ` +
+      "finished. If that call hangs, end the process: the log has every committed command.";
+    const section = sectionOfFinding("apply_stalled");
+    this.#warn(presented(new RaftError("unavailable", message), { section }));
+    this.#end(status);
   }
 
   /** A connection was refused, by either side. */
@@ -227,6 +245,7 @@ function isAlive({ state }: ReplicaStatus): boolean {
 function ruleOf({ code, severity, peers }: Finding, status: ReplicaStatus): Rule | undefined {
   if (severity === "info" || (severity === "warning" && onlyAsErrors.has(code))) return undefined;
   const rule = rules[code];
+  if (rule === stalled && status.strain.runningCall === "restore") return longRestore;
   if (status.forming !== undefined) {
     // The instance gives its own warnings while it waits to join, and when it meets another group.
     const isWaiting = status.forming.phase !== "joined" && rule?.subject === noLeader.subject;

@@ -10,6 +10,12 @@ export function failureOf(
   return new RaftError(code, message, { cause: error });
 }
 
+/** The error for a state machine that threw during `work`, such as "applying log index 7". */
+export function machineFailureOf(error: unknown, work: string): RaftError {
+  const { reason, cause = error } = failureOf("state_machine_failed", error);
+  return new RaftError("state_machine_failed", `${reason} (while ${work})`, { cause });
+}
+
 /** The error for commands that were already handed over when the replica failed: never "not-applied". */
 export function interruptionOf(error: Error): RaftError {
   const code = error instanceof RaftError && error.outcome === "unknown" ? error.code : "stopped";

@@ -28,6 +28,7 @@ export const findingCodes = [
   "disk_stuck",
   "disk_slow",
   "memory_low",
+  "apply_blocks",
   "loop_late",
   "certificate_expires",
   // What keeps nodes from reaching one another.
@@ -52,6 +53,7 @@ export const findingCodes = [
   // Why an entry is not committed, or not applied.
   "commit_stalled",
   "apply_stalled",
+  "apply_slow",
   "index_not_committed",
   "index_not_applied",
   "index_not_in_log",

@@ -113,6 +113,21 @@ export interface Strain {
   readonly commitStalledMs: number;
   /** How long nothing has been applied, although something is committed and durable here. */
   readonly applyStalledMs: number;
+  /**
+   * The function of the state machine whose call has not finished, such as "apply".
+   * @internal
+   */
+  readonly runningCall?: string | undefined;
+  /**
+   * How long this leader has been holding commands back, because its state machine cannot keep up.
+   * @internal
+   */
+  readonly applyOverloadedMs?: number | undefined;
+  /**
+   * For how long the state machine has lately blocked the event loop more than once.
+   * @internal
+   */
+  readonly applyBlockedMs?: number | undefined;
   /** How long the oldest read has been waiting. */
   readonly readStalledMs: number;
   /** How long the current write to the log has taken, counted in ticks. */

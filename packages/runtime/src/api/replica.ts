@@ -67,7 +67,8 @@ export interface ChangeOptions extends CallOptions {
   readonly ifIndex?: LogIndex | undefined;
   /**
    * How long the change may take, including the time to catch up, in milliseconds. It must be more
-   * than 0, and less than 2^31.
+   * than 0, and less than 2^31. The time in which the state machine of a new voter
+   * restores a snapshot or applies its log does not count, for up to an hour. `signal` ends that wait too.
    *
    * @default `ReplicaOptions.memberTimeoutMs`
    */

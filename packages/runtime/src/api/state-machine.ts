@@ -21,7 +21,7 @@ export interface StateMachine<Query, Answer> {
   /**
    * Answers a question about the current state, and changes nothing. The reader gets any error. If it returns
    * a promise, nothing is applied until that settles, even if the reader has given up: a query that takes
-   * long holds up all writes on this replica, and one that never ends also keeps it from closing.
+   * long holds up all writes on this replica, and makes a leader hand over after two election timeouts.
    */
   query(query: Query): Answer | Promise<Answer>;
   /**

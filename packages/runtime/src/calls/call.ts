@@ -23,8 +23,14 @@ export interface CallBody {
  * What the leader does for a call with `payload`, within `timeoutMs` milliseconds. It may `reply` at once or
  * later, or throw a `RaftError`. After `not_leader`, `leader_not_ready`, `transferring` or `disk_full`,
  * which mean that nothing happened, the call is retried. Called while this node is the leader.
+ * `extend` gives the call that many more milliseconds, also on the node that has forwarded it.
  */
-export type Method = (payload: Uint8Array, timeoutMs: number, reply: CallReply) => CallBody;
+export type Method = (
+  payload: Uint8Array,
+  timeoutMs: number,
+  reply: CallReply,
+  extend: (ms: number) => void,
+) => CallBody;
 
 /**
  * The state of a call.
@@ -42,15 +48,21 @@ export type CallPlace =
   | { readonly kind: "forwarded"; readonly leader: NodeId; readonly requestId: RequestId }
   | { readonly kind: "settled" };
 
+/** The node that has forwarded a call, and its id for that call. */
+export interface RemoteCaller {
+  readonly peer: NodeId;
+  readonly requestId: RequestId;
+}
+
 /** An accepted call that has not settled. */
 export class Call implements Expiring {
   readonly method: number;
   readonly payload: Uint8Array;
   readonly reply: CallReply;
-  /** Whether it came from another node. Such a call is performed or refused at once, and never waits. */
-  readonly remote: boolean;
+  /** The node that it came from, if another. Such a call is performed or refused at once, and never waits. */
+  readonly remote: RemoteCaller | undefined;
   /** When the caller stops waiting, on the replica's clock. */
-  readonly deadlineAt: number;
+  deadlineAt: number;
   deadlineKey: DeadlineKey | undefined = undefined;
   place: CallPlace = { kind: "waiting" };
   /** Why it was last refused, for the error if time runs out. */
@@ -63,7 +75,7 @@ export class Call implements Expiring {
     onExpired: (call: Call) => void,
     { method, payload }: { readonly method: number; readonly payload: Uint8Array },
     reply: CallReply,
-    remote: boolean,
+    remote: RemoteCaller | undefined,
     deadlineAt: number,
   ) {
     this.#onExpired = onExpired;

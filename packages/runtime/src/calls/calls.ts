@@ -5,9 +5,10 @@ import {
   encodeCall,
   encodeCallResult,
   encodeFrame,
+  forwardTimeoutMsMax,
 } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
-import { abortOf, Call, type CallReply, expiryOf, type Method } from "./call.ts";
+import { abortOf, Call, type CallReply, expiryOf, type Method, type RemoteCaller } from "./call.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { Forwarding, RequestId } from "./forwarding.ts";
 import type { Clock, Timer } from "../api/ports.ts";
@@ -16,6 +17,9 @@ import { retrying, routinely } from "../time/routine.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
+
+/** The most time that a forwarded call leaves for its answer to travel, in milliseconds. */
+const answerMsMax = 250;
 
 /** The numbers of the methods, as used in the network protocol. */
 export const methods = {
@@ -27,6 +31,8 @@ export const methods = {
   listCommands: 6,
   report: 7,
   askInstance: 8,
+  askApplied: 9,
+  extendCall: 10,
 } as const;
 
 /** What the table of calls works with. */
@@ -128,7 +134,7 @@ export class Calls {
     if (!this.#deps.forwarding.isNew(peer, requestId)) return;
     // If the answer is lost, the peer's deadline settles the call.
     const reply: CallReply = (result) => this.#deps.send(peer, encodeReply(requestId, result));
-    const call = this.#accept(frame, reply, true);
+    const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);
   }
 
@@ -143,6 +149,13 @@ export class Calls {
         ? result.result
         : new RaftError(result.code, result.message, { leader: result.leader }),
     );
+  }
+
+  /** `peer` says that a call which was forwarded to it has `timeoutMs` left. */
+  onExtended(peer: NodeId, { requestId, timeoutMs }: CallFrame): void {
+    const call = this.#forwarded.get(requestId);
+    if (call?.place.kind !== "forwarded" || call.place.leader !== peer) return;
+    this.#extend(call, this.#deps.clock.now() + timeoutMs + answerMsMax);
   }
 
   /** The connection to `peer` was lost, and possibly the calls forwarded to it, or its answers. */
@@ -181,7 +194,7 @@ export class Calls {
   }
 
   #submit(asked: Asked, { signal }: CallOptions, reply: CallReply): void {
-    const call = this.#accept(asked, reply, false);
+    const call = this.#accept(asked, reply, undefined);
     if (call === undefined) return;
     if (signal !== undefined) {
       const unlisten = listen(signal, () =>
@@ -198,7 +211,7 @@ export class Calls {
     this.#dispatch(call);
   }
 
-  #accept(asked: Asked, reply: CallReply, remote: boolean): Call | undefined {
+  #accept(asked: Asked, reply: CallReply, remote: RemoteCaller | undefined): Call | undefined {
     if (this.count >= callCountMax) {
       reply(new RaftError("busy", `${this.count} calls are pending`));
       return undefined;
@@ -215,7 +228,7 @@ export class Calls {
   #dispatch(call: Call): void {
     const { role, leader, id } = this.#deps.node;
     if (role === "leader" || this.#anyones.has(call.method)) this.#perform(call);
-    else if (!call.remote) this.#forward(call);
+    else if (call.remote === undefined) this.#forward(call);
     else {
       this.#settle(call, new RaftError("not_leader", `node ${id} is not the leader`, { leader }));
     }
@@ -233,13 +246,34 @@ export class Calls {
     call.place = place;
     this.#performed.add(call);
     try {
-      place.performance = method(call.payload, timeoutMs, (result) => {
-        if (call.place === place) this.#onOutcome(call, result);
-      });
+      place.performance = method(
+        call.payload,
+        timeoutMs,
+        (result) => {
+          if (call.place === place) this.#onOutcome(call, result);
+        },
+        (ms) => {
+          if (call.place === place) this.#extend(call, call.deadlineAt + ms);
+        },
+      );
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       this.#onOutcome(call, error);
     }
+  }
+
+  /** Puts off the deadline of `call`, and tells the node that has forwarded it. */
+  #extend(call: Call, deadlineAt: number): void {
+    const { clock, deadlines } = this.#deps;
+    const timeoutMs = Math.min(deadlineAt - clock.now(), forwardTimeoutMsMax);
+    if (deadlineAt <= call.deadlineAt || timeoutMs <= 0) return;
+    call.deadlineAt = deadlineAt;
+    deadlines.remove(call.deadlineKey);
+    call.deadlineKey = deadlines.add(call, timeoutMs);
+    if (call.remote === undefined) return;
+    const { peer, requestId } = call.remote;
+    const notice = { requestId, method: methods.extendCall, payload: new Uint8Array(0), timeoutMs };
+    this.#deps.send(peer, encodeFrame("call", encodeCall(notice)));
   }
 
   #forward(call: Call): void {
@@ -252,7 +286,7 @@ export class Calls {
     const requestId = this.#deps.forwarding.newRequestId();
     const { method, payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
-    const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, 250));
+    const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
     const chunks = encodeFrame("call", encodeCall({ requestId, method, payload, timeoutMs }));
     if (!this.#deps.send(leader, chunks)) {
       this.#wait(call);
@@ -266,7 +300,7 @@ export class Calls {
   /** Handles the leader's answer to `call`: it was done, it failed, or another node should do it. */
   #onOutcome(call: Call, result: Uint8Array | RaftError): void {
     const isRefused = result instanceof RaftError && retryable.has(result.code);
-    if (call.remote || !isRefused) {
+    if (call.remote !== undefined || !isRefused) {
       this.#settle(call, result);
       return;
     }

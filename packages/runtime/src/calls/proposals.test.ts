@@ -36,6 +36,7 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
     refusal: () => undefined,
     refusalOf: () => undefined,
     isBootstrapping: () => false,
+    lag: { isFull: false, onHeld: () => {}, delay: () => expect.unreachable() },
     memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
     forward: (_leader, command) =>
       bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none,

@@ -14,8 +14,7 @@ import type { ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
-import { HeldProposals } from "./held-proposals.ts";
-import type { MemoryGuard } from "./memory-guard.ts";
+import { HeldProposals, type Guards } from "./held-proposals.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import {
   abortOf,
@@ -41,7 +40,7 @@ export interface ProposalLimits {
 }
 
 /** What the table of proposals works with. */
-export interface ProposalsDeps {
+export interface ProposalsDeps extends Guards {
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -55,8 +54,6 @@ export interface ProposalsDeps {
   check?(command: Uint8Array): RaftError | "wait" | undefined;
   /** Whether the leader still has to record who founded the group: no command may come before that. */
   isBootstrapping(): boolean;
-  /** Knows whether this leader has memory for a command. */
-  readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
   /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
   forward(leader: NodeId, command: Uint8Array, timeoutMs: number): RequestId;
   /** The core has new work. */
@@ -101,8 +98,8 @@ export class Proposals {
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
-    const { memory, node } = this.#deps;
-    if (this.#held.delete(proposal)) this.#settle(proposal, memory.delay());
+    const { node } = this.#deps;
+    if (this.#held.delete(proposal)) this.#settle(proposal, this.#held.delay());
     else this.#settle(proposal, expiryOf(proposal, node, this.#deps.refusal()));
   };
 
@@ -111,9 +108,9 @@ export class Proposals {
     this.#limits = limits;
     this.#writer = new RunWriter(deps.runs);
     this.#held = new HeldProposals({
-      frees: (command) => deps.memory.frees(command),
+      memory: deps.memory,
+      lag: deps.lag,
       dispatch: (proposal) => this.#dispatch(proposal),
-      delay: () => deps.memory.delay(),
       refuse: (proposal, error) => this.#settle(proposal, error),
     });
   }
@@ -156,7 +153,7 @@ export class Proposals {
     this.#deadline = undefined;
   }
 
-  /** Retries commands that wait for memory, or for a leader: one may now be known. */
+  /** Retries commands that are held, or wait for a leader: one may now be known. */
   retry(): void {
     const now = this.#deps.clock.now();
     this.#held.retry(now);
@@ -167,6 +164,11 @@ export class Proposals {
       if (proposal.deadlineAt <= now) this.#onExpired(proposal);
       else if (!this.#dispatch(proposal)) return;
     }
+  }
+
+  /** The core was told of applied entries, which makes room for commands that wait for the state machine. */
+  onApplied(): void {
+    if (this.#held.waitsForApply) this.#held.retry(this.#deps.clock.now());
   }
 
   /** Successive `entries` were applied: settles the commands that were proposed at their indexes. */
@@ -307,7 +309,7 @@ export class Proposals {
     const isTooMany = this.#count >= proposalCountMax;
     const isTooMuch = this.#count > 0 && this.#bytes + command.length > proposalBytesMax;
     if (!isTooMany && !isTooMuch) return this.#deps.refusal();
-    if (this.#held.count > 0) return this.#deps.memory.delay();
+    if (this.#held.count > 0) return this.#held.delay();
     const amount = isTooMany ? this.#count : `${this.#bytes} bytes of`;
     return new RaftError("busy", `${amount} proposals are pending`);
   }
@@ -348,9 +350,7 @@ export class Proposals {
 
   #propose(proposal: Proposal): boolean {
     const { node } = this.#deps;
-    const refusal = this.#held.isAheadOf(proposal)
-      ? "wait"
-      : this.#deps.memory.check(proposal.command, this.#bytes, this.#held.bytesBeside(proposal));
+    const refusal = this.#held.check(proposal, this.#bytes);
     if (refusal !== undefined) {
       if (refusal === "wait") this.#hold(proposal);
       else this.#settle(proposal, refusal);
@@ -421,7 +421,7 @@ export class Proposals {
     this.#retrySoon();
   }
 
-  /** Makes a waiting proposal wait for memory. */
+  /** Makes a waiting proposal wait for memory, or for the state machine. */
   #hold(proposal: Proposal): void {
     this.startDeadline();
     this.#waiting.delete(proposal);

@@ -152,9 +152,11 @@ export function notApplied(status: ReplicaStatus, index: LogIndex): Finding {
     return { ...finding, severity: "info", message, remedy: onItsWay };
   }
   const since = span(strain.applyStalledMs);
+  const call =
+    strain.runningCall === undefined ? "" : ` A call of ${strain.runningCall} has not finished.`;
   return {
     ...finding,
-    message: `${waits}: its state machine is behind, and has not moved for ${since}.`,
+    message: `${waits}: its state machine is behind, and has not moved for ${since}.${call}`,
     remedy:
       "Check the state machine: an apply, a restore or a query that does not finish holds it up.",
   };

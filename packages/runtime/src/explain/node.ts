@@ -1,6 +1,7 @@
 import { type NodeId, none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { notApplied, notCommitted } from "./entry.ts";
+import { explainStateMachine } from "./state-machine.ts";
 import { contactOf, counted, nodes, spareVoters, span, votersIn } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 
@@ -64,7 +65,14 @@ function remedyOf(id: NodeId, failure = ""): string {
 
 /** What keeps this node from working: its disk, its event loop, its state machine. */
 export function explainNode(status: ReplicaStatus): readonly Finding[] {
-  return [...states(status), ...disk(status), ...loop(status), ...log(status), ...calls(status)];
+  return [
+    ...states(status),
+    ...disk(status),
+    ...loop(status),
+    ...explainStateMachine(status),
+    ...log(status),
+    ...calls(status),
+  ];
 }
 
 /** Which members have a different state after the same entry. */

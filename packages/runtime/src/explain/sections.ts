@@ -13,6 +13,8 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "loop_late",
     "commit_stalled",
     "apply_stalled",
+    "apply_slow",
+    "apply_blocks",
     "index_not_committed",
     "index_not_applied",
     "index_not_in_log",

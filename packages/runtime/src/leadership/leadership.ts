@@ -9,6 +9,7 @@ import {
 } from "@quorate/core";
 import type { LeadershipEnd } from "../api/status.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
+import type { ApplyMonitor } from "./apply-monitor.ts";
 import { LeadershipPriority, type Preferences } from "./priority.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import type { Clock } from "../api/ports.ts";
@@ -19,6 +20,8 @@ export interface LeadershipDeps extends Preferences {
   readonly clock: Clock;
   /** Whether many groups share the event loop. If it lags, a transfer of each would only add to that. */
   readonly sharesLoop?: boolean;
+  /** Names a successor if the state machine of this leader is stalled or too slow. */
+  readonly applyMonitor?: ApplyMonitor;
   /** The core has new work. */
   wake(): void;
   /** Runs `work`, which a timer delayed, as a separate event. */
@@ -221,9 +224,11 @@ export class Leadership {
     this.#diskMonitor.onTicks(count);
     if (this.#deps.sharesLoop !== true) this.#eventLoopMonitor.onTicks(lateMs);
     this.#priority.onTicks(count, isLeader);
+    const ahead = this.#deps.applyMonitor?.onTicks(count) ?? none;
     if (!isLeader) return;
     if (this.#diskMonitor.isStuck) this.#onStuck();
     else if (this.#eventLoopMonitor.takeLag()) this.#giveUp("event-loop-lag", none);
+    else if (ahead !== none) this.#makeWayFor(ahead);
     else if (this.#priority.isDue && this.#transfer === undefined) this.#prefer();
   }
 
@@ -304,6 +309,17 @@ export class Leadership {
   #giveUp(end: LeadershipEnd, leastIndex: LogIndex): void {
     const transfer = this.#beginFor(end, leastIndex);
     if (transfer !== undefined) transfer.stepsDown = true;
+  }
+
+  /**
+   * Hands over to a voter that has applied further. If this node has yet to apply the promotion of that
+   * voter, it can only step down. It does not campaign before it has applied that change, so the others
+   * elect a leader.
+   */
+  #makeWayFor(to: NodeId): void {
+    const { node } = this.#deps;
+    if (node.confState.voters.includes(to)) this.#tryBegin(to, "transferred");
+    else node.stepDown();
   }
 
   /** Transfers leadership to a member with a higher priority, if there is one that can take over. */

@@ -23,6 +23,7 @@ import {
   readBatch,
   type Runs,
 } from "@quorate/wire";
+import type { ApplySurvey } from "../calls/apply-survey.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import type { CompanionLink } from "../calls/companion-link.ts";
 import type { Digests } from "../digests/digests.ts";
@@ -58,6 +59,7 @@ export interface InboxDeps {
   readonly calls: Calls;
   readonly companions: readonly Pick<CompanionLink<never, unknown>, "onCall" | "onResult">[];
   readonly gate: CommandGate | undefined;
+  readonly survey: ApplySurvey;
   readonly digests: Digests;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
@@ -65,6 +67,8 @@ export interface InboxDeps {
   onMessage(message: Message): void;
   /** Whether so much waits for the disk or the state machine that appends must be dropped. */
   isBehind(): boolean;
+  /** Whether the state machine is so far behind that this node declines a transfer of leadership. */
+  isStalled(): boolean;
   /**
    * Whether this node is a leader that starts no reads. It drops requests for a read index, which
    * their senders will repeat.
@@ -141,6 +145,7 @@ export class Inbox {
       case "call-result": {
         const result = decodeCallResult(frame.payload);
         calls.onResult(from, result);
+        if (this.#deps.survey.onResult(from, result)) this.#deps.wake();
         for (const companion of this.#deps.companions) companion.onResult(from, result);
         gate?.onResult(from, result);
         break;
@@ -190,6 +195,7 @@ export class Inbox {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
     if (message.kind === "read-index" && this.#deps.isSilent()) return;
+    if (message.kind === "timeout-now" && this.#deps.isStalled()) return;
     if (this.#deps.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (!isAppend || !this.#deps.isBehind()) this.#step(message);
@@ -233,8 +239,16 @@ export class Inbox {
       this.#deps.digests.onTold(from, call.payload);
       return;
     }
-    // A joining node is asked two things before it knows the members: any node may ask which
-    // commands it has, and its leader may ask its companion.
+    if (call.method === methods.extendCall) {
+      this.#deps.calls.onExtended(from, call);
+      return;
+    }
+    // A joining node is asked three things before it knows the members: any node may ask how far it
+    // has applied and which commands it has, and its leader may ask its companion.
+    if (call.method === methods.askApplied) {
+      this.#deps.survey.onCall(from, call);
+      return;
+    }
     if (call.method === methods.listCommands && this.#deps.gate !== undefined) {
       this.#deps.gate.onCall(from, call);
       return;

@@ -9,10 +9,12 @@ import type { Members } from "../members/members.ts";
 import { memberOf } from "../members/table.ts";
 import type { Observer } from "../observe/observer.ts";
 import { leaderStride } from "../time/idle.ts";
+import type { StateParts } from "./state-parts.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
   readonly leadership: Leadership;
+  readonly state: StateParts;
   readonly failover: FastFailover;
   readonly members: Members;
   readonly observer: Observer;
@@ -32,6 +34,7 @@ export function newLeadership<Query, Answer>({
     node: opened.node,
     clock,
     sharesLoop: options.liveness !== undefined,
+    applyMonitor: parts.state.monitor,
     priorityOf: (id) => memberOf(parts.members.membership.table, id)?.priority ?? 0,
     isConnected: (id) => parts.observer.contacts.isConnected(id),
     isChangingMembers: () => parts.members.change !== undefined,

@@ -1,19 +1,12 @@
-import {
-  at,
-  isDiskFull,
-  isMember,
-  type LogIndex,
-  type NodeId,
-  type RaftError,
-} from "@quorate/core";
-import { encodeMembers, Runs } from "@quorate/wire";
-import { failureOf } from "../api/failure.ts";
+import { at, isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
+import { Runs } from "@quorate/wire";
+import { machineFailureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import { CommitNotifier } from "../leadership/commit-notifier.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import type { FastFailover } from "../leadership/fast-failover.ts";
-import { Bootstrap, replaceStart } from "../members/bootstrap.ts";
+import type { Bootstrap } from "../members/bootstrap.ts";
 import { isLearnerBehind } from "../snapshots/for-joiner.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
@@ -35,9 +28,9 @@ import { Inbox } from "./inbox.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
-import { foldMembership, restoredMembership } from "../members/table.ts";
+import { restoredMembership } from "../members/table.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
-import { Members } from "../members/members.ts";
+import type { Members } from "../members/members.ts";
 import { MemoryGuard } from "../calls/memory-guard.ts";
 import { type MembersCalls, membersCallsOf } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
@@ -62,6 +55,8 @@ import {
   newLeadership,
 } from "./leadership-parts.ts";
 import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
+import { newBootstrap, newMembers } from "./member-parts.ts";
+import { newStateParts, type StateParts, stopStateMachine } from "./state-parts.ts";
 
 /**
  * Creates the parts of a replica and connects them, so that each part knows only what it may ask of
@@ -91,6 +86,8 @@ export class ReplicaParts<Query, Answer> {
   readonly logReader: LogReader;
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
+  readonly state: StateParts;
+  readonly forwarding: Forwarding;
   readonly calls: Calls;
   /**
    * The links to two companions: the user's, and that of the instance in a group that forms itself.
@@ -111,7 +108,6 @@ export class ReplicaParts<Query, Answer> {
   readonly #options: LoopOptions<Query, Answer>;
   readonly #opened: Opened;
   readonly #loop: LoopControl;
-  readonly #forwarding: Forwarding;
   readonly #instrumentation: Instrumentation | undefined;
   readonly #schedule: TickSchedule | undefined;
   readonly #sessionSupport: SessionSupport;
@@ -156,6 +152,8 @@ export class ReplicaParts<Query, Answer> {
       this.runs,
     );
     const wiring = { options, opened, loop, parts: this };
+    this.forwarding = new Forwarding(network, random);
+    this.state = newStateParts(wiring, this.#callsHost());
     this.idleGroup = newIdleGroup(wiring);
     this.#schedule = options.instance ? new IdleTicks(options, opened.node) : this.idleGroup;
     this.leadership = newLeadership(wiring);
@@ -167,14 +165,13 @@ export class ReplicaParts<Query, Answer> {
     this.logReader = newLogReader(wiring);
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
-    this.#forwarding = new Forwarding(network, random);
     this.calls = new Calls(this.#callsHost());
     this.companions = [
       new CompanionLink(methods.askCompanion, options.companion, this.#callsHost()),
       new CompanionLink(methods.report, options.instance, this.#callsHost()),
     ];
-    this.members = this.#newMembers(read);
-    this.bootstrap = this.#newBootstrap();
+    this.members = newMembers(wiring, read);
+    this.bootstrap = newBootstrap(wiring);
     this.membersCalls = membersCallsOf(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
     this.gate = this.#newGate();
@@ -182,8 +179,7 @@ export class ReplicaParts<Query, Answer> {
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
     const interrupt = (task: ExclusiveTask): void => this.interrupt(task);
-    const { events } = this;
-    const forwarding = this.#forwarding;
+    const { events, forwarding } = this;
     this.digests = new Digests(options, { node: opened.node, events, forwarding, loop, interrupt });
     this.snapshotter = newSnapshotter(wiring, read);
     this.sender = newSender(wiring);
@@ -229,6 +225,7 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard.onTicks(count);
     this.logReader.onTicks();
     this.memory.onTicks();
+    this.state.lag.onTicks(count);
     this.gate?.onTicks();
     const unheld = this.#schedule?.onTicks(count) ?? count;
     if (unheld === 0) this.memory.onTicksHeld();
@@ -261,6 +258,7 @@ export class ReplicaParts<Query, Answer> {
     this.#loop.wake();
     this.proposals.onDisconnected(peer);
     this.calls.onDisconnected(peer);
+    this.state.survey.forget(peer);
     for (const companion of this.companions) companion.onDisconnected(peer);
     this.gate?.onDisconnected(peer);
     this.events.emit({ kind: "peer-disconnected", peer, reason });
@@ -291,7 +289,7 @@ export class ReplicaParts<Query, Answer> {
       this.diskGuard.stop(),
       this.diskQueue.stop(),
       this.logReader.stop(),
-      this.applyQueue.stop(),
+      stopStateMachine(this.applyQueue, this.#options.clock),
     ]);
   }
 
@@ -319,7 +317,8 @@ export class ReplicaParts<Query, Answer> {
           this.#restored = from;
         },
         onApplied: (index) => this.#onApplied(index),
-        onFailed: (error) => this.#loop.fail(failureOf("state_machine_failed", error)),
+        onFailed: (error, work) => this.#loop.fail(machineFailureOf(error, work)),
+        pace: this.state.pace,
         resume: (work) => this.#loop.resume(work),
       },
       node.appliedIndex,
@@ -344,6 +343,7 @@ export class ReplicaParts<Query, Answer> {
     this.memory.measure();
     this.commitNotifier?.onApplied();
     this.gate?.observe();
+    this.proposals.onApplied();
     // If only commands were applied and the core has no work, no part needs a pump.
     if (restored !== undefined || !this.#wereCommands || node.hasReady) this.#loop.wake();
   }
@@ -365,7 +365,7 @@ export class ReplicaParts<Query, Answer> {
       node: this.#opened.node,
       clock,
       deadlines: this.deadlines,
-      forwarding: this.#forwarding,
+      forwarding: this.forwarding,
       retryMs,
       refusal: (options) => this.#loop.refusalOf(options),
       send: (to, chunks) => this.#loop.maySend() && network.send(to, chunks),
@@ -373,46 +373,10 @@ export class ReplicaParts<Query, Answer> {
     };
   }
 
-  #newMembers(read: Entries): Members {
-    const { id, clock, random, network, tickMs, electionTimeoutTicks, address } = this.#options;
-    const { node, membership, log } = this.#opened;
-    const self = { id, address, incarnation: log.incarnation };
-    const { appliedIndex, commitIndex } = node;
-    const committed = foldMembership(membership, appliedIndex, read, commitIndex);
-    return new Members({ membership, committed }, self, {
-      node,
-      clock,
-      random,
-      electionTimeoutMs: tickMs * electionTimeoutTicks,
-      forgetsRemoved: this.#options.instance !== undefined,
-      isConnected: (peer) => this.observer.contacts.isConnected(peer),
-      isAway: (peer) => this.#options.liveness?.isAway(peer) === true,
-      checkVoter: (peer) => this.checkVoter(peer),
-      refusal: () => this.#loop.proposalRefusal(),
-      wake: () => this.#loop.wake(),
-      onChanged: ({ confState, table }, peers, gone) => {
-        network.setPeers(peers);
-        network.setRemoved(gone);
-        for (const peer of table.removed) {
-          this.sender.forget(peer);
-          this.#forwarding.forget(peer);
-        }
-        const { confIndex: index } = node;
-        this.observer.contacts.onMembers(confState);
-        this.events.emit({ kind: "members-changed", index, confState });
-      },
-      onOrigin: (origin) => network.setOrigin?.(origin),
-      onRecorded: () => {
-        this.proposals.retry();
-        this.#loop.wake();
-      },
-    });
-  }
-
   #defineMethods(): void {
-    this.calls.define(methods.changeMembers, (payload, timeoutMs, reply) => {
+    this.calls.define(methods.changeMembers, (payload, _, reply, extend) => {
       this.idleGroup?.stir();
-      return this.members.perform(payload, timeoutMs, reply);
+      return this.members.perform(payload, reply, extend);
     });
     this.calls.define(methods.transferLeadership, transferMethod(this.leadership));
     this.calls.define(methods.entries, entriesMethod(this.#opened.node, this.logReader), "anyone");
@@ -448,7 +412,8 @@ export class ReplicaParts<Query, Answer> {
       check: (command) => this.gate?.check(command),
       isBootstrapping: () => this.members.isBootstrapping,
       memory: this.memory,
-      forward: (leader, command, timeoutMs) => this.#forwarding.send(leader, command, timeoutMs),
+      lag: this.state.lag,
+      forward: (leader, command, timeoutMs) => this.forwarding.send(leader, command, timeoutMs),
       wake: () => this.#loop.wake(),
       resume: (work) => this.#loop.resume(work),
       monitor: this.#instrumentation?.monitor,
@@ -467,45 +432,17 @@ export class ReplicaParts<Query, Answer> {
     });
   }
 
-  #newBootstrap(): Bootstrap {
-    const { node, store } = this.#opened;
-    const start = store.newest;
-    /**
-     * Whether the first snapshot is still the latest word on the members: neither the log nor a
-     * later snapshot has changed them.
-     */
-    const isAtStart = (): boolean =>
-      node.confIndex === start?.snapshot.index && store.newest?.snapshot.index === node.confIndex;
-    return new Bootstrap(this.members.isFirst, {
-      write: async () => {
-        if (!isAtStart()) return;
-        const founders = this.members.founders();
-        await replaceStart(store, encodeMembers(founders));
-        this.#loop.resume(() => {
-          if (isAtStart()) this.members.onFounded(founders);
-        });
-      },
-      send: (messages) => {
-        this.outbox.add(messages);
-        this.#loop.send();
-      },
-      onFailed: (error) => {
-        if (!isDiskFull(error)) this.#loop.fail(failureOf("storage_failed", error));
-      },
-      resume: (work) => this.#loop.resume(work),
-    });
-  }
-
   #newInbox(): Inbox {
     return new Inbox({
       node: this.#opened.node,
       runs: this.runs,
       events: this.events,
-      forwarding: this.#forwarding,
+      forwarding: this.forwarding,
       proposals: this.proposals,
       calls: this.calls,
       companions: this.companions,
       gate: this.gate,
+      survey: this.state.survey,
       digests: this.digests,
       sender: this.sender,
       receiver: this.receiver,
@@ -522,6 +459,7 @@ export class ReplicaParts<Query, Answer> {
           this.#options.unappliedBytesMax,
         ) ||
         this.memory.isBehind,
+      isStalled: () => this.state.lag.isStalled,
       isSilent: () => this.#loop.isSilent(),
       isFutile: (message) => this.members.isFutile(message),
       now: () => this.#options.clock.now(),

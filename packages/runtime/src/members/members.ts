@@ -15,6 +15,7 @@ import {
 } from "@quorate/core";
 import type { MemberTable, Origin } from "@quorate/wire";
 import type { MemberPlan } from "../api/member-plan.ts";
+import type { ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallReply, CallBody } from "../calls/call.ts";
 import { isForeign, isOfFounders } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
@@ -52,6 +53,8 @@ export interface MembersDeps {
   isAway?(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
+  /** Tells how far the state machines of learners have come. */
+  readonly survey: Pick<ApplySurvey, "poll">;
   /** Why nothing can be appended now; undefined if something can. */
   refusal(): RaftError | undefined;
   /** The core has new work. */
@@ -221,16 +224,18 @@ export class Members {
   }
 
   /** The method with which a leader changes members. Throws `malformed`, or `change_pending`. */
-  perform(payload: Uint8Array, _timeoutMs: number, reply: CallReply): CallBody {
+  perform(payload: Uint8Array, reply: CallReply, extend: (ms: number) => void): CallBody {
     const asked = decodeChangeMembers(payload);
-    if (this.#operation?.giveWay() === false) {
+    if (this.#operation?.giveWay(asked.wish) === false) {
       throw new RaftError("change_pending", "another change of members is in progress");
     }
-    const { node, clock, electionTimeoutMs } = this.#deps;
+    const { node, clock, electionTimeoutMs, survey } = this.#deps;
     const deps: MemberOperationDeps = {
       node,
       clock,
       electionTimeoutMs,
+      survey,
+      extend,
       membership: () => this.#informed(),
       changedIndex: () => this.#changedIndex,
       isAway: (id) => this.#deps.isAway?.(id) === true,

@@ -11,10 +11,13 @@ import {
 } from "@quorate/core";
 import type { PlannedStep } from "../api/member-plan.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
+import type { MemberWish } from "../api/member-wish.ts";
+import type { ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallEnd, CallBody } from "../calls/call.ts";
 import { CatchUp, type CatchUpLook } from "./catch-up.ts";
 import { type ChangeMembers, encodeChanged } from "./codec.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
+import { RestoreWait } from "./restore-wait.ts";
 import { memberOf, type Membership } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
@@ -35,6 +38,10 @@ export interface MemberOperationDeps {
   isAway(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter(id: NodeId): RaftError | "wait" | undefined;
+  /** Tells how far the state machines of learners have come. */
+  readonly survey: Pick<ApplySurvey, "poll">;
+  /** Adds `ms` to the timeout of the change. */
+  readonly extend: (ms: number) => void;
   /** Why nothing can be appended now; undefined if something can. */
   refusal(): RaftError | undefined;
   /** The core has new work. */
@@ -90,6 +97,8 @@ export class MemberOperation implements CallBody {
   #isClosing = false;
   /** The learners that have caught up. */
   #ready: readonly NodeId[] = [];
+  /** The wait for the state machines of the learners that are catching up. */
+  #restoreWait: RestoreWait | undefined;
   /** Why the core postponed the next change. */
   #postponement: RaftError | undefined;
 
@@ -138,13 +147,14 @@ export class MemberOperation implements CallBody {
 
   /**
    * Another change was asked for. Ends this one if it waits for nodes that are silent: it might wait in vain,
-   * and the other change may be the one that helps. Returns whether this one is over.
+   * and the other change may be the one that helps. It also ends if it waits for the state machine of a
+   * learner that `other` concerns, since a restore may hang. Returns whether this one is over.
    */
-  giveWay(): boolean {
+  giveWay(other: MemberWish): boolean {
     const waiting = this.#waiting;
     const cause = this.#postponement;
     const reason = "another change was asked for";
-    if (waiting.kind === "catching-up" && waiting.catchUp.isStalled(this.#deps.clock.now())) {
+    if (waiting.kind === "catching-up" && this.#yieldsTo(other, waiting.catchUp)) {
       this.#finish(this.#catchUpFailed(waiting.catchUp, this.#look(), reason));
     } else if (
       waiting.kind === "turn" &&
@@ -185,14 +195,16 @@ export class MemberOperation implements CallBody {
         const state = catchUp.look(look);
         if (state === "failed") throw this.#catchUpFailed(catchUp, look, "the log grows too fast");
         const mayVote = this.#mayVote(catchUp.ids);
+        const haveRestored = this.#haveRestored(catchUp.ids, look, state === "done");
         if (state === "going-on") return;
-        if (!mayVote) {
+        if (!mayVote || !haveRestored) {
           // By the time they answer, they may be behind again.
           const again = new CatchUp(catchUp.ids, this.#deps.electionTimeoutMs, look);
           this.#waiting = { kind: "catching-up", catchUp: again };
           return;
         }
         this.#ready = catchUp.ids;
+        this.#restoreWait = undefined;
         this.#waiting = { kind: "turn" };
         break;
       }
@@ -271,6 +283,34 @@ export class MemberOperation implements CallBody {
   }
 
   /**
+   * Whether the state machines of `ids` are ready. They are asked once they `haveLog`, or earlier if that
+   * takes long, since a restore may be the reason.
+   */
+  #haveRestored(
+    ids: readonly NodeId[],
+    { now, matchIndexOf }: CatchUpLook,
+    haveLog: boolean,
+  ): boolean {
+    const { electionTimeoutMs, survey, extend } = this.#deps;
+    const takesLong =
+      now - this.#beganMs >= electionTimeoutMs && ids.some((id) => matchIndexOf(id) > none);
+    if (haveLog || takesLong) this.#restoreWait ??= new RestoreWait(ids, now, survey, extend);
+    if (haveLog) this.#restoreWait?.onCaughtUp(now);
+    this.#restoreWait?.look();
+    return this.#restoreWait?.awaited.length === 0;
+  }
+
+  #yieldsTo(other: MemberWish, catchUp: CatchUp): boolean {
+    const now = this.#deps.clock.now();
+    if (catchUp.isStalled(now)) return true;
+    const wait = this.#restoreWait;
+    if (wait?.describe() === undefined || now - wait.beganAt < this.#deps.electionTimeoutMs) {
+      return false;
+    }
+    return wait.awaited.some((id) => concerns(other, id));
+  }
+
+  /**
    * Whether a majority of the voters after `step` was recently heard from. Without one, the group could
    * commit nothing more, not even to undo the change.
    */
@@ -305,7 +345,8 @@ export class MemberOperation implements CallBody {
         return { kind: "turn", reason: this.#postponement?.message };
       case "catching-up": {
         const { ids } = waiting.catchUp;
-        return { kind: "catching-up", ids, reason: waiting.catchUp.describe(this.#look()) };
+        const reason = this.#restoreWait?.describe() ?? waiting.catchUp.describe(this.#look());
+        return { kind: "catching-up", ids, reason };
       }
       case "applied":
         return { kind: "applied", index: waiting.index };
@@ -328,6 +369,14 @@ export class MemberOperation implements CallBody {
   }
 
   #catchUpFailed(catchUp: CatchUp, look: CatchUpLook, reason: string): RaftError {
+    const unfinished = this.#restoreWait?.describe();
+    if (unfinished !== undefined) {
+      const remedy = "check that it still runs and what it warns of, then ask again, or remove it";
+      return new RaftError(
+        "catch_up_failed",
+        `${reason}, and ${unfinished}; it stays a learner: ${remedy}`,
+      );
+    }
     const { table } = this.#deps.membership();
     const addresses = catchUp.ids.map((id) => memberOf(table, id)?.address ?? "");
     return new RaftError(
@@ -353,4 +402,9 @@ export class MemberOperation implements CallBody {
     this.#waiting = { kind: "over" };
     this.#reply(result);
   }
+}
+
+/** Whether `wish` decides what becomes of the member `id`. */
+function concerns(wish: MemberWish, id: NodeId): boolean {
+  return wish.kind === "set" || wish.id === id || (wish.kind === "replace" && wish.by.id === id);
 }

@@ -13,6 +13,8 @@ import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
 import type { Clock, Network } from "../api/ports.ts";
+import type { ApplyLag } from "../state/lag.ts";
+import type { ApplyPace } from "../state/pace.ts";
 import { Stall } from "../time/stall.ts";
 
 /** What an observer works with. */
@@ -27,6 +29,8 @@ export interface ObserverDeps {
 /** The parts of a replica, as far as an observer uses them. */
 export interface ObservedParts {
   readonly leadership: Pick<Leadership, "disk">;
+  readonly applyQueue: { readonly running: string | undefined };
+  readonly state: { readonly lag: ApplyLag; readonly pace: ApplyPace };
   readonly reads: { readonly oldest: unknown };
   readonly members: Pick<Members, "change" | "origin" | "apart">;
 }
@@ -163,11 +167,15 @@ export class Observer {
   }
 
   #strain(now: number): Strain {
-    const { writingTicks, isStuck } = this.#deps.parts.leadership.disk;
+    const { leadership, applyQueue, state } = this.#deps.parts;
+    const { writingTicks, isStuck } = leadership.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),
       applyStalledMs: this.#apply.lastedMs(now),
+      runningCall: applyQueue.running,
+      applyOverloadedMs: state.lag.overloadedTicks * this.#options.tickMs,
+      applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#options.tickMs,
       diskIsStuck: isStuck,

@@ -19,9 +19,14 @@ function nodeWith(lengths: readonly number[]): RaftNode {
 function answer(node: RaftNode, first: number, last: number, lastTerm: number): Uint8Array {
   let served: Uint8Array | RaftError | undefined;
   const reader = { fetch: () => expect.unreachable("nothing is evicted") };
-  entriesMethod(node, reader)(encodeEntriesRequest({ first, last, lastTerm }), 1000, (result) => {
-    served = result;
-  });
+  entriesMethod(node, reader)(
+    encodeEntriesRequest({ first, last, lastTerm }),
+    1000,
+    (result) => {
+      served = result;
+    },
+    () => expect.unreachable("the call needs no more time"),
+  );
   if (!(served instanceof Uint8Array)) throw new Error("nothing was served");
   return served;
 }

@@ -9,6 +9,7 @@ import {
   type Snapshot,
 } from "@quorate/core";
 import { nextDigestIndex } from "../options/digests.ts";
+import type { ApplyPace } from "./pace.ts";
 import { checked, settle } from "./results.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 import type { Context } from "../time/context.ts";
@@ -58,11 +59,19 @@ export interface ApplyQueueDeps {
    * learn the results of entries that had not been applied before. `onApplied` follows.
    */
   onRestored(from: Restorable): void;
-  /** The state machine threw, or violated its contract. Nothing more is applied. */
-  onFailed(error: unknown): void;
+  /**
+   * The state machine threw, or violated its contract. Nothing more is applied. `work` says what it was
+   * doing, such as "applying log index 7".
+   */
+  onFailed(error: unknown, work: string): void;
   /** Runs `work`, which an asynchronous state machine delayed, as a separate event. */
   resume(work: () => void): void;
+  /** Limits the size of calls, and pauses between them. Without it, a call gets all that is queued. */
+  readonly pace?: ApplyPace;
 }
+
+/** A function of the state machine that keeps later entries from being applied. */
+type RunningCall = "apply" | "restore" | "query" | "pin or digest";
 
 /** The next work for the state machine. */
 type Step =
@@ -70,8 +79,8 @@ type Step =
   | { readonly kind: "restore"; readonly from: Restorable };
 
 /**
- * The only access to the state machine. It applies entries in log order, one call at a time, with everything
- * that is queued in one call; a snapshot takes its place in that order. Queries run between applies: none
+ * The only access to the state machine. It applies entries in log order, one call at a time, with as many
+ * in one call as its pace allows; a snapshot takes its place in that order. Queries run between applies: none
  * starts while an apply or a restore is running, and these wait for running queries, so that a query sees a
  * single state from start to end. Exclusive tasks also run between applies, possibly alongside running
  * queries.
@@ -84,8 +93,8 @@ export class ApplyQueue<Query, Answer> {
   #steps: Step[] = [];
   #appliedIndex: LogIndex;
   readonly #restEveryCount: number;
-  /** Whether an apply, a restore or an exclusive task is running. */
-  #busy = false;
+  /** The apply, restore or exclusive task that is running, if any. */
+  #busy: RunningCall | undefined;
   /** Whether a callback of the dependencies is running, to report what was applied. */
   #isTelling = false;
   readonly #exclusiveTasks = new Set<ExclusiveTask>();
@@ -111,6 +120,11 @@ export class ApplyQueue<Query, Answer> {
     this.#stateMachine = stateMachine;
     this.#appliedIndex = appliedIndex;
     this.#restEveryCount = restEveryCount;
+  }
+
+  /** The call of the state machine that has not finished; undefined if there is none. */
+  get running(): RunningCall | undefined {
+    return this.#busy ?? (this.#askingCount > 0 ? "query" : undefined);
   }
 
   /** Queues committed entries, in log order. */
@@ -153,7 +167,8 @@ export class ApplyQueue<Query, Answer> {
 
   /** Does what can be done now. A call during a callback takes effect after that callback. */
   run(): void {
-    while (!this.#stopped && !this.#busy && !this.#isTelling) {
+    while (!this.#stopped && !this.#isBusy() && !this.#isTelling) {
+      if (this.#deps.pace?.isPaused === true) return;
       const task =
         this.#exclusiveTasks.size > 0 ? this.#exclusiveTasks.values().next().value : undefined;
       if (task !== undefined) {
@@ -167,7 +182,7 @@ export class ApplyQueue<Query, Answer> {
       }
       if (this.#askingCount > 0) return;
       this.#steps.shift();
-      if (step.kind === "apply") this.#apply(this.#untilRest(step.entries));
+      if (step.kind === "apply") this.#apply(this.#takeBatch(step.entries));
       else void this.#restore(step.from);
       if (!this.#isBusy()) this.#askReady();
     }
@@ -177,7 +192,7 @@ export class ApplyQueue<Query, Answer> {
   async stop(): Promise<void> {
     this.#end();
     this.#requesters.clear();
-    if (!this.#busy && this.#askingCount === 0) return;
+    if (this.running === undefined) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
@@ -186,18 +201,19 @@ export class ApplyQueue<Query, Answer> {
   #end(): void {
     this.#stopped = true;
     this.#steps = [];
+    this.#deps.pace?.stop();
     const exclusiveTasks = [...this.#exclusiveTasks];
     this.#exclusiveTasks.clear();
     for (const task of exclusiveTasks) task.onStopped();
   }
 
   #isBusy(): boolean {
-    return this.#busy;
+    return this.#busy !== undefined;
   }
 
   #interrupt(task: ExclusiveTask): void {
     this.#exclusiveTasks.delete(task);
-    this.#busy = true;
+    this.#busy = "pin or digest";
     const running = task.run();
     if (running === undefined) {
       this.#rest();
@@ -213,7 +229,7 @@ export class ApplyQueue<Query, Answer> {
 
   /** The state machine is no longer busy. Returns whether the queue goes on. */
   #rest(): boolean {
-    this.#busy = false;
+    this.#busy = undefined;
     if (this.#stopped) this.#settleIdle();
     return !this.#stopped;
   }
@@ -222,14 +238,15 @@ export class ApplyQueue<Query, Answer> {
     const { snapshots } = this.#stateMachine;
     assert(snapshots !== undefined, "the state machine can be restored");
     const { index } = from.snapshot;
-    this.#busy = true;
+    this.#busy = "restore";
     try {
       const chunks = this.#untilStopped(from.chunks());
       await snapshots.restore(chunks, index);
       // It may know where the state ends, and not ask whether there is more.
       await chunks.return();
     } catch (error) {
-      this.#deps.resume(() => this.#onDone(() => this.#fail(error)));
+      const work = `restoring the snapshot at log index ${index}`;
+      this.#deps.resume(() => this.#onDone(() => this.#fail(error, work)));
       return;
     }
     this.#deps.resume(() => this.#onDone(() => this.#onRestored(from)));
@@ -257,11 +274,13 @@ export class ApplyQueue<Query, Answer> {
   }
 
   /** Returns those of `entries` that are applied in one call. The others come next. */
-  #untilRest(entries: Entry[]): readonly Entry[] {
+  #takeBatch(entries: Entry[]): readonly Entry[] {
     const every = this.#restEveryCount;
-    if (every === 0) return entries;
     const { index } = at(entries, 0);
-    const count = nextDigestIndex(index, every) - index + 1;
+    const count = Math.min(
+      every === 0 ? entries.length : nextDigestIndex(index, every) - index + 1,
+      this.#deps.pace?.batchSize.countMax ?? entries.length,
+    );
     if (count >= entries.length) return entries;
     this.#steps.unshift({ kind: "apply", entries: entries.slice(count) });
     return entries.slice(0, count);
@@ -269,12 +288,13 @@ export class ApplyQueue<Query, Answer> {
 
   #apply(entries: readonly Entry[]): void {
     const commands = entries.every(isCommand) ? entries.slice() : entries.filter(isCommand);
-    this.#busy = true;
+    this.#busy = "apply";
+    if (commands.length > 0) this.#deps.pace?.begin();
     let results: readonly Uint8Array[] | PromiseLike<readonly Uint8Array[]>;
     try {
       results = commands.length === 0 ? [] : this.#stateMachine.apply(commands);
     } catch (error) {
-      if (this.#rest()) this.#fail(error);
+      if (this.#rest()) this.#fail(error, applying(commands));
       return;
     }
     if (isPromiseLike(results)) this.#await(entries, commands, results);
@@ -286,11 +306,12 @@ export class ApplyQueue<Query, Answer> {
     commands: readonly Entry[],
     results: PromiseLike<readonly Uint8Array[]>,
   ): void {
+    this.#deps.pace?.onPromised();
     void settle(
       results,
       (given) =>
         this.#deps.resume(() => this.#onDone(() => this.#onSlow(entries, commands, given))),
-      (error) => this.#deps.resume(() => this.#onDone(() => this.#fail(error))),
+      (error) => this.#deps.resume(() => this.#onDone(() => this.#fail(error, applying(commands)))),
     );
   }
 
@@ -310,11 +331,12 @@ export class ApplyQueue<Query, Answer> {
     commands: readonly Entry[],
     given: readonly Uint8Array[],
   ): void {
+    if (commands.length > 0) this.#deps.pace?.onApplied(commands.length);
     let results: readonly Uint8Array[];
     try {
       results = checked(given, commands.length);
     } catch (error) {
-      this.#fail(error);
+      this.#fail(error, applying(commands));
       return;
     }
     this.#appliedIndex = at(entries, entries.length - 1).index;
@@ -324,15 +346,17 @@ export class ApplyQueue<Query, Answer> {
     this.#isTelling = false;
   }
 
-  #fail(error: unknown): void {
+  #fail(error: unknown, work: string): void {
     this.#end();
-    this.#deps.onFailed(error);
+    this.#deps.onFailed(error, work);
   }
 
   #askReady(): void {
     if (this.#requesters.size === 0) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
+    const { pace } = this.#deps;
+    pace?.begin();
     for (const requester of this.#requesters) {
       if (requester.readIndex > this.#appliedIndex) {
         this.#readIndexLeast = Math.min(this.#readIndexLeast, requester.readIndex);
@@ -340,6 +364,10 @@ export class ApplyQueue<Query, Answer> {
       }
       this.#requesters.delete(requester);
       this.#ask(requester);
+      if (pace?.onQueried() === false) {
+        this.#readIndexLeast = none;
+        return;
+      }
     }
   }
 
@@ -382,7 +410,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #settleIdle(): void {
-    if (!this.#busy && this.#askingCount === 0) this.#onIdle?.();
+    if (this.running === undefined) this.#onIdle?.();
   }
 }
 
@@ -394,6 +422,13 @@ function alignedWith(
   if (results.length === entries.length) return results;
   let next = 0;
   return entries.map((entry) => (isCommand(entry) ? results[next++] : undefined));
+}
+
+/** Describes a call of `apply`. Only the state machine knows which command of a batch it failed at. */
+function applying(commands: readonly Entry[]): string {
+  const first = at(commands, 0).index;
+  const last = at(commands, commands.length - 1).index;
+  return first === last ? `applying log index ${first}` : `applying log index ${first} to ${last}`;
 }
 
 function isCommand({ kind }: Entry): boolean {

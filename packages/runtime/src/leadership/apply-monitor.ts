@@ -1,0 +1,131 @@
+import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+import type { ApplyLag } from "../state/lag.ts";
+
+// In election timeouts:
+/** For how long a leader holds commands back before it makes way for a faster voter. */
+const overloadedTimeouts = 4;
+/** For how long a leader waits for `pin` or `digest`. The next leader would have to call them too. */
+const exclusiveTimeouts = 30;
+/** After this long without a handover, those two times are no longer extended. */
+const forgetTimeouts = 3600;
+
+/** A voter is faster if this leader takes this many times as long for an entry. */
+const fasterFactor = 4;
+
+/** What an apply monitor works with. */
+export interface ApplyMonitorDeps {
+  readonly node: RaftNode;
+  readonly clock: Clock;
+  readonly lag: ApplyLag;
+  readonly survey: ApplySurvey;
+  ownReport(): ApplyReport;
+  /** Whether the state machine is in a call of `pin` or `digest`. */
+  isInExclusiveTask(): boolean;
+}
+
+/** The reports of this node and its peers at one moment. */
+interface Sample {
+  readonly at: number;
+  readonly own: ApplyReport;
+  readonly peers: ReadonlyMap<NodeId, ApplyReport>;
+}
+
+/**
+ * Decides when a leader hands over because of its state machine. All results come from that state machine, so
+ * the group is only as fast as it is.
+ *
+ * The successor must have applied further than the leader. A command that hangs on every replica therefore
+ * leaves the leadership where it is. Two samples, an election timeout apart, show whether the leader is
+ *
+ * - stalled: it has still not reached what the voter had applied in the first sample; or
+ * - overloaded: it holds commands back, while the voter applies them several times as fast.
+ *
+ * An overload and a long `pin` may come with the role, and so follow the leadership from node to node. Each
+ * handover for one of those reasons doubles the wait before this node's next.
+ */
+export class ApplyMonitor {
+  readonly #deps: ApplyMonitorDeps;
+  readonly #timeoutTicks: Ticks;
+  /** The earlier sample; undefined while this node has no reason to compare itself. */
+  #sample: Sample | undefined;
+  #sampleTicks: Ticks = 0;
+  #backoff = 1;
+  #backoffTicks: Ticks = 0;
+  /** Whether the entry that waits now has been held up by `pin` or `digest`. */
+  #wasExclusive = false;
+
+  constructor(electionTimeoutTicks: Ticks, deps: ApplyMonitorDeps) {
+    this.#timeoutTicks = electionTimeoutTicks;
+    this.#deps = deps;
+  }
+
+  /** `count` ticks have passed. Returns the node that should take over now, or `none`. */
+  onTicks(count: Ticks): NodeId {
+    const { node, lag } = this.#deps;
+    this.#backoffTicks += count;
+    if (this.#backoffTicks > forgetTimeouts * this.#timeoutTicks) this.#backoff = 1;
+    const isBehind = lag.waitingTicks >= this.#timeoutTicks || lag.overloadedTicks > 0;
+    this.#wasExclusive =
+      lag.waitingTicks > 0 && (this.#wasExclusive || this.#deps.isInExclusiveTask());
+    if (node.role !== "leader" || !isBehind) {
+      this.#sample = undefined;
+      return none;
+    }
+    const earlier = this.#sample;
+    const latest = this.#takeSample(earlier?.at);
+    this.#sampleTicks += count;
+    if (earlier !== undefined) {
+      const hasFirstAnswers = earlier.peers.size === 0 && latest.peers.size > 0;
+      if (this.#sampleTicks < this.#timeoutTicks && !hasFirstAnswers) return none;
+    }
+    this.#sample = latest;
+    this.#sampleTicks = 0;
+    return earlier === undefined ? none : this.#choose(earlier, latest);
+  }
+
+  /** Collects the answers to questions since `since`, of the peers that could take over. */
+  #takeSample(since: number | undefined): Sample {
+    const { node, clock, survey } = this.#deps;
+    const at = clock.now();
+    const peers = new Map<NodeId, ApplyReport>();
+    // A learner may have applied a promotion that this node has not reached.
+    for (const { id } of node.status().progress) {
+      const report = survey.poll(id, since ?? at)?.report;
+      if (report?.canLead === true) peers.set(id, report);
+    }
+    return { at, own: this.#deps.ownReport(), peers };
+  }
+
+  #choose(earlier: Sample, latest: Sample): NodeId {
+    const { lag } = this.#deps;
+    const unitTicks = this.#backoff * this.#timeoutTicks;
+    if (this.#wasExclusive && lag.waitingTicks < exclusiveTimeouts * unitTicks) return none;
+    const isOverloaded = lag.overloadedTicks >= overloadedTimeouts * unitTicks;
+    const { appliedIndex } = latest.own;
+    const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
+    for (const [id, report] of furthestFirst) {
+      const before = earlier.peers.get(id);
+      if (before === undefined || report.appliedIndex <= appliedIndex) continue;
+      const isFarAhead = lag.isStalled && before.appliedIndex > appliedIndex;
+      const isFaster = fasterFactor * entryMs(before, report) < entryMs(earlier.own, latest.own);
+      if (!isFarAhead && !(isOverloaded && isFaster)) continue;
+      if (this.#wasExclusive || !isFarAhead) {
+        this.#backoff *= 2;
+        this.#backoffTicks = 0;
+      }
+      return id;
+    }
+    return none;
+  }
+}
+
+/**
+ * How long `apply` took for an entry between two reports. NaN, which compares as false, if there was none.
+ */
+function entryMs(earlier: ApplyReport, later: ApplyReport): number {
+  const count = later.appliedIndex - earlier.appliedIndex;
+  const ms = later.applyMs - earlier.applyMs;
+  return count > 0 && ms >= 0 ? ms / count : Number.NaN;
+}

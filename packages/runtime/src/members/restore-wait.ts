@@ -1,0 +1,109 @@
+import { type LogIndex, type NodeId, none } from "@quorate/core";
+import type { ApplyAnswer, ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+
+/** By how much the state machines of learners can extend the timeout of a change, in milliseconds. */
+const extensionMsMax = 3_600_000;
+
+interface Learner {
+  /** What the learner knew to be committed once its log had caught up; undefined until then. */
+  readonly goalIndex: LogIndex | undefined;
+  readonly hadSnapshot: boolean;
+  readonly report: ApplyReport;
+}
+
+/**
+ * Waits until the state machines of learners have restored their snapshots, and applied what was committed
+ * when their logs caught up. A learner acknowledges a snapshot as soon as it is stored. If it became a voter
+ * then, a restore that fails could cost the group its majority, and one that is long could leave nobody who
+ * can lead.
+ *
+ * The goal does not move with the log, since a learner that is as slow as a busy leader would never reach it.
+ */
+export class RestoreWait {
+  readonly beganAt: number;
+  readonly #ids: readonly NodeId[];
+  readonly #survey: Pick<ApplySurvey, "poll">;
+  readonly #extend: (ms: number) => void;
+  readonly #learners = new Map<NodeId, Learner>();
+  #caughtUpAt: number | undefined;
+  #awaited: readonly NodeId[];
+  /** The time up to which work of the learners has extended the timeout. */
+  #extendedUntil: number;
+
+  /** `extend` adds time to the change's timeout: the time in which a learner has restored or applied. */
+  constructor(
+    ids: readonly NodeId[],
+    now: number,
+    survey: Pick<ApplySurvey, "poll">,
+    extend: (ms: number) => void,
+  ) {
+    this.beganAt = now;
+    this.#ids = ids;
+    this.#survey = survey;
+    this.#extend = extend;
+    this.#awaited = ids;
+    this.#extendedUntil = now;
+  }
+
+  /** The learners that were not known to be ready at the last `look`. */
+  get awaited(): readonly NodeId[] {
+    return this.#awaited;
+  }
+
+  /**
+   * What the state machine of a learner still has to do, as text for people; undefined if none has said so.
+   */
+  describe(): string | undefined {
+    for (const [id, { report, goalIndex = none }] of this.#learners) {
+      const machine = `the state machine of node ${id}`;
+      if (report.isRestoring) return `${machine} has not finished restoring its snapshot`;
+      if (report.appliedIndex < goalIndex) {
+        return `${machine} has applied entry ${report.appliedIndex} of ${goalIndex}`;
+      }
+    }
+    return undefined;
+  }
+
+  /** The logs of the learners have caught up. From now on, their answers can show that they are ready. */
+  onCaughtUp(now: number): void {
+    this.#caughtUpAt ??= now;
+  }
+
+  /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
+  look(): void {
+    this.#awaited = this.#ids.filter((id) => {
+      const answer = this.#survey.poll(id, this.#caughtUpAt ?? this.beganAt);
+      return answer === undefined || !this.#note(id, answer);
+    });
+  }
+
+  /** Returns whether the learner is ready. For an older version, which cannot tell, its log is enough. */
+  #note(id: NodeId, { askedAt, report }: ApplyAnswer): boolean {
+    if (report === undefined) return true;
+    const before = this.#learners.get(id);
+    const goalIndex =
+      this.#caughtUpAt === undefined ? undefined : (before?.goalIndex ?? report.commitIndex);
+    const hadSnapshot = report.isRestoring || before?.hadSnapshot === true;
+    const learner = { goalIndex, hadSnapshot, report };
+    this.#learners.set(id, learner);
+    const until = Math.min(askedAt, this.beganAt + extensionMsMax);
+    if (before !== undefined && hasWorked(before, report) && until > this.#extendedUntil) {
+      this.#extend(until - this.#extendedUntil);
+      this.#extendedUntil = until;
+    }
+    return isReady(learner);
+  }
+}
+
+function isReady({ goalIndex = Infinity, report }: Learner): boolean {
+  return !report.isRestoring && report.appliedIndex >= goalIndex;
+}
+
+/**
+ * Whether the change has waited for the learner's state machine, and that has been at work. A learner takes
+ * only a part of the log while it restores, so the rest of its catching up counts too.
+ */
+function hasWorked(before: Learner, { isRestoring, appliedIndex }: ApplyReport): boolean {
+  const wasAwaited = before.goalIndex === undefined ? before.hadSnapshot : !isReady(before);
+  return wasAwaited && (isRestoring || appliedIndex > before.report.appliedIndex);
+}

@@ -1,0 +1,62 @@
+import { SeededRandom } from "../testing/seeded-random.ts";
+import { expect, test } from "vitest";
+import { BatchSize } from "./batch-size.ts";
+
+/** Applies a burst of `total` commands, and returns how long each call took. */
+function burst(size: BatchSize, total: number, costOf: (count: number) => number): number[] {
+  const times: number[] = [];
+  for (let left = total; left > 0;) {
+    const count = Math.min(left, size.countMax);
+    const ms = costOf(count);
+    size.onCall(count, ms);
+    times.push(ms);
+    left -= count;
+  }
+  return times;
+}
+
+test("commands that cost 5 ms each come in calls of about the target time", () => {
+  const [first, ...later] = burst(new BatchSize(50), 6000, (count) => 5 * count);
+  expect(first).toBe(160);
+  expect(Math.max(...later)).toBeLessThanOrEqual(100);
+  expect(later.length).toBeLessThanOrEqual(600);
+});
+
+test.each([0, 1, 5, 45, 200, 2000])(
+  "a cost of %i ms for each call does not keep calls small",
+  (ms) => {
+    const size = new BatchSize(50);
+    const singles = (): void => {
+      for (let count = 0; count < 50; count++) size.onCall(1, ms);
+    };
+    singles();
+    expect(burst(size, 600, () => ms).length).toBeLessThanOrEqual(6);
+    singles();
+    expect(burst(size, 600, () => ms)).toHaveLength(1);
+  },
+);
+
+test.each([10, 200])("syncs of about %i ms that vary threefold are not multiplied", (ms) => {
+  const random = new SeededRandom(1);
+  const size = new BatchSize(50);
+  const costOf = (): number => ms * (0.5 + random.uint32() / 2 ** 32);
+  const calls = Array.from({ length: 1000 }, () =>
+    burst(size, 1 + (random.uint32() % 500), costOf),
+  );
+  expect(calls.flat().length).toBeLessThan(1200);
+});
+
+test("calls grow again when a cost for each command has become a cost for each call", () => {
+  const size = new BatchSize(50);
+  burst(size, 100, (count) => 200 * count);
+  expect(size.countMax).toBeLessThanOrEqual(2);
+  expect(burst(size, 10_000, () => 200).length).toBeLessThan(30);
+});
+
+test("one costly command is enough to shrink the calls of a state machine that was fast", () => {
+  const size = new BatchSize(50);
+  burst(size, 10_000, (count) => count / 1000);
+  burst(size, 1, () => 0.001);
+  burst(size, 1, () => 5);
+  expect(size.countMax).toBe(10);
+});

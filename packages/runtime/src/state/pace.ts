@@ -1,0 +1,119 @@
+import type { Clock, Timer } from "../api/ports.ts";
+import { BatchSize } from "./batch-size.ts";
+
+/** A state machine that blocks may take this many times as long as the pauses between its calls. */
+const workPerPause = 20;
+
+/** For how long a call that has blocked the loop is remembered, in milliseconds. */
+const memoryMs = 15_000;
+
+/** A call that has blocked the loop. */
+interface Block {
+  readonly ms: number;
+  readonly endedAt: number;
+}
+
+/**
+ * Shares the event loop between the state machine and the rest of the replica. It measures the calls of
+ * `apply`, limits their size, and pauses the state machine after it has blocked the loop for a time slice.
+ *
+ * The pause is a timer, and not a single turn of the loop, because a heartbeat or a write takes several
+ * turns.
+ */
+export class ApplyPace {
+  readonly batchSize: BatchSize;
+  readonly #clock: Clock;
+  readonly #sliceMs: number;
+  readonly #onResumed: () => void;
+  /** When the latest call began or ended. */
+  #markMs = 0;
+  /** For how long recent calls have blocked the loop, less what the time between them has made up for. */
+  #blockedMs = 0;
+  #hasLoopTurned = false;
+  #totalMs = 0;
+  /** The two longest of the recent calls, the longer one first. */
+  #longest: readonly Block[] = [];
+  #pause: Timer | undefined;
+  #isStopped = false;
+  readonly #onLoopTurned = (): void => {
+    this.#hasLoopTurned = true;
+  };
+
+  /** `onResumed` is called at the end of each pause. */
+  constructor(clock: Clock, sliceMs: number, onResumed: () => void) {
+    this.batchSize = new BatchSize(sliceMs);
+    this.#clock = clock;
+    this.#sliceMs = sliceMs;
+    this.#onResumed = onResumed;
+  }
+
+  /** Whether the state machine must not be called now. */
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  /** The time that all finished calls of `apply` have taken, in milliseconds. */
+  get totalMs(): number {
+    return this.#totalMs;
+  }
+
+  /**
+   * For how long the state machine has lately blocked the loop more than once; 0 if it has not. A single
+   * long call may be a pause of the whole process.
+   */
+  get repeatedBlockMs(): number {
+    const [first, second] = this.#longest;
+    if (first === undefined || second === undefined) return 0;
+    return this.#clock.now() - Math.max(first.endedAt, second.endedAt) < memoryMs ? second.ms : 0;
+  }
+
+  /** A call of `apply`, or a series of queries, begins. */
+  begin(): void {
+    const now = this.#clock.now();
+    this.#blockedMs = Math.max(0, this.#blockedMs - workPerPause * (now - this.#markMs));
+    this.#markMs = now;
+    this.#hasLoopTurned = false;
+  }
+
+  /** `apply` has returned a promise. It still blocks the loop if it awaits only work that is synchronous. */
+  onPromised(): void {
+    this.#clock.defer(this.#onLoopTurned);
+  }
+
+  /** The call of `apply` with `count` commands has ended. */
+  onApplied(count: number): void {
+    const now = this.#clock.now();
+    const ms = Math.max(0, now - this.#markMs);
+    this.#markMs = now;
+    this.#totalMs += ms;
+    this.batchSize.onCall(count, ms);
+    this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
+    // A full call takes a little less than a slice.
+    if (this.#blockedMs >= 0.75 * this.#sliceMs) this.#pauseAfter(ms, now);
+  }
+
+  /** A query has returned. Returns whether the series may go on; if not, a pause has begun. */
+  onQueried(): boolean {
+    const now = this.#clock.now();
+    if (now - this.#markMs < this.#sliceMs) return true;
+    this.#pauseAfter(now - this.#markMs, now);
+    return false;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#pause?.cancel();
+  }
+
+  #pauseAfter(ms: number, now: number): void {
+    if (this.#isStopped) return;
+    const recent = this.#longest.filter(({ endedAt }) => now - endedAt < memoryMs);
+    this.#longest = [...recent, { ms, endedAt: now }].sort((a, b) => b.ms - a.ms).slice(0, 2);
+    this.#blockedMs = 0;
+    this.#pause?.cancel();
+    this.#pause = this.#clock.setTimer(this.#sliceMs / workPerPause, () => {
+      this.#pause = undefined;
+      this.#onResumed();
+    });
+  }
+}

@@ -1,0 +1,170 @@
+import { at, type NodeId, RaftError } from "@quorate/core";
+import type { DurableSnapshots } from "@quorate/runtime";
+import { expect, test, vi, onTestFinished } from "vitest";
+import { ApplySurvey } from "../src/calls/apply-survey.ts";
+import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
+import { DurableLedger, Ledger } from "./ledger.ts";
+
+/** A group that has compacted its log, so that a new member needs a snapshot. */
+async function compacted(
+  size: number,
+  machineOf: () => Ledger | DurableLedger = () => new Ledger(),
+): Promise<Cluster> {
+  const cluster = new Cluster(size, { snapshotTailCount: 0, snapshotTailBytes: 0 });
+  for (const id of cluster.voters) {
+    await cluster.start(id, undefined, { stateMachine: machineOf() });
+  }
+  await cluster.untilLed();
+  await cluster.write(cluster.leader, "first");
+  await cluster.run(1500);
+  for (const { replica } of cluster.nodes) await cluster.done(replica.snapshot());
+  await cluster.run(500);
+  return cluster;
+}
+
+/** Starts a node that waits to be added. Its restore ends when the returned function is called. */
+async function joiner(
+  cluster: Cluster,
+  id: NodeId,
+  options: ClusterOptions = {},
+): Promise<(failure?: Error) => void> {
+  const stateMachine = new Ledger();
+  let end: (failure?: Error) => void = () => {};
+  stateMachine.restoring = new Promise((resolve, reject) => {
+    end = (failure) => (failure === undefined ? resolve() : reject(failure));
+  });
+  await cluster.start(id, undefined, { voters: [], join: true, stateMachine, ...options });
+  return end;
+}
+
+const votersOf = ({ leader }: Cluster): readonly NodeId[] => leader.replica.status().voters;
+
+test.each(["leader", "follower"])(
+  "an add on the %s waits for a restore that outlasts its timeout",
+  async (role) => {
+    const cluster = await compacted(3);
+    const end = await joiner(cluster, 4);
+    const { replica } = role === "leader" ? cluster.leader : at(cluster.followers, 0);
+    const add = new Watched(replica.members.add({ id: 4, address: "" }, { timeoutMs: 3000 }));
+    await cluster.run(25_000, 50);
+    expect([add.code, votersOf(cluster)]).toEqual(["pending", [1, 2, 3]]);
+    expect(cluster.leader.replica.status().memberChange?.waiting).toMatchObject({
+      reason: "the state machine of node 4 has not finished restoring its snapshot",
+    });
+    end();
+    await cluster.until(() => add.isSettled);
+    expect(add.value.confState.voters).toEqual([1, 2, 3, 4]);
+    await cluster.close();
+  },
+);
+
+test("the timeout is also extended if the learner takes no more of the log during its restore", async () => {
+  const cluster = await compacted(1);
+  const { leader } = cluster;
+  const add = new Watched(leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 5000 }));
+  await cluster.run(1500);
+  const end = await joiner(cluster, 2, { unappliedBytesMax: 1 });
+  cluster.hub.meddle(() => {
+    // The log is always ahead of the learner, so no round of catching up ends at once.
+    if (leader.replica.status().last.index < 200) cluster.propose(leader, "more");
+    return 1;
+  });
+  await cluster.run(10_000, 50);
+  expect(add.code).toBe("pending");
+  end();
+  await cluster.until(() => add.isSettled);
+  expect(add.code).toBe("resolved");
+});
+
+test("a group of one goes on if the restore of its second member fails", async () => {
+  const cluster = await compacted(1);
+  const end = await joiner(cluster, 2);
+  const { leader } = cluster;
+  const add = new Watched(leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 3000 }));
+  await cluster.run(2000);
+  end(new Error("no space left"));
+  await cluster.until(() => add.isSettled);
+  expect(add.code).toBe("catch_up_failed");
+  expect(cluster.node(2).replica.status().failure).toContain(
+    "while restoring the snapshot at log index",
+  );
+  expect(await cluster.write(leader, "second")).toBe("second");
+  expect((await cluster.done(leader.replica.members.remove(2))).removed).toEqual([2]);
+});
+
+test("only a change that concerns the learner displaces the wait for its restore", async () => {
+  const cluster = await compacted(1);
+  await joiner(cluster, 2);
+  const { members } = cluster.leader.replica;
+  const add = new Watched(members.add({ id: 2, address: "" }));
+  await cluster.run(3000);
+  await expect(cluster.done(members.add({ id: 3, address: "" }))).rejects.toThrow("change_pending");
+  expect((await cluster.done(members.remove(2))).removed).toEqual([2]);
+  expect(add.code).toBe("catch_up_failed");
+});
+
+test("a learner whose apply hangs is not promoted, and does not extend the timeout", async () => {
+  const cluster = await Cluster.ready(1);
+  await cluster.write(cluster.leader, "first");
+  const { journal } = await cluster.start(2, undefined, { voters: [], join: true });
+  journal.holdsApplies = true;
+  const add = new Watched(
+    cluster.leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 3000 }),
+  );
+  await cluster.run(3500);
+  expect(add.error.message).toMatch(/catch_up_failed.*state machine of node 2 has applied entry/);
+  expect(votersOf(cluster)).toEqual([1]);
+});
+
+test("a learner that refuses the question, as 0.5.0 does, is promoted once it has the log", async () => {
+  const { onResult } = Object.getOwnPropertyDescriptors(ApplySurvey.prototype);
+  const { code, message, leader } = new RaftError("not_leader", "node 2 is not the leader");
+  const spy = vi.spyOn(ApplySurvey.prototype, "onResult");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: ApplySurvey, from, { requestId }) {
+    return (
+      onResult.value?.call(this, from, { requestId, ok: false, code, message, leader }) === true
+    );
+  });
+  const cluster = await compacted(1);
+  await joiner(cluster, 2);
+  await cluster.done(cluster.leader.replica.members.add({ id: 2, address: "" }));
+  expect(votersOf(cluster)).toEqual([1, 2]);
+});
+
+test.each([
+  [10_000, "resolved"],
+  [3_600_000, "leadership_lost"],
+])("with a pin of %i ms under writes, an add ends as %s", async (ms, code) => {
+  const machines: DurableSnapshots[] = [];
+  const cluster = await compacted(3, () => {
+    const machine = new DurableLedger();
+    machines.push(machine.snapshots);
+    return machine;
+  });
+  const { leader, clock } = cluster;
+  const snapshots = at(machines, leader.id - 1);
+  const pin = snapshots.pin.bind(snapshots);
+  snapshots.pin = () => new Promise<void>((resolve) => clock.setTimer(ms, resolve)).then(pin);
+  (await joiner(cluster, 4))();
+  const add = new Watched(leader.replica.members.add({ id: 4, address: "" }));
+  await cluster.run(1000);
+  cluster.propose(leader, "second");
+  await cluster.until(() => add.isSettled, 50);
+  expect(add.code).toBe(code);
+  expect(await cluster.write(cluster.node(4), "third")).toBe("third");
+});
+
+test("a durable state machine keeps its replica open until its apply has ended", async () => {
+  const machine = new DurableLedger();
+  const cluster = await compacted(1, () => machine);
+  let end = (): void => {};
+  machine.applying = new Promise((resolve) => (end = resolve));
+  cluster.propose(cluster.leader, "second");
+  await cluster.run(100);
+  const closing = new Watched(cluster.leader.replica.close());
+  await cluster.run(60_000, 1000);
+  expect(closing.code).toBe("pending");
+  end();
+  await cluster.until(() => closing.isSettled);
+});
