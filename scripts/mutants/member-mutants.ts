@@ -64,9 +64,9 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/new-state.ts",
-        find: "  configureFromLog(state, [id, ...peers]);\n",
+        find: "  configureFromLog(state, startVoters);\n",
         replace:
-          "  configureFromLog(state, [id, ...peers]);\n" +
+          "  configureFromLog(state, startVoters);\n" +
           "  const { voters, learners } = state.confState;\n" +
           "  if (learners.includes(id)) {\n" +
           "    const confState = { ...state.confState, learners: learners.filter((one) => one !== id) };\n" +

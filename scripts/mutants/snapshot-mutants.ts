@@ -126,10 +126,10 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: handover,
-        find: "      state.applyingIndex = ready.snapshot.index;\n",
+        find: "      state.applyingIndex = offer.snapshot.index;\n",
         replace:
-          "      state.applyingIndex = ready.snapshot.index;\n" +
-          "      state.appliedIndex = ready.snapshot.index;\n",
+          "      state.applyingIndex = offer.snapshot.index;\n" +
+          "      state.appliedIndex = offer.snapshot.index;\n",
       },
     ],
     why: "A snapshot counts as applied when it is handed out, before the state machine has it.",
@@ -157,7 +157,7 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: handover,
-        find: "      if (state.restoring === ready.snapshot) state.restoring = undefined;\n",
+        find: "      if (state.restoring === offer.snapshot) state.restoring = undefined;\n",
         replace: "      state.restoring = undefined;\n",
       },
     ],

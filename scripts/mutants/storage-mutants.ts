@@ -40,10 +40,9 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: newState,
-        find: "  const appliedIndex = options.appliedIndex ?? snapshotIndex;\n",
+        find: "= options.appliedIndex ?? appliedWithin(options, snapshotIndex, log.lastIndex);",
         replace:
-          "  const least = options.appliedIndex ?? snapshotIndex;\n" +
-          "  const appliedIndex = Math.max(least, storage.hardState.commitIndex);\n",
+          "= Math.max(options.appliedIndex ?? snapshotIndex, storage.hardState.commitIndex);",
       },
     ],
     why: "A node that starts again takes what was committed for applied: its state machine misses entries.",
@@ -73,8 +72,8 @@ export const restartMutants: readonly Mutant[] = [
       },
       {
         file: handover,
-        find: "messagesAfterPersist: sliceOf(outbox.messagesAfterPersist),",
-        replace: "messagesAfterPersist: hardState ? [] : sliceOf(outbox.messagesAfterPersist),",
+        find: "const afterPersist = outbox.messagesAfterPersist;",
+        replace: "const afterPersist = hardState ? [] : outbox.messagesAfterPersist;",
       },
     ],
     why: "The hard state is written first, and the entries that its commit index names in a second write.",

@@ -94,8 +94,8 @@ export const voteMutants: readonly Mutant[] = [
       },
       {
         file: handover,
-        find: "messagesAfterPersist: sliceOf(outbox.messagesAfterPersist),",
-        replace: "messagesAfterPersist: split ? [] : sliceOf(outbox.messagesAfterPersist),",
+        find: "const afterPersist = outbox.messagesAfterPersist;",
+        replace: "const afterPersist = split ? [] : outbox.messagesAfterPersist;",
       },
     ],
     why: "The vote is written first, its term later: a crash between leaves the vote in the old term.",

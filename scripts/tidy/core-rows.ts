@@ -27,7 +27,10 @@ export const coreRows: readonly Row[] = [
     files: ["storage.ts", "conf-codec.ts", "progress.ts", "log.ts", "message.ts"],
   },
   { name: "input and output", files: ["options.ts", "ready.ts"] },
-  { name: "parts of the state", files: ["complete-options.ts", "outbox.ts"] },
+  {
+    name: "parts of the state",
+    files: ["complete-options.ts", "strict-options.ts", "outbox.ts", "held-messages.ts"],
+  },
   { name: "state", files: ["state.ts"] },
   { name: "what may be lost", files: ["doubt.ts"] },
   {
@@ -51,6 +54,7 @@ export const coreRows: readonly Row[] = [
     files: ["new-state.ts", "dispatch.ts", "handover.ts", "invariants.ts", "describe.ts"],
   },
   { name: "a state as a value", files: ["image.ts"] },
+  { name: "a state to continue from", files: ["continuation.ts"] },
   { name: "node", files: ["raft-node.ts"] },
   { name: "released names", files: ["deprecated.ts"] },
   { name: "entry point", files: ["index.ts"] },

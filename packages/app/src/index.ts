@@ -6,7 +6,7 @@
 //   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store
 //   quorate/testing   free ports; disk, network and clock in memory; test suites for your own
 //   quorate/sim       `simulateApp`, `checkHistory`: your state machine under simulated faults
-//   quorate/core      `RaftNode`: Raft as a pure state machine
+//   quorate/core      `RaftNode` for any runtime, and what changes its members
 //   quorate/runtime   `openReplica`: a replica on another platform than Node.js
 //   quorate/wal       `openWal`: the durable log
 //   quorate/wire      messages and entries as bytes
@@ -29,6 +29,10 @@ export { structured } from "@quorate/node";
 
 // Replicate your own state: as plain functions, or as a state machine over bytes.
 export { replicated, startReplica } from "@quorate/node";
+
+// Raft without I/O, for your own storage and transport.
+export { RaftNode } from "./raft-node.ts";
+export { emptyStorage } from "@quorate/core";
 
 // Many groups in one process, and shards over many hosts.
 export { startHost } from "@quorate/node";
@@ -178,6 +182,9 @@ export type {
   CompanionHost,
 } from "@quorate/runtime";
 export type { RaftOptions } from "@quorate/core";
+
+// Driving a `RaftNode`.
+export type { HardState, Message, ReadState, Ready, Snapshot, Storage } from "@quorate/core";
 
 // Hosts of many groups.
 export type { HostOptions } from "@quorate/node";

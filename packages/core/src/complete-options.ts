@@ -13,6 +13,8 @@ export interface CompleteOptions {
   readonly leaseReads: boolean;
   readonly campaignDelayTicks: number;
   readonly forwardProposals: boolean;
+  /** Present only if the option is on. */
+  readonly holdMessages?: true;
   readonly commandBytesMax: number;
   readonly messageBytesMax: number;
   readonly applyBytesMax: number;
@@ -64,7 +66,8 @@ export function completeOptions(id: NodeId, options: RaftOptions): CompleteOptio
   if (complete.leaseReads && !complete.checkQuorum) {
     throw new RaftError("invalid_options", "leaseReads needs checkQuorum");
   }
-  return complete;
+  const holdMessages = checkFlag("holdMessages", options.holdMessages ?? false);
+  return holdMessages ? { holdMessages, ...complete } : complete;
 }
 
 function atLeast(least: number, name: string, value: number): number {

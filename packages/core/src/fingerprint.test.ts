@@ -267,20 +267,25 @@ test("fingerprint tells what the host was handed", () => {
     committed: [],
     reads: [],
   };
+  const counts = { outboxCount: 1, afterPersistCount: 0, readCount: 0 };
+  const offer = { ...ready, ...counts, ready, appends: [], reports: undefined, isCurrent: false };
   const handed: DriverState[] = [
     nothingHanded,
     { pending: pendingOf(undefined), offer: undefined },
     { pending: pendingOf(hardState), offer: undefined },
     { pending: pendingOf(hardState, { ...hardState, vote: 2 }), offer: undefined },
-    { pending: [], offer: { ready, isCurrent: true } },
-    { pending: [], offer: { ready, isCurrent: false } },
-    { pending: [], offer: { ready: { ...ready, messages: [] }, isCurrent: false } },
-    { pending: [], offer: { ready: { ...ready, hardState: undefined }, isCurrent: false } },
-    { pending: [], offer: { ready: { ...ready, snapshot }, isCurrent: false } },
-    {
-      pending: [],
-      offer: { ready: { ...ready, entries: state.log.unhanded() }, isCurrent: false },
-    },
+    ...[
+      {},
+      { isCurrent: true },
+      { outboxCount: 0 },
+      { afterPersistCount: 1 },
+      { readCount: 1 },
+      { appends: [{ kind: "install-snapshot", from: 1, to: 2, term: 2, snapshot } as const] },
+      { hardState: undefined },
+      { snapshot },
+      { entries: state.log.unhanded() },
+      { reports: new Map([[2, false]]) },
+    ].map((change) => ({ pending: [], offer: { ...offer, ...change } })),
   ];
   const prints = new Set(handed.map((each) => fingerprintOf(state, each)));
   expect(prints.size).toBe(handed.length);
@@ -289,7 +294,7 @@ test("fingerprint tells what the host was handed", () => {
   expect(fingerprintOf(state, idle)).toBe(
     fingerprintOf(state, { pending: pendingOf(hardState), offer: undefined }),
   );
-  const renumbered = { ready: { ...ready, number: 9 }, isCurrent: false };
+  const renumbered = { ...offer, ready: { ...ready, number: 9 }, number: 9 };
   expect(prints).toContain(fingerprintOf(state, { pending: [], offer: renumbered }));
 });
 

@@ -3,10 +3,11 @@ import { hexOf } from "./bytes.ts";
 import type { ConfState } from "./conf-state.ts";
 import type { Entry, EntryId, EntryKind } from "./entry.ts";
 import type { HardState } from "./hard-state.ts";
+import type { HeldImage } from "./held-messages.ts";
 import { type NodeId, none } from "./ids.ts";
 import type { Message } from "./message.ts";
 import type { Progress } from "./progress.ts";
-import type { Pending } from "./outbox.ts";
+import type { Offer, Pending } from "./outbox.ts";
 import type { Ready } from "./ready.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Leader, Peer, RaftState, Role } from "./state.ts";
@@ -43,8 +44,10 @@ export interface FingerprintOptions {
 export interface DriverState {
   /** The accepted Readys that are not durable yet, oldest first. */
   readonly pending: readonly Pending[];
+  /** The messages that wait for those Readys, with `holdMessages`. */
+  readonly held?: HeldImage | undefined;
   /** The last Ready handed out, if it is not accepted yet, and whether `ready()` would still return it. */
-  readonly offer: { readonly ready: Ready; readonly isCurrent: boolean } | undefined;
+  readonly offer: (Offer & { readonly isCurrent: boolean }) | undefined;
 }
 
 /**
@@ -69,7 +72,7 @@ export function fingerprintOf(
     `${state.commitIndex} ${state.applyingIndex} ${state.appliedIndex}`,
     `${state.applyingChanges.map(pair).join(",")} ${state.applyingBytes}`,
     `${hardText(state.handedHardState, name)} ${boundText(state, state.persistedHardState, name)}`,
-    writesText(state, handed.pending, name),
+    writesText(state, handed.pending, name) + heldText(handed, name, data),
     handed.offer === undefined ? "" : offerText(handed.offer, name, data),
     messagesText(outbox.messages, name, data),
     messagesText(outbox.messagesAfterPersist, name, data),
@@ -240,21 +243,17 @@ function bodyText(message: Message, name: Namer, data: DataText): string {
   }
 }
 
-function offerText(
-  { ready, isCurrent }: NonNullable<DriverState["offer"]>,
-  name: Namer,
-  data: DataText,
-): string {
+function offerText(offer: NonNullable<DriverState["offer"]>, name: Namer, data: DataText): string {
   // What `ready()` would return again follows from the state.
-  if (isCurrent) return "current";
+  if (offer.isCurrent) return "current";
   return [
-    messagesText(ready.messages, name, data),
-    snapshotText(ready.snapshot, name),
-    ready.hardState === undefined ? "" : hardText(ready.hardState, name),
-    entriesText(ready.entries, data),
-    messagesText(ready.messagesAfterPersist, name, data),
-    entriesText(ready.committed, data),
-    readsText(ready.reads),
+    `${offer.outboxCount} ${offer.afterPersistCount} ${offer.readCount}`,
+    messagesText(offer.appends, name, data),
+    snapshotText(offer.snapshot, name),
+    offer.hardState === undefined ? "" : hardText(offer.hardState, name),
+    entriesText(offer.entries, data),
+    entriesText(offer.committed, data),
+    byName(offer.reports ?? new Map(), name, (ok) => (ok ? "y" : "n")),
   ].join("!");
 }
 
@@ -270,6 +269,16 @@ function writesText(state: RaftState, pending: DriverState["pending"], name: Nam
     text += `${boundText(state, hardState, name)}@${end},`;
   }
   return text;
+}
+
+/** The held messages, each with the number of later writes, for which it does not wait. */
+function heldText({ held, pending }: DriverState, name: Namer, data: DataText): string {
+  if (held === undefined || held.writeNumber === none) return "";
+  const texts = held.messages.map(({ number, message }) => {
+    const later = pending.filter((write) => write.number > number);
+    return `${messageText(message, name, data)}@${later.length}`;
+  });
+  return `[${texts.join(";")}]`;
 }
 
 function readsText(reads: Ready["reads"]): string {

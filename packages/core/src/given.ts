@@ -1,14 +1,40 @@
 import { type ErrorCode, RaftError } from "./errors.ts";
-import { shown } from "./shown.ts";
+import { shortened, shown } from "./shown.ts";
 
 // Options often come from variables of the environment, and so as strings.
 
 const offWords = /^(f|false|0|n|no|off|none|never|disabled?|null|undefined)$/i;
 
-/** Like `shown`, where a number is wanted. A string, as from a variable, comes with its remedy. */
+/** Like `shown`, where a number is wanted. A string or a bigint comes with its remedy. */
 export function shownForNumber(value: unknown): string {
+  if (typeof value === "bigint") return `${shownWithType(value)}. Convert it with Number(…)`;
   if (typeof value !== "string") return shown(value);
   return `the string ${shown(value)}${isNumeric(value) ? ". Convert it with Number(…)" : ""}`;
+}
+
+/** Like `shown`, for a value of the wrong type, whose text alone might look right. */
+export function shownWithType(value: unknown): string {
+  if (typeof value === "string") return `the string ${shown(value)}`;
+  if (typeof value === "bigint") return `the bigint ${shown(value)}n`;
+  if (typeof value === "function") return "a function";
+  if (typeof value !== "object" || value === null) return shown(value);
+  const type = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (type === "Array") return "an array";
+  return type === "Object" ? "an object" : `an instance of ${shortened(type)}`;
+}
+
+/** Like `shown`, where bytes are wanted that were sent or stored. `codec` names the functions for that. */
+export function shownForBytes(value: unknown, codec: string): string {
+  return `${shownWithType(value)}. JSON does not keep bytes: use ${codec} from quorate/wire`;
+}
+
+/** Throws `invalid_options` unless `options` is an object. */
+export function checkOptionsObject(options: unknown): void {
+  if (typeof options === "object" && options !== null) return;
+  throw new RaftError(
+    "invalid_options",
+    `options must be an object: got ${shownWithType(options)}`,
+  );
 }
 
 /** Returns `value` if it is a boolean, and throws otherwise: the string "false" must not count as true. */

@@ -3,15 +3,24 @@ import { countOwnVote } from "./election.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import type { DriverState } from "./fingerprint.ts";
+import { shownWithType } from "./given.ts";
 import { type HardState, mustSync, sameHardState } from "./hard-state.ts";
 import { announceChange } from "./heartbeat.ts";
-import { isSafe, type LogIndex } from "./ids.ts";
+import { type HeldImage, HeldMessages } from "./held-messages.ts";
+import { isSafe, type LogIndex, type NodeId } from "./ids.ts";
 import type { Message } from "./message.ts";
 import { applyChange, leaveJointIfDue } from "./membership.ts";
 import type { Offer, Pending } from "./outbox.ts";
 import { releaseReads } from "./reads.ts";
 import type { Ready } from "./ready.ts";
-import { advanceCommit, dueAppends, hasDueAppends, onAppendHandedOver } from "./replication.ts";
+import {
+  advanceCommit,
+  dueAppends,
+  hasDueAppends,
+  onAppendHandedOver,
+  type Replication,
+} from "./replication.ts";
+import { onSnapshotReported } from "./snapshot-transfer.ts";
 import { hardStateOf, type RaftState } from "./state.ts";
 
 /** The state of a `Handover` as a plain value. */
@@ -20,7 +29,11 @@ export interface HandoverImage {
   readonly madeNumber: number;
   /** The accepted Readys that have not been reported durable, oldest first. */
   readonly pending: readonly Pending[];
+  /** The messages that wait for those Readys. Only a node with `holdMessages` has them. */
+  readonly held?: HeldImage;
 }
+
+const nothing: readonly never[] = [];
 
 /**
  * What passes between a node and its driver: Readys go out, and reports of what became of them come back. A
@@ -39,14 +52,17 @@ export class Handover {
   #madeNumber = 0;
   /** The accepted Readys that have not been reported durable, oldest first. */
   #pending: Pending[] = [];
+  /** Undefined without the option `holdMessages`. */
+  readonly #held: HeldMessages | undefined;
 
-  constructor(state: RaftState) {
+  constructor(state: RaftState, held?: HeldImage) {
     this.#state = state;
+    this.#held = state.options.holdMessages === true ? new HeldMessages(held) : undefined;
   }
 
   /** A copy of this handover for `state`, which must be a copy of its state. */
   copy(state: RaftState): Handover {
-    const copy = new Handover(state);
+    const copy = new Handover(state, this.#held?.image);
     copy.#offer = this.#offer;
     copy.#offerIsCurrent = this.#offerIsCurrent;
     copy.#madeNumber = this.#madeNumber;
@@ -59,12 +75,13 @@ export class Handover {
    * accepted.
    */
   get image(): HandoverImage {
-    return { madeNumber: this.#madeNumber, pending: this.#pending.slice() };
+    const image = { madeNumber: this.#madeNumber, pending: this.#pending.slice() };
+    return this.#held === undefined ? image : { held: this.#held.image, ...image };
   }
 
   /** The handover that `image` describes, for `state`. */
-  static fromImage(state: RaftState, { madeNumber, pending }: HandoverImage): Handover {
-    const handover = new Handover(state);
+  static fromImage(state: RaftState, { madeNumber, pending, held }: HandoverImage): Handover {
+    const handover = new Handover(state, held);
     handover.#madeNumber = madeNumber;
     handover.#pending = pending.slice();
     return handover;
@@ -72,16 +89,24 @@ export class Handover {
 
   /** What the node knows about its driver's work. */
   get handed(): DriverState {
-    const ready = this.#offer?.ready;
-    return {
-      pending: this.#pending,
-      offer: ready && { ready, isCurrent: this.#offerIsCurrent },
-    };
+    const offer = this.#offer && { isCurrent: this.#offerIsCurrent, ...this.#offer };
+    return { pending: this.#pending, held: this.#held?.image, offer };
   }
 
   /** Notes that the state has changed: the Ready on offer may no longer be all there is to do. */
   changed(): void {
     this.#offerIsCurrent = false;
+    if (this.#held !== undefined) this.#holdIfHanded(this.#held);
+  }
+
+  /**
+   * Takes votes and acknowledgements from the outbox, unless they may depend on a write that has yet to be
+   * accepted. They need no Ready then, and one with nothing else would look empty to the driver.
+   */
+  #holdIfHanded(held: HeldMessages): void {
+    const { messages, messagesAfterPersist } = this.#state.outbox;
+    if (messagesAfterPersist.length === 0 || hasUnhandedWrite(this.#state)) return;
+    held.hold(messagesAfterPersist.splice(0), messages);
   }
 
   /** Whether a Ready would have anything to do. */
@@ -89,9 +114,7 @@ export class Handover {
     const state = this.#state;
     return (
       !state.outbox.isEmpty ||
-      state.restoring !== undefined ||
-      state.log.handedIndex < state.log.lastIndex ||
-      !sameHardState(state.handedHardState, state) ||
+      hasUnhandedWrite(state) ||
       hasApplicable(state) ||
       hasDueAppends(state)
     );
@@ -108,48 +131,84 @@ export class Handover {
     const hardState = sameHardState(current, state.handedHardState) ? undefined : current;
     const entries = state.log.unhanded();
     const snapshot = state.restoring;
+    const appends = dueAppends(state);
+    const afterPersist = outbox.messagesAfterPersist;
     this.#madeNumber += 1;
     const ready: Ready = {
       number: this.#madeNumber,
-      messages: withAppends(outbox.messages, dueAppends(state)),
+      messages: withAppends(outbox.messages, appends),
       snapshot,
       hardState,
       entries,
       mustSync: entries.length > 0 || snapshot !== undefined || bindsSoon(state, current),
-      messagesAfterPersist: sliceOf(outbox.messagesAfterPersist),
+      messagesAfterPersist: this.#held === undefined ? sliceOf(afterPersist) : [],
       committed: nextCommitted(state),
       reads: sliceOf(outbox.reads),
     };
-    this.#offer = { ready, outboxCount: outbox.messages.length };
+    this.#offer = {
+      ready,
+      number: ready.number,
+      outboxCount: outbox.messages.length,
+      afterPersistCount: afterPersist.length,
+      readCount: outbox.reads.length,
+      appends: appends.length === 0 ? nothing : appends.map(keptAppend),
+      snapshot,
+      hardState,
+      entries: kept(entries),
+      committed: kept(ready.committed),
+      reports: undefined,
+    };
     this.#offerIsCurrent = true;
     return ready;
   }
 
-  /** Marks the newest Ready as handed over. Throws `stale_ready`. */
-  accept(ready: Ready): void {
+  /** What `given` had when it was handed out. Throws `stale_ready` unless it is on offer. */
+  offerOf(given: Ready): Offer {
     const offer = this.#offer;
-    if (offer === undefined || offer.ready !== ready) {
-      throw stale(`Ready ${ready.number} is not the newest, or was accepted before`);
-    }
-    this.changed();
+    if (offer === undefined || offer.ready !== given) throw stale(whyNotOffered(given, offer));
+    return offer;
+  }
+
+  /** Marks the newest Ready as handed over. Throws `stale_ready`. */
+  accept(given: Ready): void {
+    const offer = this.offerOf(given);
     this.#offer = undefined;
     const state = this.#state;
-    state.outbox.drop(offer);
-    for (let offset = offer.outboxCount; offset < ready.messages.length; offset++) {
-      const message = at(ready.messages, offset);
-      if (message.kind === "append-entries" || message.kind === "install-snapshot") {
-        onAppendHandedOver(state, message);
-      }
+    const { outbox } = state;
+    this.#await(offer);
+    this.#held?.hold(
+      sliceOf(outbox.messagesAfterPersist, 0, offer.afterPersistCount),
+      outbox.messages,
+    );
+    outbox.drop(offer);
+    for (let offset = 0; offset < offer.appends.length; offset++) {
+      onAppendHandedOver(state, at(offer.appends, offset));
     }
-    state.log.handedOver(ready.number, ready.entries);
-    if (ready.hardState !== undefined) state.handedHardState = ready.hardState;
-    if (ready.snapshot !== undefined) {
-      state.applyingIndex = ready.snapshot.index;
+    if (offer.reports !== undefined) {
+      for (const [peer, ok] of offer.reports) onSnapshotReported(state, peer, ok);
+    }
+    state.log.handedOver(offer.number, offer.entries);
+    if (offer.hardState !== undefined) state.handedHardState = offer.hardState;
+    if (offer.snapshot !== undefined) {
+      state.applyingIndex = offer.snapshot.index;
       // A newer snapshot may have arrived in the meantime; it is handed out next.
-      if (state.restoring === ready.snapshot) state.restoring = undefined;
+      if (state.restoring === offer.snapshot) state.restoring = undefined;
     }
-    this.#noteApplying(ready.committed);
-    this.#await(ready);
+    this.#noteApplying(offer.committed);
+    this.changed();
+  }
+
+  /**
+   * The snapshot for `peer` has arrived, or was given up. If its Ready is still on offer, the report takes
+   * effect when that Ready is accepted: the leader would otherwise wait for a report that it has had.
+   */
+  snapshotReported(peer: NodeId, ok: boolean): void {
+    this.changed();
+    onSnapshotReported(this.#state, peer, ok);
+    const offer = this.#offer;
+    if (offer?.appends.some(({ kind, to }) => kind === "install-snapshot" && to === peer)) {
+      this.#offer = { ...offer, reports: new Map(offer.reports).set(peer, ok) };
+    }
   }
 
   #noteApplying(committed: readonly Entry[]): void {
@@ -169,9 +228,10 @@ export class Handover {
   }
 
   /** Remembers what must be reported durable. A Ready with nothing to write joins the one before it. */
-  #await({ number, snapshot, entries, hardState }: Ready): void {
+  #await({ number, snapshot, entries, hardState }: Offer): void {
     const newest = this.#pending.at(-1);
     const writes = entries.length > 0 || hardState !== undefined || snapshot !== undefined;
+    if (writes) this.#held?.writing(number);
     if (newest === undefined || writes) {
       this.#pending.push({ number, lastNumber: number, hardState });
     } else {
@@ -186,7 +246,8 @@ export class Handover {
 
   /** All accepted Readys up to `number` are durable. Throws `stale_ready`. */
   persisted(number: number): void {
-    if (!this.#isPending(number) || !isSafe(number)) {
+    if (!isSafe(number)) throw stale(`persisted takes ready.number: got ${shownWithType(number)}`);
+    if (!this.#isPending(number)) {
       throw stale(`Ready ${number} was not accepted, or was reported durable before`);
     }
     this.changed();
@@ -203,6 +264,7 @@ export class Handover {
     if (rest > number) {
       this.#pending.unshift({ number: number + 1, lastNumber: rest, hardState: undefined });
     }
+    this.#held?.release(number, state.outbox.messages);
     state.log.persisted(number);
     countOwnVote(state);
     if (state.role.kind !== "leader") return;
@@ -224,7 +286,8 @@ export class Handover {
    */
   applied(index: LogIndex): void {
     const state = this.#state;
-    if (!isSafe(index) || index < state.appliedIndex || index > state.applyingIndex) {
+    if (!isSafe(index)) throw stale(`applied takes an entry's index: got ${shownWithType(index)}`);
+    if (index < state.appliedIndex || index > state.applyingIndex) {
       const range = `${state.appliedIndex} to ${state.applyingIndex}`;
       throw stale(`entry ${index} was not handed out for applying: those are ${range}`);
     }
@@ -254,6 +317,39 @@ export class Handover {
     }
     if (state.role.kind === "leader") announceChange(state, state.role, watched);
   }
+}
+
+/** Whether the next Ready has something to write. */
+function hasUnhandedWrite(state: RaftState): boolean {
+  return (
+    state.restoring !== undefined ||
+    state.log.handedIndex < state.log.lastIndex ||
+    !sameHardState(state.handedHardState, state)
+  );
+}
+
+/** A copy of `entries` for the node to keep. Most lists of a Ready are empty, and need none. */
+function kept(entries: readonly Entry[]): readonly Entry[] {
+  return entries.length === 0 ? nothing : sliceOf(entries);
+}
+
+function keptAppend(append: Replication): Replication {
+  if (append.kind !== "append-entries") return append;
+  const { kind, from, to, term, prev, entries, commitIndex } = append;
+  return { kind, from, to, term, prev, entries: kept(entries), commitIndex };
+}
+
+/** Why `given` is not the Ready of `offer`. It may be any value. */
+function whyNotOffered(given: Ready | undefined, offer: Offer | undefined): string {
+  const remedy = "pass the object that ready() returned";
+  if (!isSafe(given?.number)) return `a Ready is missing: ${remedy}, not ${shownWithType(given)}`;
+  if (given.number === offer?.number) {
+    return `Ready ${given.number} is a copy, or belongs to another node: ${remedy}`;
+  }
+  return (
+    `Ready ${given.number} is not the newest, or was accepted before: ` +
+    "advance each Ready once, on its own node, before you call ready() again"
+  );
 }
 
 function withAppends(messages: readonly Message[], due: readonly Message[]): readonly Message[] {

@@ -3,7 +3,7 @@ import { confStateAfter } from "./conf-codec.ts";
 import { type ConfState, confStateOf, emptyConfState } from "./conf-state.ts";
 import { type Entry, type EntryId, isUpToDate, origin } from "./entry.ts";
 import { RaftError } from "./errors.ts";
-import { checkFlag, shownForNumber } from "./given.ts";
+import { checkFlag, checkOptionsObject, shownForNumber, shownWithType } from "./given.ts";
 import { isSafe, type LogIndex, type NodeId, none, termMax } from "./ids.ts";
 import { Log } from "./log.ts";
 import type { RaftOptions } from "./options.ts";
@@ -19,20 +19,17 @@ import { emptyStorage, type Storage } from "./storage.ts";
  * vote. Throws `invalid_options` for invalid ids, options or storage.
  */
 export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOptions): RaftState {
-  for (const node of [id, ...peers]) {
-    if (!isSafe(node) || node === none) {
-      throw invalid(`a node id must be a safe integer of at least 1: got ${shownForNumber(node)}`);
-    }
-  }
+  const startVoters = checkedIds(id, peers);
+  if (options === null) checkOptionsObject(options);
   const storage = startOf(options);
   validateStorage(storage);
   const log = Log.withOutline(storage.base, storage.outline, storage.entries);
   const snapshotIndex = storage.snapshot?.index ?? 0;
-  const appliedIndex = options.appliedIndex ?? snapshotIndex;
+  const appliedIndex = options.appliedIndex ?? appliedWithin(options, snapshotIndex, log.lastIndex);
   if (!isSafe(appliedIndex) || appliedIndex < snapshotIndex || appliedIndex > log.lastIndex) {
     throw invalid(
       `appliedIndex must be from ${snapshotIndex}, where the snapshot ends, to ${log.lastIndex}, ` +
-        `the end of the log: got ${appliedIndex}`,
+        `the end of the log: got ${shownForNumber(appliedIndex)}`,
     );
   }
   const complete = completeOptions(id, options);
@@ -71,10 +68,32 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
     // Far apart for every start, so that a late answer to an earlier run matches no read of this one.
     nextReadId: random.uint32() * 2 ** 20 + 1,
   };
-  configureFromLog(state, [id, ...peers]);
+  configureFromLog(state, startVoters);
   if (storage.doubted !== undefined) beginInDoubt(state, storage.doubted);
   resetElectionTimer(state);
   return state;
+}
+
+/** Returns `id` and `peers` as one list. It reads `peers` only once, since they may be an iterator. */
+function checkedIds(id: NodeId, peers: readonly NodeId[]): readonly NodeId[] {
+  if (typeof peers?.[Symbol.iterator] !== "function") {
+    throw invalid(
+      `peers must be an array of node ids, as in new RaftNode(1, [2, 3], options), ` +
+        `or [] for a group of one: got ${shownWithType(peers)}`,
+    );
+  }
+  const ids = [id, ...peers];
+  for (const node of ids) {
+    if (isSafe(node) && node !== none) continue;
+    const got = typeof node === "object" ? shownWithType(node) : shownForNumber(node);
+    throw invalid(`a node id must be a safe integer of at least 1: got ${got}`);
+  }
+  return ids;
+}
+
+/** The option `applied` if it lies from `least` to `most`, or else `least`: releases accepted any value. */
+function appliedWithin({ applied }: RaftOptions, least: LogIndex, most: LogIndex): LogIndex {
+  return isSafe(applied) && applied >= least && applied <= most ? applied : least;
 }
 
 /**
@@ -89,6 +108,10 @@ function beginInDoubt(state: RaftState, last: EntryId): void {
 
 /** What the node starts from. One that joins has no configuration until it is told. */
 function startOf({ storage = emptyStorage, join = false }: RaftOptions): Storage {
+  for (const part of ["hardState", "base", "entries"] as const) {
+    if (storage?.[part] !== undefined && storage[part] !== null) continue;
+    throw invalid(`storage.${part} is missing: pass { ...emptyStorage, hardState, entries }`);
+  }
   const isBlank = checkFlag("join", join) && storage.snapshot === undefined;
   return isBlank ? { ...storage, snapshot: joiningSnapshot } : storage;
 }
@@ -122,7 +145,10 @@ function validateStorage(storage: Storage): void {
   const { hardState, snapshot, base, outline, entries } = storage;
   const { term, vote, commitIndex } = hardState;
   if (!isSafe(term) || !isSafe(vote) || !isSafe(commitIndex) || term > termMax) {
-    throw invalid("the numbers of the hard state must be safe integers of at least 0");
+    throw invalid(
+      "the numbers of the hard state must be safe integers of at least 0: " +
+        `term, vote and commitIndex are ${[term, vote, commitIndex].map(shownWithType).join(", ")}`,
+    );
   }
   if (base.index > (snapshot ?? origin).index) {
     throw invalid(

@@ -67,6 +67,15 @@ export interface RaftOptions {
   readonly forwardProposals?: boolean;
 
   /**
+   * Whether the node holds its votes and acknowledgements until `advance` or `persisted` reports that what
+   * they promise is durable, and then hands them out in `Ready.messages`. If false, the driver gets them
+   * in `Ready.messagesAfterPersist`, and must wait for the disk itself. Nodes of a group may differ in this.
+   *
+   * @default true for the `RaftNode` of `quorate`, and false for that of `quorate/core`
+   */
+  readonly holdMessages?: boolean;
+
+  /**
    * The largest command that `propose` accepts, in bytes; a larger one is `too_large`. At least 1.
    *
    * @default 4 MiB
@@ -154,4 +163,12 @@ export interface RaftOptions {
    * @default the index of the stored snapshot, or 0: everything committed after it is applied again
    */
   readonly appliedIndex?: LogIndex;
+
+  /**
+   * The name of `appliedIndex` in etcd/raft and raft-rs. As there, 0 means that the option is not set.
+   * `quorate` refuses a value that is out of range or differs from `appliedIndex`; `quorate/core` ignores it.
+   *
+   * @default 0
+   */
+  readonly applied?: LogIndex;
 }

@@ -1,5 +1,6 @@
 import { dropFirst } from "./assert.ts";
-import type { Message } from "./message.ts";
+import type { NodeId } from "./ids.ts";
+import type { AppendEntries, InstallSnapshot, Message } from "./message.ts";
 import type { Ready, ReadState } from "./ready.ts";
 
 /**
@@ -36,10 +37,10 @@ export class Outbox {
   }
 
   /** Drops what was handed out. */
-  drop({ ready, outboxCount }: Offer): void {
+  drop({ outboxCount, afterPersistCount, readCount }: Offer): void {
     dropFirst(this.messages, outboxCount);
-    dropFirst(this.messagesAfterPersist, ready.messagesAfterPersist.length);
-    dropFirst(this.reads, ready.reads.length);
+    dropFirst(this.messagesAfterPersist, afterPersistCount);
+    dropFirst(this.reads, readCount);
   }
 }
 
@@ -64,9 +65,21 @@ export interface Pending {
   readonly hardState: Ready["hardState"];
 }
 
-/** A Ready that was handed out but not accepted yet, and where its messages came from. */
-export interface Offer {
+/**
+ * A Ready that was handed out but not accepted yet. The driver may change `ready` and its arrays, so the node
+ * goes only by the other fields.
+ */
+export interface Offer extends Pick<
+  Ready,
+  "number" | "snapshot" | "hardState" | "entries" | "committed"
+> {
   readonly ready: Ready;
-  /** How many of `ready.messages` came from the outbox; the others are appends. */
+  /** How many of the outbox's `messages` the Ready covers. The next two count its other lists. */
   readonly outboxCount: number;
+  readonly afterPersistCount: number;
+  readonly readCount: number;
+  /** The messages that did not come from the outbox. */
+  readonly appends: readonly (AppendEntries | InstallSnapshot)[];
+  /** Whether the snapshots among `appends` have arrived, as far as the driver has reported that. */
+  readonly reports: ReadonlyMap<NodeId, boolean> | undefined;
 }

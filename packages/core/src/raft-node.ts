@@ -1,16 +1,18 @@
 import { assert } from "./assert.ts";
 import type { ConfChange } from "./conf-change.ts";
 import type { ConfState } from "./conf-state.ts";
+import { Continuation } from "./continuation.ts";
 import { copyState } from "./copy-state.ts";
 import { dispatch } from "./dispatch.ts";
 import { campaign, forgetLeader, owesLease, tickCheckQuorum, tickElection } from "./election.ts";
 import type { Entry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { type FingerprintOptions, fingerprintOf } from "./fingerprint.ts";
+import { shownWithType } from "./given.ts";
 import { Handover } from "./handover.ts";
 import { sendHeartbeats, tickHeartbeat } from "./heartbeat.ts";
 import { isSafe, type LogIndex, type NodeId, none, type ReadId, type Term } from "./ids.ts";
-import { imageOf, type NodeImage, stateOfImage } from "./image.ts";
+import { imageOf, type NodeImage } from "./image.ts";
 import { checkState } from "./invariants.ts";
 import { beginTransfer, tickTransfer } from "./leadership-transfer.ts";
 import { proposeConfChange } from "./membership.ts";
@@ -22,23 +24,10 @@ import type { Ready } from "./ready.ts";
 import { announceCommit, appendCommands, onUnreachable } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { compact, onSnapshotReported, snapshotPoint } from "./snapshot-transfer.ts";
+import { compact, snapshotPoint } from "./snapshot-transfer.ts";
 import { leaderOf, type RaftState } from "./state.ts";
 import { type RoleKind, type Status, statusOf } from "./status.ts";
 import { validateMessage } from "./validate-message.ts";
-
-/** A state to continue from, passed in place of options, so that copies can use the constructor too. */
-class Continuation implements RaftOptions {
-  readonly seed: number;
-  readonly state: RaftState;
-  readonly handover: Handover;
-
-  constructor(state: RaftState, handover: Handover) {
-    this.seed = state.options.seed;
-    this.state = state;
-    this.handover = handover;
-  }
-}
 
 /**
  * One member of a Raft group, as a state machine without I/O, clock or randomness: `tick`, `propose`,
@@ -100,7 +89,6 @@ export class RaftNode {
 
   /** Lets one unit of time pass: for elections, heartbeats, the quorum check and waiting reads. */
   tick(): void {
-    this.#changed();
     const state = this.#state;
     state.ticks += 1;
     if (state.role.kind === "leader") {
@@ -111,6 +99,7 @@ export class RaftNode {
       tickReads(state);
       tickElection(state);
     }
+    this.#changed();
   }
 
   /**
@@ -123,7 +112,10 @@ export class RaftNode {
    */
   propose(data: Uint8Array): LogIndex {
     if (!(data instanceof Uint8Array)) {
-      throw new RaftError("invalid_argument", "a command must be a Uint8Array");
+      throw new RaftError(
+        "invalid_argument",
+        `a command must be a Uint8Array: got ${shownWithType(data)}. Encode it, as with TextEncoder`,
+      );
     }
     const state = this.#state;
     const { role, options, id: from } = state;
@@ -239,8 +231,8 @@ export class RaftNode {
    */
   campaign(): void {
     if (this.#state.role.kind === "leader" || owesLease(this.#state)) return;
-    this.#changed();
     campaign(this.#state);
+    this.#changed();
   }
 
   /** Makes a leader tell its followers what is committed now, not with its next entry or heartbeat. */
@@ -256,13 +248,12 @@ export class RaftNode {
   }
 
   /**
-   * Reports what became of an `install-snapshot` in an accepted Ready: `peer` has installed it (`ok`), or the
+   * Reports what became of an `install-snapshot` in a Ready: `peer` has installed it (`ok`), or the
    * transfer was given up. Until this call or its own answer, `peer` is sent no entries and no other
    * snapshot. So give each transfer a deadline. A report that follows the peer's answer is ignored.
    */
   reportSnapshot(peer: NodeId, ok: boolean): void {
-    this.#changed();
-    onSnapshotReported(this.#state, peer, ok);
+    this.#handover.snapshotReported(peer, ok);
   }
 
   /**
@@ -326,12 +317,14 @@ export class RaftNode {
   /**
    * Reports that all of `ready` was done: sent, persisted, applied. This is the same as `accept`,
    * `persisted` and `applied` together. Throws `stale_ready` unless it is the newest Ready, and was
-   * not advanced before.
+   * not advanced before. The report covers all that was handed out, even if the caller has since
+   * changed the Ready's arrays.
    */
   advance(ready: Ready): void {
+    const { number, committed, snapshot } = this.#handover.offerOf(ready);
     this.accept(ready);
-    this.persisted(ready.number);
-    const last = ready.committed.at(-1) ?? ready.snapshot;
+    this.persisted(number);
+    const last = committed.at(-1) ?? snapshot;
     if (last !== undefined) this.applied(last.index);
   }
 
@@ -390,7 +383,12 @@ export class RaftNode {
    * a real group: two nodes with the same id break every promise.
    */
   copy(): RaftNode {
-    return new RaftNode(this.id, [], new Continuation(copyState(this.#state), this.#handover));
+    return new RaftNode(this.id, [], this.continuation());
+  }
+
+  /** What the constructor makes a copy of this node from. @internal */
+  continuation(): RaftOptions {
+    return new Continuation(copyState(this.#state), this.#handover);
   }
 
   /**
@@ -413,9 +411,7 @@ export class RaftNode {
 
   /** A node that continues from `image`, which must hold the whole log. For tools, like `copy`. */
   static fromImage(image: NodeImage): RaftNode {
-    const state = stateOfImage(image);
-    const handover = Handover.fromImage(state, image.handover);
-    return new RaftNode(image.id, [], new Continuation(state, handover));
+    return new RaftNode(image.id, [], Continuation.fromImage(image));
   }
 
   /** Checks the invariants of this node's state, and throws an `AssertionError` if one is broken. */

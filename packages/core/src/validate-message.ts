@@ -2,6 +2,7 @@ import { at } from "./assert.ts";
 import { decodeConfChange } from "./conf-codec.ts";
 import type { Entry, EntryId } from "./entry.ts";
 import { RaftError } from "./errors.ts";
+import { shownForBytes, shownWithType } from "./given.ts";
 import { isSafe, type NodeId, none, type Term, termMax } from "./ids.ts";
 import type {
   AppendEntries,
@@ -23,11 +24,9 @@ import type { RaftState } from "./state.ts";
  * Throws `invalid_message`, `unknown_message`, `wrong_recipient`, `stranger`, `log_lost` or `diverged`.
  */
 export function validateMessage(state: RaftState, message: Message): void {
-  if (typeof message !== "object" || message === null) throw invalid("a message is an object");
+  if (typeof message !== "object" || message === null) throw notDecoded(message);
   const { from, to, term } = message;
-  if (!isSafe(from) || !isSafe(to) || !isSafe(term)) {
-    throw invalid("from, to and term must be safe integers of at least 0");
-  }
+  if (!isSafe(from) || !isSafe(to) || !isSafe(term)) throw badHeader(message);
   if (to !== state.id) {
     throw new RaftError("wrong_recipient", `a message for node ${to} reached node ${state.id}`);
   }
@@ -39,6 +38,16 @@ export function validateMessage(state: RaftState, message: Message): void {
   validateGroup(state, message);
   if (term === state.term) validateInTerm(state, message);
   validateHeld(state, message);
+}
+
+function notDecoded(value: unknown): RaftError {
+  return invalid(`a message is an object: got ${shownWithType(value)}. Pass one decoded message`);
+}
+
+function badHeader(message: Message): RaftError {
+  if (ArrayBuffer.isView(message) || Array.isArray(message)) return notDecoded(message);
+  const got = [message.from, message.to, message.term].map(shownWithType).join(", ");
+  return invalid(`from, to and term must be safe integers of at least 0: got ${got}`);
 }
 
 /** Checks what each kind of message needs, whatever the state of the receiver. */
@@ -356,7 +365,9 @@ function checkArray(name: string, value: unknown): void {
 }
 
 function checkBytes(name: string, value: Uint8Array): void {
-  if (!(value instanceof Uint8Array)) throw invalid(`${name} must be a Uint8Array`);
+  if (value instanceof Uint8Array) return;
+  const got = shownForBytes(value, "encodeMessage and decodeMessage");
+  throw invalid(`${name} must be a Uint8Array: got ${got}`);
 }
 
 function invalid(message: string): RaftError {

@@ -24,6 +24,7 @@ const reads = [
   "advance",
   "status",
   "entries",
+  "continuation",
   "copy",
   "fingerprint",
   "image",

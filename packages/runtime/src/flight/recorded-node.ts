@@ -24,7 +24,7 @@ export class RecordedNode extends RaftNode {
 
   /** Like the constructor of `RaftNode`, with `bytes` of memory for the recording. */
   constructor(id: NodeId, peers: readonly NodeId[], options: RaftOptions, bytes: number) {
-    super(id, peers, options);
+    super(id, peers, withoutHolding(options));
     this.#recorder = new FlightRecorder(this, bytes);
   }
 
@@ -139,10 +139,15 @@ export class RecordedNode extends RaftNode {
   }
 }
 
+/** A replica lets messages wait for its disk by itself, so a flight record has no place for held ones. */
+function withoutHolding(options: RaftOptions | undefined): RaftOptions | undefined {
+  return options?.holdMessages === true ? { ...options, holdMessages: false } : options;
+}
+
 /** A node that records its inputs in `recorderBytes` of memory, or a plain one if that is 0. */
 export function newNode(id: NodeId, options: RaftOptions, recorderBytes: number): RaftNode {
   return recorderBytes === 0
-    ? new RaftNode(id, [], options)
+    ? new RaftNode(id, [], withoutHolding(options))
     : new RecordedNode(id, [], options, recorderBytes);
 }
 

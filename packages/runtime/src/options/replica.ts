@@ -261,7 +261,10 @@ export interface ReplicaOptions<Query, Answer>
   readonly flightRecorderBytes?: number;
 
   /** Options of the consensus core, except for its initial state, which the replica provides. */
-  readonly raft?: Omit<RaftOptions, "storage" | "seed" | "appliedIndex" | "join">;
+  readonly raft?: Omit<
+    RaftOptions,
+    "storage" | "seed" | "appliedIndex" | "applied" | "join" | "holdMessages"
+  >;
 }
 
 /** The options of a replica, with all defaults filled in. */
@@ -276,7 +279,10 @@ export interface CompleteReplicaOptions<Query, Answer>
    * Whether the reserve grows with the data, so that `reserveBytes` is only its maximum. @internal
    */
   readonly reserveGrows: boolean;
-  readonly raft: Omit<RaftOptions, "storage" | "seed" | "appliedIndex" | "join">;
+  readonly raft: Omit<
+    RaftOptions,
+    "storage" | "seed" | "appliedIndex" | "applied" | "join" | "holdMessages"
+  >;
   readonly logCountMax: number | undefined;
   /** @internal */
   readonly logTailBytes: number;

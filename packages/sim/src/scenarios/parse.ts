@@ -117,7 +117,7 @@ class Head {
 
 /** The options that a scenario may set: all except those that are set anew at every start. */
 const optionNames: Readonly<
-  Record<Exclude<keyof RaftOptions, "seed" | "storage" | "appliedIndex" | "join">, true>
+  Record<Exclude<keyof RaftOptions, "seed" | "storage" | "appliedIndex" | "applied" | "join">, true>
 > = {
   electionTimeoutTicks: true,
   heartbeatTicks: true,
@@ -126,6 +126,7 @@ const optionNames: Readonly<
   leaseReads: true,
   campaignDelayTicks: true,
   forwardProposals: true,
+  holdMessages: true,
   commandBytesMax: true,
   messageBytesMax: true,
   applyBytesMax: true,

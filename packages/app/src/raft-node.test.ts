@@ -1,0 +1,56 @@
+import { emptyStorage, foundingStorage, newEntry } from "@quorate/core";
+import { expect, test } from "vitest";
+import { RaftNode } from "./raft-node.ts";
+
+test.each([1, 2, 3, 5])("a group of %i elects and commits with only the six methods", (size) => {
+  const ids = Array.from({ length: size }, (_, offset) => offset + 1);
+  const nodes = ids.map((id) => new RaftNode(id, ids));
+  const appliers: number[] = [];
+  for (let tick = 0; tick < 60; tick++) {
+    for (const node of nodes) {
+      node.tick();
+      if (tick === 50 && node.role === "leader") node.propose(Uint8Array.of(1));
+      const ready = node.ready();
+      for (const message of ready.messages) nodes[message.to - 1]?.step(message);
+      for (const { kind } of ready.committed) if (kind === "command") appliers.push(node.id);
+      node.advance(ready);
+    }
+  }
+  expect(appliers.toSorted((a, b) => a - b)).toEqual(ids);
+});
+
+const storage = {
+  ...emptyStorage,
+  hardState: { term: 1, vote: 0, commitIndex: 1 },
+  entries: [newEntry({ term: 1, index: 1 }, "command", Uint8Array.of(1))],
+};
+
+test.each<[string, unknown]>([
+  ['unknown option "ElectionTick": use electionTimeoutTicks', { ElectionTick: 10 }],
+  ['unknown option "pre_vote": use preVote', { pre_vote: true }],
+  ['unknown option "hardState": there are', storage],
+  ["options must be an object: got 10", 10],
+  ["the end of the log: got 2", { storage, applied: 2 }],
+  ["the two differ", { storage, applied: 1, appliedIndex: 0 }],
+  ["JSON does not keep bytes: use encodeEntry", JSON.parse(JSON.stringify({ storage }))],
+])("the constructor refuses options with: %s", (text, options) => {
+  expect(() => new RaftNode(1, [], options as never)).toThrow(text);
+});
+
+test("applied is obeyed, and 0 means that it is not set", () => {
+  expect(new RaftNode(1, [], { storage, applied: 1 }).ready().committed).toEqual([]);
+  expect(new RaftNode(1, [], { storage: foundingStorage([1]), applied: 0 }).appliedIndex).toBe(1);
+});
+
+test("inherited options count", () => {
+  expect(new RaftNode(1, [], Object.create({ storage }) as object).lastIndex).toBe(1);
+});
+
+test.each([true, false])("a copy keeps the class, and holdMessages: %s", (holdMessages) => {
+  const node = new RaftNode(1, [2], { holdMessages, preVote: false });
+  node.campaign();
+  for (const copy of [node.copy(), RaftNode.fromImage(node.image())]) {
+    expect(copy).toBeInstanceOf(RaftNode);
+    expect(copy.ready().messagesAfterPersist).toHaveLength(holdMessages ? 0 : 1);
+  }
+});
