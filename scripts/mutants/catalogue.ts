@@ -6,6 +6,7 @@ import { compactionMutants } from "./compaction-mutants.ts";
 import { connectionMutants } from "./connection-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
 import { evictionMutants } from "./eviction-mutants.ts";
+import { heldMutants } from "./held-mutants.ts";
 import { failoverMutants } from "./failover-mutants.ts";
 import { arbiterMutants } from "./forming/arbiter.ts";
 import { backupMutants } from "./forming/backups.ts";
@@ -58,6 +59,7 @@ export const catalogue: readonly Mutant[] = [
   ...commitMutants,
   ...progressMutants,
   ...connectionMutants,
+  ...heldMutants,
   ...restartMutants,
   ...logMutants,
   ...recyclingMutants,

@@ -40,6 +40,12 @@ test("a host that sends promises before they are durable is found out", { timeou
   );
 });
 
+test("a host cannot send too early what its node holds", () => {
+  const [seed, flaw] = [4, "sends-early"] as const;
+  expect(() => simulate(seed, { flaw, raft: { holdMessages: false } })).toThrow(SimFailure);
+  expect(simulate(seed, { flaw }).coverage.get("restart")).toBeGreaterThan(0);
+});
+
 test("a failure tells the end of its trace, but not to one who has read it all", () => {
   const [seed, flaw] = [5, "forgets-vote"] as const;
   const failureOf = (writer?: (line: string) => void): string => {

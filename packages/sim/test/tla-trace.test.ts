@@ -162,6 +162,10 @@ longTest("runs under faults follow the rules, and use every word", () => {
   expect(completeCount).toBeGreaterThan(seeds.length / 2);
 });
 
+test("a trace that has stopped no longer follows the logs", () => {
+  expect(trace(drawPlan(112), 1500).stopped).toBeDefined();
+});
+
 /** A plan without what the specification has no words for: snapshots, changes and transfers. */
 function untouched(plan: Plan): Plan {
   const host = { ...plan.host, compactPerMille: 0 };

@@ -50,6 +50,16 @@ test("the standard explorations are complete, find nothing, and report on their 
   expect(progressCount).toBe(Math.floor(Math.max(...stateCounts) / 65_536));
 });
 
+test("nodes that hold their messages break nothing in a crash, even if hosts send all at once", () => {
+  // A node holds each repeated answer, so any number of duplicates would give no end of states.
+  const two = { ...small, nodes: 2, terms: sized(1, 2), duplicates: 1 };
+  const flaw = "sends-early";
+  for (const bound of sized([two], [two, small])) {
+    expect(find(bound, { flaw }).message).toMatch(/^I\d+: /);
+    expect(explore(bound, { flaw, raft: { holdMessages: true } }).complete).toBe(true);
+  }
+});
+
 test("explore covers less when the states run out, and says so", () => {
   const report = explore(small, { statesMax: 1000 });
   expect(report.complete).toBe(false);

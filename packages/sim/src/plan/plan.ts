@@ -144,13 +144,17 @@ export interface Plan {
   readonly healing: HealingPlan;
 }
 
-/** Draws a plan: the seed decides what can happen, how often, and to what extent. */
+/**
+ * Draws a plan: the seed decides what can happen, how often, and to what extent. With every fourth seed, the
+ * nodes hold their messages, as the `RaftNode` of `quorate` does.
+ */
 export function drawPlan(seed: number): Plan {
   const draw = new Draw(seed, 1);
   const voterCount = draw.pick([3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 5, 5, 5, 7, 7, 7, 1, 2]);
   // Logs diverge only if leaders come and go while everything else works well enough to elect them.
   const churn = draw.chance(500);
-  const options = drawOptions(draw, churn);
+  const drawn = drawOptions(draw, churn);
+  const options = seed % 4 === 0 ? { holdMessages: true, ...drawn } : drawn;
   const anyDoor: Door = draw.pick(["simple", "pipelined"]);
   const anyMachine: MachineKind = draw.pick(["memory", "durable"]);
   const electionUnits = (options.electionTimeoutTicks ?? 10) * unitsPerTick;

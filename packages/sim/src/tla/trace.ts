@@ -106,7 +106,7 @@ export class TlaTrace implements Observer {
   }
 
   truncated(before: Status, _after: Status, removed: readonly Entry[]): void {
-    this.#nodes.get(before.id)?.truncate(removed.length);
+    this.#tell(before.id, (node) => node.truncate(removed.length));
   }
 
   received(before: Status, after: Status, message: Message): void {
