@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { type Message, type NodeId, none, RaftError, RaftNode } from "quorate/core";
+import { type Message, type NodeId, none, RaftError, RaftNode } from "quorate";
 import type { SqliteStorage } from "./storage.ts";
 import type { Transport } from "./transport.ts";
 
@@ -111,7 +111,6 @@ export class Driver {
     const ready = this.#node.ready();
     const dropped = ready.messages.filter((message) => !this.#send(message));
     storage.save(ready);
-    for (const message of ready.messagesAfterPersist) this.#send(message);
     if (ready.snapshot !== undefined) machine.restore(storage.stateOf(ready.snapshot));
     for (const { kind, data, index, term } of ready.committed) {
       const result = kind === "command" ? machine.apply(data) : undefined;

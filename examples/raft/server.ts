@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { RaftError } from "quorate/core";
+import { RaftError } from "quorate";
 import { Driver } from "./driver.ts";
 import { SqliteStorage } from "./storage.ts";
 import { encodeCommand, Texts } from "./texts.ts";

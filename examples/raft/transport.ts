@@ -1,5 +1,5 @@
 import type { Server } from "node:http";
-import type { Message, NodeId } from "quorate/core";
+import type { Message, NodeId } from "quorate";
 import { decodeMessage, encodeMessage } from "quorate/wire";
 import { WebSocket, WebSocketServer } from "ws";
 
