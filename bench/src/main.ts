@@ -44,7 +44,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
                             [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
-                            [--arbiter [--against DIR]]
+                            [--arbiter [--against DIR]] [--whole --against DIR]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -75,6 +75,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --keys N     how many keys expire together in --redis (1000000; with --quick 10000)
   --alone      with --redis: only Quorate's side, with the processor time of a call
   --against DIR with --redis or --arbiter: only Quorate, in turns with the built checkout of Quorate in DIR
+               with --whole: the loads of --peers, in turns with that checkout after npm run build there
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
                --hosts: builds the others first, and takes turns with them
@@ -126,6 +127,8 @@ interface Choice {
   readonly spread: boolean;
   readonly redis: boolean;
   readonly redisPlan: RedisPlan;
+  /** Another checkout of Quorate. */
+  readonly against?: string;
   /** The peers to measure, the parts of `thread`, or the rows of `redis`. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -184,7 +187,7 @@ async function main(): Promise<void> {
   }
   const parts = await measureChosen(values);
   const figures = parts.flatMap((part) => part.figures);
-  console.log(values.peers || values.etcd ? formatBeside(parts) : formatAlone(figures));
+  console.log(isBeside(values) || values.etcd ? formatBeside(parts) : formatAlone(figures));
   const missing = parts.flatMap((part) => part.missing);
   for (const { name, reason } of missing) console.log(`missing: ${name}: ${reason}`);
   const path = values.json.at(-1) ?? "";
@@ -227,7 +230,6 @@ interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan"> {
   readonly seconds?: string;
   readonly keys?: string;
   readonly alone: boolean;
-  readonly against?: string;
   readonly only?: string;
   readonly peers: boolean;
   readonly etcd: boolean;
@@ -239,8 +241,13 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
     return measureAll(values.dir, [[true, (dir) => measureEtcd(dir, values.quick, log)]]);
   }
   const choice = choiceOf(values);
-  if (values.peers) return measureBeside(choice);
+  if (isBeside(values)) return measureBeside(choice);
   return [await measureAlone(choice)];
+}
+
+/** Whether the engine takes turns with other systems, or with another checkout. */
+function isBeside({ peers, whole, against }: Values): boolean {
+  return peers || (whole && against !== undefined);
 }
 
 /** Decides what to measure: by default, the core, the whole product, the counts and Redis. */
@@ -254,6 +261,13 @@ function choiceOf(values: Values): Choice {
     throw new Error(
       "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
     );
+  }
+  if (
+    whole &&
+    values.against !== undefined &&
+    (core || failover || catchUp || values.hosts || values.peers || isAlone)
+  ) {
+    throw new Error("--whole --against takes no other part");
   }
   if (server && !values.peers) throw new Error("--server needs --peers");
   const only = onlyOf(values);
@@ -275,8 +289,8 @@ function choiceOf(values: Values): Choice {
 function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
   const { redis, seconds, keys, alone, against } = values;
   if (!redis && alone) throw new Error("--alone needs --redis");
-  if (!redis && !values.arbiter && against !== undefined) {
-    throw new Error("--against needs --redis or --arbiter");
+  if (!redis && !values.arbiter && !values.whole && against !== undefined) {
+    throw new Error("--against needs --redis, --arbiter or --whole");
   }
   if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
     throw new Error("--seconds and --keys need --redis");
@@ -355,7 +369,7 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
   const [rounds, seconds] = choice.quick ? [2, 0.2] : [5, 0.5];
   return measureAll(choice.dir, [
     [choice.core, () => measureCorePeers(rounds, seconds, peers)],
-    [choice.whole, (dir) => measureWholePeers(dir, effort, peers)],
+    [choice.whole, (dir) => measureWholePeers(dir, effort, peers, choice.against)],
     [choice.server, (dir) => measureServerPeers(dir, effort, peers)],
     [choice.failover, (dir) => measureFailoverPeers(dir, effort.elections, peers)],
     [choice["catch-up"], (dir) => measureCatchUpPeers(dir, effort.rounds, peers)],

@@ -1,10 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure, Floor } from "../figure.ts";
 import { firstWrites } from "../first-writes.ts";
 import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
-import { ReplicaGroup } from "../replica-group.ts";
+import { channelTo } from "../replica-channel.ts";
+import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
@@ -60,6 +61,18 @@ export interface Plan {
 /** The product as a library, with its clients in the leader's process. */
 export function librarySystem(): System {
   return newSystem("Quorate", (at) => ReplicaGroup.start(voters, at, electionMs / 10));
+}
+
+/** The product as it was built in another checkout. */
+export function checkoutSystem(path: string): System {
+  const program = resolve(path, "bench/dist/replica-process.js");
+  if (!existsSync(program)) {
+    throw new Error(`there is no ${program}: run npm run build in that checkout of Quorate`);
+  }
+  const tickMs = electionMs / 10;
+  const launch: Launch = (processes, id, cluster, dataDir) =>
+    channelTo(processes.fork(["--expose-gc", program]), { id, cluster, dataDir, tickMs });
+  return newSystem("the other checkout", (at) => ReplicaGroup.launch(launch, voters, at));
 }
 
 /** The system whose nodes are run by `program`. */

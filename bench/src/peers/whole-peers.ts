@@ -12,6 +12,7 @@ import {
 } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "./peer-figures.ts";
 import {
+  checkoutSystem,
   librarySystem,
   measureTurns,
   peerSystem,
@@ -46,6 +47,7 @@ const settings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
 /**
  * Compares the product with its peers as whole systems: three processes of each on loopback, real files on
  * the same disk, and clients in the leader's process (for etcd, in a separate process beside the server).
+ * With `checkout`, the only peer is the Quorate that was built there.
  *
  * We verified from the outside that every system syncs what it acknowledges, by counting the calls of fsync
  * and fdatasync of its three processes while one client was writing, with
@@ -55,12 +57,14 @@ export async function measureWholePeers(
   dir: string,
   effort: Effort,
   { only, log }: PeerChoice,
+  checkout?: string,
 ): Promise<PeerFigures> {
-  const chosen = chosenOf(wholePeers, only);
-  if (chosen.length === 0) return { figures: [], missing: [] };
+  const chosen = checkout === undefined ? chosenOf(wholePeers, only) : [];
+  if (chosen.length === 0 && checkout === undefined) return { figures: [], missing: [] };
   const { built, missing } = await buildPeers(chosen, log);
   const product = librarySystem();
   const peers = built.map(({ peer, program }) => peerSystem(peer.name, program));
+  if (checkout !== undefined) peers.push(checkoutSystem(checkout));
   const plan = { settings, warmUp, effort };
   const { floor, failed } = await measureTurns({ product, peers }, plan, dir, log);
   const latencies = (name: string, of: (system: System) => Sampled<LoadResult>): Figure[] => {
