@@ -9,7 +9,7 @@ import { decodeMessage } from "quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { until } from "../../packages/node/test/until.ts";
-import { fetchFresh } from "../processes/fetch.ts";
+import { fetchFresh, isRefused } from "../processes/fetch.ts";
 import type { Subprocess } from "../processes/group.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { root } from "../tree.ts";
@@ -115,10 +115,6 @@ class Service {
     });
     await once(server, "listening");
   }
-}
-
-function isRefused(error: unknown): boolean {
-  return error instanceof Error && String(error.cause).includes("ECONNREFUSED");
 }
 
 function isolating(id: number): (message: Message) => boolean {

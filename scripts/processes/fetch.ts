@@ -7,3 +7,8 @@ export function fetchFresh(url: string | URL, init: RequestInit = {}): Promise<R
   headers.set("connection", "close");
   return fetch(url, { ...init, headers });
 }
+
+/** Whether `fetch` has failed because nothing listens, so that its request had no effect. */
+export function isRefused(error: unknown): boolean {
+  return error instanceof Error && String(error.cause).includes("ECONNREFUSED");
+}

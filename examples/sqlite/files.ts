@@ -1,0 +1,125 @@
+import assert from "node:assert";
+import { closeSync, fsync, mkdirSync, openSync, readdirSync, rmSync } from "node:fs";
+import { rename, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { promisify } from "node:util";
+import Database from "libsql";
+import type { PinnedState } from "quorate";
+
+const pagesPerChunk = 64;
+
+/**
+ * A SQLite database that can be copied and replaced while it is in use. Its file is `0.db` at first, and each
+ * replacement has the next number. So a new file never meets the `-wal` or `-shm` file of an old one.
+ */
+export class DatabaseFiles {
+  readonly #folder: string;
+  readonly #setup: string;
+  #number = 0;
+  #database: Database.Database | undefined;
+
+  /** The SQL in `setup` runs whenever a file is opened. */
+  constructor(folder: string, setup: string) {
+    this.#folder = folder;
+    this.#setup = setup;
+  }
+
+  /** The connection. It opens at its first use, when the replica has locked out any second process. */
+  get database(): Database.Database {
+    return (this.#database ??= this.#open());
+  }
+
+  /** Makes all commits so far durable, without blocking the event loop. */
+  async sync(): Promise<void> {
+    await syncPath(`${this.#path()}-wal`);
+    await syncPath(this.#folder);
+    await syncPath(dirname(this.#folder));
+  }
+
+  /** Keeps the present version readable. This copies nothing: it only begins a read transaction. */
+  pin(): PinnedState {
+    const reader = new Database(this.#path());
+    reader.exec("BEGIN; SELECT count(*) FROM sqlite_schema");
+    const pages = reader
+      .prepare("SELECT data FROM generate_series(?, ?) CROSS JOIN sqlite_dbpage ON pgno = value")
+      .pluck();
+    return {
+      // The pages of a database, in their order, are a database file.
+      async *chunks() {
+        for (let first = 1; ; first += pagesPerChunk) {
+          const chunk = Buffer.concat(pages.all(first, first + pagesPerChunk - 1).map(bytesOf));
+          if (chunk.length === 0) return;
+          yield await setImmediate(chunk);
+        }
+      },
+      release: async () => {
+        reader.exec("ROLLBACK");
+        reader.close();
+      },
+    };
+  }
+
+  /** Replaces the database with the file in `chunks`, changed by `sql`. A crash leaves one of them. */
+  async replace(chunks: AsyncIterable<Uint8Array>, sql: string): Promise<void> {
+    const old = this.database;
+    const incoming = join(this.#folder, "incoming");
+    this.#removeOtherFiles();
+    // The flag syncs each chunk. One sync of gigabytes at the end would hold up the syncs of the log.
+    await writeFile(incoming, chunks, { flag: "as" });
+    const copy = new Database(incoming);
+    try {
+      copy.exec(`PRAGMA fullfsync = ON; PRAGMA journal_mode = DELETE; ${sql}`);
+    } finally {
+      copy.close();
+    }
+    await rename(incoming, this.#path(this.#number + 1));
+    await syncPath(this.#folder);
+    old.close();
+    this.#database = this.#open();
+  }
+
+  close(): void {
+    this.#database?.close();
+    this.#database = undefined;
+  }
+
+  #open(): Database.Database {
+    mkdirSync(this.#folder, { recursive: true });
+    const names = readdirSync(this.#folder).filter((name) => /^\d+\.db$/.test(name));
+    this.#number = Math.max(0, ...names.map((name) => Number.parseInt(name, 10)));
+    const database = new Database(this.#path());
+    // The `-wal` file grows while a version is pinned, and the limit shrinks it. Only macOS needs fullfsync.
+    database.exec(`
+      PRAGMA fullfsync = ON;
+      PRAGMA journal_mode = WAL;
+      PRAGMA synchronous = NORMAL;
+      PRAGMA journal_size_limit = 16777216;
+      ${this.#setup}
+    `);
+    this.#removeOtherFiles();
+    return database;
+  }
+
+  /** Removes earlier databases, and what is left of an interrupted replacement. */
+  #removeOtherFiles(): void {
+    for (const name of readdirSync(this.#folder)) {
+      if (!name.startsWith(`${this.#number}.db`)) rmSync(join(this.#folder, name), { force: true });
+    }
+  }
+
+  #path(number = this.#number): string {
+    return join(this.#folder, `${number}.db`);
+  }
+}
+
+function bytesOf(blob: unknown): Uint8Array {
+  assert(blob instanceof ArrayBuffer);
+  return new Uint8Array(blob);
+}
+
+/** Opens `path` at once, since a replacement may remove it a moment later. */
+async function syncPath(path: string): Promise<void> {
+  const descriptor = openSync(path, "r");
+  await promisify(fsync)(descriptor).finally(() => closeSync(descriptor));
+}
