@@ -65,6 +65,7 @@ export {
   inspectDataDir,
   verifyDataDir,
   openSnapshotArchive,
+  backUpReplica,
   restoreSnapshot,
   seedDataDir,
   planRecovery,

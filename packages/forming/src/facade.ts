@@ -2,8 +2,10 @@ import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type Answered,
   type Applied,
+  backUpTo,
   type CallOptions,
   type Clock,
+  type Disk,
   Events,
   type FormingStatus,
   InstanceLife,
@@ -132,6 +134,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     if (status.state !== "closed" && status.state !== "removed") return status;
     if (this.#isOver) return { ...status, state: "closed" };
     return { ...status, state: "running", role: "follower", leader: none, progress: [] };
+  }
+
+  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    return this.#gatedCall(
+      options,
+      (replica, left) => backUpTo(replica, disk, left),
+      this.#mustWait,
+    );
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -76,6 +76,7 @@ export {
   type RestoreOptions,
   restoreSnapshot,
 } from "./recovery/restore-snapshot.ts";
+export { backUpReplica } from "./recovery/back-up-replica.ts";
 export { seedDataDir, type SeedOptions } from "./recovery/seed-data-dir.ts";
 export {
   type ArchivedMember,

@@ -6,4 +6,5 @@ export { parseFileName } from "./files/name.ts";
 export { SerialQueue } from "./files/serial-queue.ts";
 export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
 export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
+export { DiskSnapshotStore, type StoreOwner } from "./snapshots/disk-store.ts";
 export { newestSnapshotName, openSnapshotIn } from "./snapshots/open.ts";

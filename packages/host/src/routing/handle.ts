@@ -2,9 +2,11 @@ import { type NodeId, none, RaftError } from "@quorate/core";
 import {
   type Answered,
   type Applied,
+  backUpTo,
   bytesOf,
   type CallOptions,
   checkCallOptions,
+  type Disk,
   Events,
   MembersCalls,
   type ReadOptions,
@@ -144,6 +146,16 @@ export class Handle implements Replica<unknown, unknown> {
   waitsForLeader(): boolean {
     for (const search of this.#searches) if (search.isElsewhere) return false;
     return this.#route.leader === none;
+  }
+
+  async backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    this.#check("calls", options);
+    const { copy } = this.#route;
+    if (copy !== undefined) return backUpTo(copy, disk, options).catch(this.#rethrow);
+    throw new RaftError(
+      "unavailable",
+      "this host has no voting copy of the group: back it up on a host that has one",
+    );
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -2,6 +2,7 @@ import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
   type Answered,
   type Applied,
+  backUpTo,
   type CallOptions,
   checkWanted,
   type CompleteMemoryOptions,
@@ -206,6 +207,10 @@ class LockedReplica<Query, Answer> implements Replica<Query, Answer> {
 
   status(): ReplicaStatus {
     return this.#replica.status();
+  }
+
+  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    return backUpTo(this.#replica, disk, options);
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -1,16 +1,18 @@
 import { isError, type NodeId, RaftError, type RoleKind, type Term } from "@quorate/core";
-import type {
-  Answered,
-  Applied,
-  CallOptions,
-  MemberWish,
-  MembersView,
-  ReadOptions,
-  Replica,
-  ReplicaEvent,
-  ReplicaMembers,
-  ReplicaStatus,
-  SnapshotTaken,
+import {
+  type Answered,
+  type Applied,
+  backUpTo,
+  type CallOptions,
+  type Disk,
+  type MembersView,
+  type MemberWish,
+  type ReadOptions,
+  type Replica,
+  type ReplicaEvent,
+  type ReplicaMembers,
+  type ReplicaStatus,
+  type SnapshotTaken,
 } from "@quorate/runtime";
 
 /** The part of OpenTelemetry's `Span` that Quorate uses. */
@@ -118,6 +120,10 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
 
   status(): ReplicaStatus {
     return this.#replica.status();
+  }
+
+  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    return backUpTo(this.#replica, disk, options);
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -1,5 +1,6 @@
 import type { LogIndex, NodeId, Term } from "@quorate/core";
 import type { Background } from "./background.ts";
+import type { Disk } from "@quorate/wal";
 import type { MemberPlan } from "./member-plan.ts";
 import type { MemberOrNew, MemberWish, NewMember } from "./member-wish.ts";
 import type { MembersView } from "./members-view.ts";
@@ -284,6 +285,12 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * `unavailable` or `closed`. A snapshot affects only this replica's own disk.
    */
   snapshot(options?: CallOptions): Promise<SnapshotTaken>;
+
+  /**
+   * Writes a snapshot with content, which has all acknowledged writes, to the empty `disk`.
+   * @internal
+   */
+  backUpTo?(disk: Disk, options: CallOptions): Promise<SnapshotTaken>;
 
   /** The current status of the replica. */
   status(): ReplicaStatus;

@@ -199,6 +199,19 @@ export interface SessionChange {
   readonly value: Uint8Array | undefined;
 }
 
+/** Returns `snapshots` with another `restore`. */
+export function withRestore(
+  snapshots: DurableSnapshots,
+  restore: DurableSnapshots["restore"],
+): DurableSnapshots {
+  return {
+    kind: "durable",
+    appliedIndex: () => snapshots.appliedIndex(),
+    pin: () => snapshots.pin(),
+    restore,
+  };
+}
+
 /** Whether `value` is a promise. */
 export function isPromiseLike<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
   return (

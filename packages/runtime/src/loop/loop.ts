@@ -17,7 +17,7 @@ import { figuresOf, type FigureSources } from "../observe/figures.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { withShortProbes } from "../network/short-probes.ts";
-import type { Receiver } from "../api/ports.ts";
+import type { Disk, Receiver } from "../api/ports.ts";
 import type {
   Answered,
   Applied,
@@ -218,6 +218,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const figures = figuresOf(core, this.#sources, this.#parts);
     const { clusterId } = this.#options;
     return replicaStatusOf(clusterId, core, this.#state, this.#parts, figures);
+  }
+
+  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    return this.#parts.backups.write(disk, options);
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -18,6 +18,7 @@ import { CompanionLink } from "../calls/companion-link.ts";
 import { BackgroundTasks } from "../time/background.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Digests } from "../digests/digests.ts";
+import type { Backups } from "../disk/backups.ts";
 import type { LogReader } from "../disk/log-reader.ts";
 import type { DiskQueue } from "../disk/queue.ts";
 import { Events } from "../observe/events.ts";
@@ -54,7 +55,7 @@ import {
   newLeaderMonitor,
   newLeadership,
 } from "./leadership-parts.ts";
-import { newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
+import { newBackups, newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
 import { newBootstrap, newMembers } from "./member-parts.ts";
 import { newStateParts, type StateParts, stopStateMachine } from "./state-parts.ts";
 
@@ -64,6 +65,7 @@ import { newStateParts, type StateParts, stopStateMachine } from "./state-parts.
  * and the files `*-parts.ts` connect the rest.
  */
 export class ReplicaParts<Query, Answer> {
+  readonly backups: Backups;
   readonly deadlines: Deadlines;
   readonly background: BackgroundTasks;
   /** The encoded records of the entries that have yet to be sent or written. */
@@ -163,6 +165,7 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard = newDiskGuard(wiring);
     this.diskQueue = newDiskQueue(wiring, this.#instrumentation);
     this.logReader = newLogReader(wiring);
+    this.backups = newBackups(wiring);
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
     this.calls = new Calls(this.#callsHost());
@@ -284,6 +287,7 @@ export class ReplicaParts<Query, Answer> {
       this.bootstrap.stop(),
       this.digests.stop(),
       this.snapshotter.stop(),
+      this.backups.stop(),
       this.sender.stop(),
       this.receiver.stop(),
       this.diskGuard.stop(),
@@ -302,7 +306,7 @@ export class ReplicaParts<Query, Answer> {
     const { stateMachine } = this.#options;
     const machine = this.#instrumentation?.machine(stateMachine) ?? stateMachine;
     return new ApplyQueue(
-      this.#sessionSupport.surviving(machine),
+      this.backups.guard(this.#sessionSupport.surviving(machine)),
       {
         onEntriesApplied: (entries, results) => {
           this.#wereCommands = !results.includes(undefined);

@@ -2,6 +2,8 @@
 import { encodeMembers } from "@quorate/wire";
 import type { Background } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
+import type { Reads } from "../calls/reads.ts";
+import { Backups } from "../disk/backups.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import type { Members } from "../members/members.ts";
 import type { Events } from "../observe/events.ts";
@@ -16,6 +18,7 @@ import type { IdleGroup } from "../time/idle-group.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
+  readonly reads: Pick<Reads<never, unknown>, "submit">;
   readonly snapshotter: Snapshotter;
   readonly sender: SnapshotSender;
   readonly diskGuard: DiskGuard;
@@ -125,5 +128,29 @@ export function newReceiver<Query, Answer>({
     onStorageFailed: (error) => loop.fail(failureOf("storage_failed", error)),
     wake: () => loop.wake(),
     resume: (work) => loop.resume(work),
+  });
+}
+
+/** Creates the part that writes backups of the state. */
+export function newBackups<Query, Answer>({
+  options,
+  opened,
+  loop,
+  parts,
+}: Wiring<Query, Answer, Neighbours>): Backups {
+  const { clock, random, clusterId, callTimeoutMs } = options;
+  const { node, log, store } = opened;
+  return new Backups({
+    node,
+    clock,
+    random,
+    store,
+    owner: { identity: { clusterId, nodeId: node.id }, incarnation: log.incarnation },
+    snapshots: options.stateMachine.snapshots,
+    members: () => encodeMembers(parts.members.membership.table),
+    interrupt: (task) => parts.interrupt(task),
+    refusalOf: (call) => loop.refusalOf(call),
+    read: (query, call) => parts.reads.submit(query, call, call.timeoutMs ?? callTimeoutMs),
+    takeSnapshot: () => parts.snapshotter.take(),
   });
 }

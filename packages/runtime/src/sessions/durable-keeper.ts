@@ -1,5 +1,9 @@
 import { at, type Entry } from "@quorate/core";
-import type { DurableSnapshots, DurableStateMachine } from "../api/state-machine.ts";
+import {
+  type DurableSnapshots,
+  type DurableStateMachine,
+  withRestore,
+} from "../api/state-machine.ts";
 import { checked, type Given, inTurn } from "../state/results.ts";
 import { type DecodedSessionCommand, decodeSessionCommand } from "./command.ts";
 import { DurableTable, type SettledBatch } from "./durable-table.ts";
@@ -23,15 +27,10 @@ export class DurableKeeper implements SessionKeeper {
   constructor(inner: DurableStateMachine<never, unknown>) {
     const { snapshots } = inner;
     this.#inner = inner;
-    this.snapshots = {
-      kind: "durable",
-      appliedIndex: () => snapshots.appliedIndex(),
-      pin: () => snapshots.pin(),
-      restore: (chunks, index) => {
-        this.#isCurrent = false;
-        return snapshots.restore(chunks, index);
-      },
-    };
+    this.snapshots = withRestore(snapshots, (chunks, index) => {
+      this.#isCurrent = false;
+      return snapshots.restore(chunks, index);
+    });
   }
 
   get bytes(): number {
