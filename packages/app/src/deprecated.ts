@@ -14,8 +14,8 @@ export {
 export { SequenceWindow } from "@quorate/runtime";
 /** @deprecated Use `openStore` or `connectStore`. */
 export { storeOver } from "@quorate/node";
-/** @deprecated `startReplica` locks its directory, and `inspectDataDir` says who holds it. */
-export { lockDirectory, type DirectoryLock, findHolder } from "@quorate/node";
+/** @deprecated `inspectDataDir` says who holds a directory. */
+export { findHolder } from "@quorate/node";
 /** @deprecated Use the option `tls` of `startReplica`, and `reloadFiles`. */
 export {
   TlsCredentials,

@@ -79,6 +79,7 @@ export { useCrc32c } from "@quorate/wire";
 // Assemble a replica yourself, to replace its disk, network, clock or randomness.
 export { openReplica } from "@quorate/runtime";
 export { openNodeDisk, NodeDisk, TcpNetwork, NodeClock, NodeRandom } from "@quorate/node";
+export { lockDirectory, type DirectoryLock } from "@quorate/node";
 
 // Types from here on.
 

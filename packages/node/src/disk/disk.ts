@@ -13,7 +13,8 @@ import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./dir
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
  * a letter or digit belong to the disk; anything else in the directory is left alone.
  *
- * Fails with `disk_full` or `storage_failed`. Does not lock the directory: see `lockDirectory`.
+ * Fails with `disk_full` or `storage_failed`. Does not lock the directory: give `openReplica` the option
+ * `lockDisk: () => lockDirectory(directory)`.
  */
 export async function openNodeDisk(directory: string): Promise<NodeDisk> {
   const path = resolve(directory);

@@ -499,5 +499,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       this.#store.close(),
       this.#options.network.close(),
     ]);
+    if (this.#options.unlockDisk !== undefined) await this.#options.unlockDisk();
   }
 }

@@ -35,16 +35,18 @@ import { keptWithinMemory } from "../options/memory.ts";
 import { refuse } from "../options/check.ts";
 import { checkStateMachine, isMaker, type StateMachineMaker } from "../options/state-machine.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
+import { type DiskLockOptions, withDiskLock } from "../start/disk-lock.ts";
 import { StartDisk } from "../start/disk.ts";
 import { Scope } from "../time/scope.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
-type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> & {
-  readonly stateMachine:
-    | ReplicaOptions<Query, Answer>["stateMachine"]
-    | StateMachineMaker<Query, Answer>;
-};
+type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
+  DiskLockOptions & {
+    readonly stateMachine:
+      | ReplicaOptions<Query, Answer>["stateMachine"]
+      | StateMachineMaker<Query, Answer>;
+  };
 
 /**
  * Starts a replica from its disk, or as a new member if the disk is empty, and resolves once it
@@ -61,7 +63,7 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
  * - `diverged` if the replica's state was found to differ from the group's;
  * - `log_lost` if the state machine has applied more than the log holds;
  * - `snapshot_failed`, or the state machine's own error, if the state machine cannot be restored;
- * - any error of the disk or the network.
+ * - any error of the disk, of `lockDisk` or of the network.
  *
  * Nothing is left running after a rejection.
  */
@@ -87,7 +89,12 @@ export async function openReplica<Query, Answer>(
   if (typeof stateMachine !== "object" || typeof stateMachine?.apply !== "function") {
     checkStateMachine(stateMachine);
   }
-  return open(validateReplicaOptions(hasMachine(options) ? options : { ...options, stateMachine }));
+  const { lockDisk } = options;
+  const complete = validateReplicaOptions(
+    hasMachine(options) ? options : { ...options, stateMachine },
+  );
+  if (lockDisk === undefined) return open(complete);
+  return withDiskLock(lockDisk, (unlockDisk) => open({ ...complete, unlockDisk }));
 }
 
 /** Such options are used as they are, because a copy would lack what they inherit. */
@@ -221,8 +228,8 @@ function checkHolds({ base, outline, entries }: Storage, appliedIndex: LogIndex)
   throw new RaftError(
     "log_lost",
     `the state machine has applied entry ${appliedIndex}, but the log ends with ${lastIndex}: the log ` +
-      `was lost, or belongs to another node; a node that lost its log must not come back under the same id, ` +
-      "and a restored backup needs an empty database",
+      `was lost, or belongs to another node; a node that lost its log must not come back under the ` +
+      "same id, and a restored backup needs an empty database",
   );
 }
 

@@ -14,6 +14,8 @@ import type { CompleteReplicaOptions } from "../options/replica.ts";
 export interface LoopOptions<Query, Answer> extends CompleteReplicaOptions<Query, Answer> {
   readonly instance?: InnerCompanion<Query, Answer> | undefined;
   readonly liveness?: Liveness | undefined;
+  /** Releases the lock that `lockDisk` took. Never rejects. */
+  readonly unlockDisk?: (() => Promise<void>) | undefined;
 }
 
 /**

@@ -33,9 +33,10 @@ export interface Disk {
   freeBytes?(): Promise<number>;
   /**
    * Whether a file that is open may be opened again, and read and closed through that second handle while
-   * the first one writes. On any other disk, a replica keeps its whole log in memory.
+   * the first one writes. The second handle must see all writes that had resolved before it was opened.
    *
-   * @internal
+   * Set this if you can. A replica then keeps only the end of its log in memory, and reads older entries
+   * from the disk. Otherwise it keeps its whole log in memory.
    */
   readonly opensTwice?: boolean;
 }

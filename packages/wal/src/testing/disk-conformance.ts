@@ -23,6 +23,7 @@ export function diskConformance(createDisk: () => Promise<Disk>, tools: Conforma
   suite.fills();
   suite.refusals();
   suite.persistence();
+  suite.secondHandles();
 }
 
 class Suite {
@@ -236,6 +237,33 @@ class Suite {
       await file.close();
       this.#equal(await get(disk, "a"), [1, 9, 3], "the bytes");
     });
+  }
+
+  secondHandles(): void {
+    this.#test(
+      "Disk reads a file that is being written, if it declares opensTwice",
+      async (disk) => {
+        if (disk.opensTwice !== true) return;
+        const writer = await disk.create("a");
+        await disk.rename("a", "b");
+        await writer.writeSynced(0, [Uint8Array.of(1)]);
+        await writer.write(1, [Uint8Array.of(2)]);
+        const reader = await disk.open("b");
+        const [, read] = await Promise.all([
+          writer.writeSynced(2, [Uint8Array.of(3)]),
+          reader.read(0, 2),
+        ]);
+        this.#equal([...read], [1, 2], "what was written before the second handle was opened");
+        await reader.close();
+        await writer.writeSynced(3, [Uint8Array.of(4)]);
+        this.#equal(
+          await get(disk, "b"),
+          [1, 2, 3, 4],
+          "what was written after that handle was closed",
+        );
+        await writer.close();
+      },
+    );
   }
 
   #test(name: string, body: (disk: Disk) => Promise<void>): void {
