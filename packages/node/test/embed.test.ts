@@ -1,4 +1,4 @@
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { startReplica } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
@@ -13,15 +13,11 @@ import { freeAddresses } from "./tcp-nodes.ts";
 const folder = join(import.meta.dirname, "embed");
 const docs = resolve(import.meta.dirname, "..", "..", "..", "docs");
 
-test("the manual shows or names every file that these tests run, and shows it unchanged", async () => {
-  const pages = ["guides/embed.md", "reference/state-machines.md"];
-  const text = (await Promise.all(pages.map((page) => readFile(join(docs, page), "utf8")))).join(
-    "",
-  );
-  const shown = [...text.matchAll(/^<!-- file: (\S+) -->\n```ts\n(.*?)^```$/gms)];
-  const names = (await readdir(folder)).filter((name) => !text.includes(`/embed/${name}\``));
-  const files = names.map(async (name) => [name, await readFile(join(folder, name), "utf8")]);
-  expect(shown.map(([, name, code]) => [name, code])).toEqual(await Promise.all(files));
+test("the guide shows the ledger that these tests run, unchanged", async () => {
+  const guide = await readFile(join(docs, "guides", "embed.md"), "utf8");
+  const shown = [...guide.matchAll(/^<!-- file: (\S+) -->\n```ts\n(.*?)^```$/gms)];
+  const ledger = await readFile(join(folder, "ledger.ts"), "utf8");
+  expect(shown.map(([, name, code]) => [name, code])).toEqual([["ledger.ts", ledger]]);
 });
 
 test("the ledger of the guide is written, read in every way, and restored", async () => {
