@@ -16,7 +16,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/apply-queue.ts",
-        find: "this.#deps.pace?.batchSize.countMax ?? ",
+        find: "this.#deps.pace?.limit(entries.length) ?? ",
         replace: "",
       },
     ],
@@ -112,7 +112,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/leadership/apply-monitor.ts",
-        find: "exclusiveTimeouts * unitTicks",
+        find: "this.#patienceTimeouts * unitTicks",
         replace: "0",
       },
     ],

@@ -133,8 +133,8 @@ test("a learner that refuses the question, as 0.5.0 does, is promoted once it ha
 });
 
 test.each([
-  [10_000, "resolved"],
-  [3_600_000, "leadership_lost"],
+  [35_000, "resolved"],
+  [3_600_000, "catch_up_failed"],
 ])("with a pin of %i ms under writes, an add ends as %s", async (ms, code) => {
   const machines: DurableSnapshots[] = [];
   const cluster = await compacted(3, () => {
@@ -152,6 +152,7 @@ test.each([
   cluster.propose(leader, "second");
   await cluster.until(() => add.isSettled, 50);
   expect(add.code).toBe(code);
+  await cluster.run(5000);
   expect(await cluster.write(cluster.node(4), "third")).toBe("third");
 });
 

@@ -78,6 +78,17 @@ describe("a state machine that blocks", () => {
     expect(termOf(cluster)).toBe(term);
   });
 
+  test("keeps its leader through costly commands after a burst of cheap ones", async () => {
+    const { cluster, costs } = await blocking({});
+    const term = termOf(cluster);
+    for (const commandMs of [0, 5]) {
+      for (const own of costs) own.commandMs = commandMs;
+      await endings(cluster, 600, () => cluster.propose(cluster.leader, "x"));
+      await cluster.run(4000);
+    }
+    expect(termOf(cluster)).toBe(term);
+  });
+
   test("keeps its leader through a burst of queries", async () => {
     const { cluster } = await blocking({ queryMs: 5 });
     const term = termOf(cluster);
@@ -188,6 +199,18 @@ describe("a state machine that hangs", () => {
     await cluster.close();
   });
 
+  test("on a follower is passed over by the second attempt at a transfer", async () => {
+    const cluster = await Cluster.ready(3);
+    const { leader, followers } = cluster;
+    at(followers, 0).journal.holdsApplies = true;
+    await cluster.write(leader, "first");
+    await cluster.run(3000);
+    await expect(cluster.done(leader.replica.transferLeadership())).rejects.toThrow(
+      "transfer_failed",
+    );
+    expect(await cluster.done(leader.replica.transferLeadership())).toBe(at(followers, 1).id);
+  });
+
   test("in a query does not keep its replica from closing", async () => {
     const cluster = await Cluster.ready(1);
     const { leader } = cluster;
@@ -208,4 +231,30 @@ test("the error of an apply that throws names the log index", async () => {
   expect(leader.replica.status().failure).toContain(
     `no such table (while applying log index ${index})`,
   );
+});
+
+test("long queries that follow the leader cost each node its leadership only once", async () => {
+  const cluster = await Cluster.ready(3);
+  const term = termOf(cluster);
+  for (let round = 0; round < 6; round++) {
+    const { leader } = cluster;
+    leader.journal.holdsQueries = true;
+    cluster.ask(leader, { consistency: "local" });
+    await cluster.settle();
+    cluster.propose(leader, "x");
+    await cluster.run(3000, 100);
+    leader.journal.release();
+    await cluster.run(1000, 100);
+  }
+  expect(termOf(cluster)).toBeLessThanOrEqual(term + 3);
+});
+
+test("a local read does not see the first small batch of a replay", async () => {
+  const cluster = await Cluster.ready(1);
+  await endings(cluster, 100, () => cluster.propose(cluster.leader, "x"));
+  await cluster.write(cluster.leader, "last");
+  const member = await cluster.start(1, await cluster.crash(1, () => true));
+  const read = cluster.ask(member, { consistency: "local", atLeast: 1 });
+  await cluster.until(() => read.isSettled);
+  expect(read.value.answer.length).toBeGreaterThanOrEqual(100);
 });

@@ -1,6 +1,7 @@
 import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+import type { RunningCall } from "../state/apply-queue.ts";
 import type { ApplyLag } from "../state/lag.ts";
 
 // In election timeouts:
@@ -8,7 +9,11 @@ import type { ApplyLag } from "../state/lag.ts";
 const overloadedTimeouts = 4;
 /** For how long a leader waits for `pin` or `digest`. The next leader would have to call them too. */
 const exclusiveTimeouts = 30;
-/** After this long without a handover, those two times are no longer extended. */
+/** The same during a change of members, which a handover would end. It is the default timeout of a change. */
+const changingTimeouts = 60;
+/** For how long a leader waits for a query. */
+const queryTimeouts = 2;
+/** After this long without a handover, those times are no longer extended. */
 const forgetTimeouts = 3600;
 
 /** A voter is faster if this leader takes this many times as long for an entry. */
@@ -21,8 +26,8 @@ export interface ApplyMonitorDeps {
   readonly lag: ApplyLag;
   readonly survey: ApplySurvey;
   ownReport(): ApplyReport;
-  /** Whether the state machine is in a call of `pin` or `digest`. */
-  isInExclusiveTask(): boolean;
+  runningCall(): RunningCall | undefined;
+  isChangingMembers(): boolean;
 }
 
 /** The reports of this node and its peers at one moment. */
@@ -42,8 +47,8 @@ interface Sample {
  * - stalled: it has still not reached what the voter had applied in the first sample; or
  * - overloaded: it holds commands back, while the voter applies them several times as fast.
  *
- * An overload and a long `pin` may come with the role, and so follow the leadership from node to node. Each
- * handover for one of those reasons doubles the wait before this node's next.
+ * An overload, a long query and a long `pin` may come with the role, and so follow the leadership from node
+ * to node. Each handover for one of those reasons doubles the wait before this node's next.
  */
 export class ApplyMonitor {
   readonly #deps: ApplyMonitorDeps;
@@ -53,8 +58,8 @@ export class ApplyMonitor {
   #sampleTicks: Ticks = 0;
   #backoff = 1;
   #backoffTicks: Ticks = 0;
-  /** Whether the entry that waits now has been held up by `pin` or `digest`. */
-  #wasExclusive = false;
+  /** The longest patience for any call that has held up the entry which waits now. */
+  #patienceTimeouts = 0;
 
   constructor(electionTimeoutTicks: Ticks, deps: ApplyMonitorDeps) {
     this.#timeoutTicks = electionTimeoutTicks;
@@ -67,8 +72,8 @@ export class ApplyMonitor {
     this.#backoffTicks += count;
     if (this.#backoffTicks > forgetTimeouts * this.#timeoutTicks) this.#backoff = 1;
     const isBehind = lag.waitingTicks >= this.#timeoutTicks || lag.overloadedTicks > 0;
-    this.#wasExclusive =
-      lag.waitingTicks > 0 && (this.#wasExclusive || this.#deps.isInExclusiveTask());
+    this.#patienceTimeouts =
+      lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
     if (node.role !== "leader" || !isBehind) {
       this.#sample = undefined;
       return none;
@@ -83,6 +88,13 @@ export class ApplyMonitor {
     this.#sample = latest;
     this.#sampleTicks = 0;
     return earlier === undefined ? none : this.#choose(earlier, latest);
+  }
+
+  /** For how many election timeouts the running call may hold up an entry, if it comes with the role. */
+  #patienceNow(): number {
+    const call = this.#deps.runningCall();
+    if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;
+    return this.#deps.isChangingMembers() ? changingTimeouts : exclusiveTimeouts;
   }
 
   /** Collects the answers to questions since `since`, of the peers that could take over. */
@@ -101,7 +113,7 @@ export class ApplyMonitor {
   #choose(earlier: Sample, latest: Sample): NodeId {
     const { lag } = this.#deps;
     const unitTicks = this.#backoff * this.#timeoutTicks;
-    if (this.#wasExclusive && lag.waitingTicks < exclusiveTimeouts * unitTicks) return none;
+    if (lag.waitingTicks < this.#patienceTimeouts * unitTicks) return none;
     const isOverloaded = lag.overloadedTicks >= overloadedTimeouts * unitTicks;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
@@ -111,7 +123,7 @@ export class ApplyMonitor {
       const isFarAhead = lag.isStalled && before.appliedIndex > appliedIndex;
       const isFaster = fasterFactor * entryMs(before, report) < entryMs(earlier.own, latest.own);
       if (!isFarAhead && !(isOverloaded && isFaster)) continue;
-      if (this.#wasExclusive || !isFarAhead) {
+      if (this.#patienceTimeouts > 0 || !isFarAhead) {
         this.#backoff *= 2;
         this.#backoffTicks = 0;
       }

@@ -81,6 +81,8 @@ export class Leadership {
   /** Why it gives up the leadership of a term. */
   #reason: { readonly term: Term; readonly end: LeadershipEnd } | undefined;
   #lastEnd: LeadershipEnd | undefined;
+  /** The voters that have not taken over from this leader when they were asked to. */
+  readonly #declined = new Set<NodeId>();
   #mayLeadAlone: boolean;
   #firstCampaign: "due" | "waits" | "over";
 
@@ -188,7 +190,8 @@ export class Leadership {
       reply(to);
       return () => {};
     }
-    const { replies } = this.#begin(to, "transferred");
+    const target = to === none && this.#declined.size > 0 ? this.#successor(none) : to;
+    const { replies } = this.#begin(target, "transferred");
     replies.add(reply);
     return () => replies.delete(reply);
   }
@@ -269,6 +272,7 @@ export class Leadership {
    * whether its disk is full.
    */
   onEnded(isFull: boolean): LeadershipEnd | undefined {
+    this.#declined.clear();
     this.#lastEnd = this.#endOf(isFull);
     return this.#lastEnd;
   }
@@ -371,7 +375,7 @@ export class Leadership {
 
   /**
    * The most up-to-date connected voter and, among several, the most active and preferred; `none` if none
-   * has the log up to `leastIndex`.
+   * has the log up to `leastIndex`. A voter that has declined comes last.
    */
   #successor(leastIndex: LogIndex): NodeId {
     const deps = this.#deps;
@@ -383,6 +387,7 @@ export class Leadership {
       )
       .toSorted(
         (a, b) =>
+          Number(this.#declined.has(a.id)) - Number(this.#declined.has(b.id)) ||
           b.matchIndex - a.matchIndex ||
           Number(b.recentlyActive) - Number(a.recentlyActive) ||
           deps.priorityOf(b.id) - deps.priorityOf(a.id),
@@ -392,6 +397,7 @@ export class Leadership {
 
   #onGivenUp(transfer: Transfer): void {
     const { target, stepsDown } = transfer;
+    this.#declined.add(target);
     if (stepsDown) {
       this.#deps.node.stepDown();
       this.#deps.wake();

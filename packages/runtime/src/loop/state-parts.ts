@@ -4,6 +4,7 @@ import type { Clock } from "../api/ports.ts";
 import { type ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallsDeps } from "../calls/calls.ts";
 import { ApplyMonitor } from "../leadership/apply-monitor.ts";
+import type { Members } from "../members/members.ts";
 import type { ApplyQueue } from "../state/apply-queue.ts";
 import { ApplyLag } from "../state/lag.ts";
 import { ApplyPace } from "../state/pace.ts";
@@ -23,6 +24,7 @@ const hostDivisor = 4;
 const stopMsMax = 10_000;
 
 interface Neighbours {
+  readonly members: Members;
   readonly applyQueue: Pick<ApplyQueue<never, unknown>, "running">;
 }
 
@@ -52,7 +54,8 @@ export function newStateParts<Query, Answer>(
     lag,
     survey,
     ownReport,
-    isInExclusiveTask: () => parts.applyQueue.running === "pin or digest",
+    runningCall: () => parts.applyQueue.running,
+    isChangingMembers: () => parts.members.change !== undefined,
   });
   return { pace, lag, survey, monitor };
 }

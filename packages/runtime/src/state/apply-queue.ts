@@ -71,7 +71,7 @@ export interface ApplyQueueDeps {
 }
 
 /** A function of the state machine that keeps later entries from being applied. */
-type RunningCall = "apply" | "restore" | "query" | "pin or digest";
+export type RunningCall = "apply" | "restore" | "query" | "pin or digest";
 
 /** The next work for the state machine. */
 type Step =
@@ -102,6 +102,11 @@ export class ApplyQueue<Query, Answer> {
   readonly #requesters = new Set<Requester<Query, Answer>>();
   /** At most the lowest read index of the waiting queries. */
   #readIndexLeast: LogIndex = Number.POSITIVE_INFINITY;
+  /**
+   * The end of the first entries that were queued. Queries wait for it, and not just for the first batch of
+   * a replay.
+   */
+  #replayIndex: LogIndex | undefined;
   #stopped = false;
   #onIdle: (() => void) | undefined;
 
@@ -279,8 +284,9 @@ export class ApplyQueue<Query, Answer> {
     const { index } = at(entries, 0);
     const count = Math.min(
       every === 0 ? entries.length : nextDigestIndex(index, every) - index + 1,
-      this.#deps.pace?.batchSize.countMax ?? entries.length,
+      this.#deps.pace?.limit(entries.length) ?? entries.length,
     );
+    this.#replayIndex ??= this.#deps.pace === undefined ? none : index + entries.length - 1;
     if (count >= entries.length) return entries;
     this.#steps.unshift({ kind: "apply", entries: entries.slice(count) });
     return entries.slice(0, count);
@@ -352,7 +358,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #askReady(): void {
-    if (this.#requesters.size === 0) return;
+    if (this.#requesters.size === 0 || this.#appliedIndex < (this.#replayIndex ?? none)) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
     const { pace } = this.#deps;

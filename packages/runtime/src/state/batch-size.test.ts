@@ -22,7 +22,7 @@ test("commands that cost 5 ms each come in calls of about the target time", () =
   expect(later.length).toBeLessThanOrEqual(600);
 });
 
-test.each([0, 1, 5, 45, 200, 2000])(
+test.each([1, 5, 45, 200, 2000])(
   "a cost of %i ms for each call does not keep calls small",
   (ms) => {
     const size = new BatchSize(50);
@@ -59,4 +59,12 @@ test("one costly command is enough to shrink the calls of a state machine that w
   burst(size, 1, () => 0.001);
   burst(size, 1, () => 5);
   expect(size.countMax).toBe(10);
+});
+
+test.each([1, 100])("%i calls that skip their sync do not keep later calls small", (count) => {
+  const size = new BatchSize(50);
+  burst(size, 600, () => 300);
+  for (let call = 0; call < count; call++) size.onCall(1, 0);
+  size.onCall(1, 300);
+  expect(burst(size, 600, () => 300).length).toBeLessThanOrEqual(count === 1 ? 1 : 4);
 });

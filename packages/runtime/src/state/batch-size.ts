@@ -2,7 +2,13 @@
 const firstCountMax = 32;
 
 /** A call may have this many times as many commands as one that was measured. */
-const growthMax = 4;
+const growthMax = 8;
+
+/** A call during which the event loop goes on may take this many times the target. */
+const unblockedFactor = 8;
+
+/** Below this cost of a call, in milliseconds, a few more calls for a burst do no harm. */
+const cheapCallMs = 0.1;
 
 /** Two calls tell the costs apart only if one has at least this many times the commands of the other. */
 const contrastMin = 1.5;
@@ -52,35 +58,53 @@ export class BatchSize {
     return Math.max(2, Math.max(ms, 2 * this.#callMs) / this.#commandMs);
   }
 
-  /** Notes that a call with `count` commands took `ms`. */
-  onCall(count: number, ms: number): void {
+  /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */
+  onCall(count: number, ms: number, hasBlocked = true): void {
     this.#estimateCall(count, ms);
-    const commandsMs = ms - this.#callMs;
+    const callMs = this.#callMs;
+    const targetMs = hasBlocked ? this.#targetMs : unblockedFactor * this.#targetMs;
+    const commandsMs = Math.max(0, ms - callMs);
     this.#commandMs = commandsMs / count;
-    const allowedMs = Math.max(this.#targetMs, this.#callMs);
-    const fitting = Math.max(1, Math.floor(allowedMs / this.#commandMs));
-    const isCostly = commandsMs > Math.max(2 * this.#callMs, noiseShare * this.#targetMs);
+    const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs) / this.#commandMs));
+    const isCostly = commandsMs > Math.max(2 * callMs, noiseShare * targetMs);
     if (isCostly) this.#countMax = Math.min(this.#countMax, fitting);
+    this.#fallBackTo(Math.ceil(this.#countMax / 2));
     this.#countMax = Math.max(this.#countMax, Math.min(fitting, growthMax * count));
     if (this.#alikeCount >= alikeCountMax && isAlike(this.#countMax, count)) {
       this.#countMax = 2 * count;
     }
   }
 
+  /** No call was made for a while. */
+  onIdle(): void {
+    this.#fallBackTo(firstCountMax);
+  }
+
+  /**
+   * The next burst may have costlier commands. So where a call is cheap, only large calls keep calls large.
+   */
+  #fallBackTo(count: number): void {
+    if (this.#callMs >= cheapCallMs) return;
+    this.#countMax = Math.min(this.#countMax, Math.max(firstCountMax, count));
+  }
+
   /** Draws a line through this call and an earlier one. Its height at no commands is the cost of a call. */
   #estimateCall(count: number, ms: number): void {
     const earlierCount = this.#earlierCount;
     const earlierMs = this.#earlierMs;
+    const keptMs = keptShare * this.#callMs;
     this.#earlierCount = count;
     this.#earlierMs = ms;
     if (earlierCount === 0 || isAlike(count, earlierCount)) {
-      this.#alikeCount++;
-      this.#callMs = Math.min(this.#callMs, ms);
+      // If the same work takes much longer than before, either cost may have risen.
+      this.#alikeCount = ms > 2 * earlierMs ? alikeCountMax : this.#alikeCount + 1;
+      this.#callMs = Math.max(keptMs, Math.min(this.#callMs, ms));
       return;
     }
     const height = (earlierMs * count - ms * earlierCount) / (count - earlierCount);
-    this.#callMs = Math.min(Math.max(height, keptShare * this.#callMs), ms, earlierMs);
-    this.#alikeCount = 0;
+    this.#callMs = Math.max(keptMs, Math.min(height, ms, earlierMs));
+    // No line fits if the smaller call took much longer.
+    this.#alikeCount = count < earlierCount && ms > 2 * earlierMs ? alikeCountMax : 0;
   }
 }
 

@@ -4,6 +4,9 @@ import { BatchSize } from "./batch-size.ts";
 /** A state machine that blocks may take this many times as long as the pauses between its calls. */
 const workPerPause = 20;
 
+/** A state machine that has applied nothing for this long is idle, in milliseconds. */
+const idleMs = 250;
+
 /** For how long a call that has blocked the loop is remembered, in milliseconds. */
 const memoryMs = 15_000;
 
@@ -30,6 +33,7 @@ export class ApplyPace {
   /** For how long recent calls have blocked the loop, less what the time between them has made up for. */
   #blockedMs = 0;
   #hasLoopTurned = false;
+  #appliedAt = 0;
   #totalMs = 0;
   /** The two longest of the recent calls, the longer one first. */
   #longest: readonly Block[] = [];
@@ -67,6 +71,13 @@ export class ApplyPace {
     return this.#clock.now() - Math.max(first.endedAt, second.endedAt) < memoryMs ? second.ms : 0;
   }
 
+  /** Returns the most commands for the next call of `apply`, of the `count` that wait. */
+  limit(count: number): number {
+    if (count === 1) return count;
+    if (this.#clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
+    return Math.min(count, this.batchSize.countMax);
+  }
+
   /** A call of `apply`, or a series of queries, begins. */
   begin(): void {
     const now = this.#clock.now();
@@ -85,8 +96,9 @@ export class ApplyPace {
     const now = this.#clock.now();
     const ms = Math.max(0, now - this.#markMs);
     this.#markMs = now;
+    this.#appliedAt = now;
     this.#totalMs += ms;
-    this.batchSize.onCall(count, ms);
+    this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
     // A full call takes a little less than a slice.
     if (this.#blockedMs >= 0.75 * this.#sliceMs) this.#pauseAfter(ms, now);
