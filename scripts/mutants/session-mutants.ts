@@ -2,6 +2,10 @@ import type { Mutant } from "./mutant.ts";
 
 const table = "packages/runtime/src/sessions/table.ts";
 const memoryKeeper = "packages/runtime/src/sessions/memory-keeper.ts";
+const durableKeeper = "packages/runtime/src/sessions/durable-keeper.ts";
+const durableTable = "packages/runtime/src/sessions/durable-table.ts";
+const keeperTests = ["packages/runtime/src/sessions/durable-keeper.test.ts"];
+const crashTests = ["packages/runtime/test/durable-sessions.test.ts"];
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in what is remembered about commands that may be repeated. */
@@ -138,5 +142,72 @@ export const sessionMutants: readonly Mutant[] = [
       },
     ],
     why: "A session lets go of results that it still waits for.",
+  },
+  {
+    id: "S10-records-not-read-after-restore",
+    property: "LIN",
+    level: "unit",
+    tests: crashTests,
+    patches: [
+      {
+        file: durableKeeper,
+        find: "      this.#isCurrent = false;\n      return snapshots",
+        replace: "      return snapshots",
+      },
+    ],
+    why: "A database that was restored keeps its earlier sessions, and applies a repeated command again.",
+  },
+  {
+    id: "S10-records-out-of-order",
+    property: "LIN",
+    level: "unit",
+    tests: keeperTests,
+    patches: [
+      {
+        file: "packages/runtime/src/sessions/records.ts",
+        find: "a.index - b.index",
+        replace: "b.index - a.index",
+      },
+    ],
+    why: "After a restart, a database forgets other sessions than the other replicas do.",
+  },
+  {
+    id: "L12-record-not-saved",
+    property: "LIN",
+    level: "unit",
+    tests: crashTests,
+    patches: [
+      {
+        file: durableTable,
+        find: "this.#index);\n    this.#changed.add(name);",
+        replace:
+          "this.#index);\n    if (this.#table.get(name)?.results.size !== 2) this.#changed.add(name);",
+      },
+    ],
+    why: "A transaction lacks a session that it has changed, so a crash loses the proof of a command.",
+  },
+  {
+    id: "L12-record-not-deleted",
+    property: "LIN",
+    level: "unit",
+    tests: keeperTests,
+    patches: [
+      { file: durableTable, find: "return;\n      this.#changed.add(name);", replace: "return;" },
+    ],
+    why: "The record of a forgotten session stays in the database.",
+  },
+  {
+    id: "L12-sessions-outlive-rollback",
+    property: "LIN",
+    level: "unit",
+    tests: keeperTests,
+    patches: [
+      {
+        file: durableKeeper,
+        find: "    this.#isCurrent = false;\n    const admitted",
+        replace: "    const admitted",
+      },
+    ],
+    why: "The sessions in memory keep a batch whose transaction has failed.",
   },
 ];
