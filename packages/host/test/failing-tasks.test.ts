@@ -62,3 +62,41 @@ longTest("the warning and the finding of a move that keeps failing name the erro
   replace.mockRestore();
   await cluster.until(() => host.explain().length === 0);
 });
+
+test.each([
+  {
+    how: "hangs",
+    commandMs: 60_000,
+    count: 1,
+    text: /unavailable: .*call of apply has not finished/,
+  },
+  { how: "is slow", commandMs: 50, count: 60, text: /busy: .*arriving faster/ },
+  { how: "blocks", commandMs: 1200, count: 1, text: /unavailable: .*blocked its event loop/ },
+])(
+  "an apply that $how is one warning, which names the group",
+  async ({ how, commandMs, count, text }) => {
+    const cluster = await Cluster.start(1);
+    const clock = cluster.clockOf(1);
+    const now = clock.now.bind(clock);
+    let blockedMs = 0;
+    clock.now = () => now() + blockedMs;
+    const stateMachine = new Ledger();
+    stateMachine.apply = (entries) => {
+      const [results, ms] = [entries.map(({ data }) => data), entries.length * commandMs];
+      if (how !== "blocks") {
+        return new Promise((resolve) => clock.setTimer(ms, () => resolve(results)));
+      }
+      blockedMs += ms;
+      return results;
+    };
+    const orders = await cluster.done(
+      cluster.node(1).replica("orders", { stateMachine, copies: 1 }),
+    );
+    for (let round = 0; round < 12; round++) {
+      for (let call = 0; call < count; call++) orders.propose("x").catch(() => {});
+      await cluster.run(2000);
+    }
+    expect(cluster.errors).toEqual([expect.stringMatching(text)]);
+    expect(cluster.errors[0]).toContain('In the group "orders"');
+  },
+);

@@ -68,6 +68,46 @@ test("a save that keeps throwing is told once, and again only after it has worke
   }
 });
 
+test("an apply that hangs is told once, and once more if it holds up close", async () => {
+  const cluster = await Cluster.ready(1, slow);
+  const { leader } = cluster;
+  const { run } = watched(cluster, leader);
+  leader.journal.holdsApplies = true;
+  cluster.propose(leader, "x");
+  expect(await run(9)).toEqual([]);
+  expect(await run(20)).toEqual(saying(/^unavailable: .*A call of apply has not finished/));
+  void leader.replica.close();
+  expect(await run(4)).toEqual([]);
+  expect(await run(20)).toEqual(saying(/^unavailable: Node 1 is closing, and a call of apply/));
+  await cluster.close();
+});
+
+test.each([
+  { strain: { applyOverloadedMs: 5000 }, seconds: 10, text: /^busy: .*arriving faster/ },
+  { strain: { applyBlockedMs: 5000 }, seconds: 1, text: /^unavailable: .*blocked its event loop/ },
+  {
+    strain: { applyStalledMs: 5000, runningCall: "restore" },
+    seconds: 30,
+    text: /call of restore/,
+  },
+])(
+  "a state machine with $strain is told once, after $seconds s",
+  async ({ strain, seconds, text }) => {
+    const cluster = await Cluster.ready(1, slow);
+    const { leader } = cluster;
+    const status = leader.replica.status();
+    vi.spyOn(leader.replica, "status").mockReturnValue({
+      ...status,
+      appliedIndex: 0,
+      strain: { ...status.strain, ...strain },
+    });
+    const { run } = watched(cluster, leader);
+    expect(await run(seconds - 1)).toEqual([]);
+    expect(await run(1)).toEqual(saying(text));
+    expect(await run(15)).toEqual([]);
+  },
+);
+
 test("a full disk is told once", async () => {
   const cluster = new Cluster(1, slow);
   const member = await cluster.start(1, new MemoryDisk({ capacityBytes: 60_000 }));

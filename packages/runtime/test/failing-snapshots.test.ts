@@ -108,7 +108,7 @@ test.each(hanging)("%s hangs: a finding names it until it returns", async (place
   await cluster.run(4000);
   // An entry that waits behind `pin` is a finding of its own.
   const findings = explain(leader.replica.status()).map(({ message }) => message);
-  if (place === "pin") expect(findings.join()).toMatch(/`pin`|state machine/);
+  if (place === "pin") expect(findings.join()).toMatch(/`pin`|call of pin/);
   else expect(said(leader)).toContain(`\`${place === "iterator" ? "save" : place}\``);
   expect(fault).toHaveBeenCalledOnce();
   heal();
@@ -118,24 +118,21 @@ test.each(hanging)("%s hangs: a finding names it until it returns", async (place
   await cluster.close();
 });
 
-test.each(hanging.filter((place) => place !== "pin"))(
-  "%s hangs: close ends, and a late return does no harm",
-  async (place) => {
-    const { cluster, leader, machine, fault, heal } = await afflicted(place, "hangs");
-    await cluster.until(() => fault.mock.calls.length > 0);
-    const closing = new Watched(leader.replica.close());
-    await cluster.run(9000);
-    expect(closing.code).toBe("pending");
-    await cluster.run(1100);
-    expect([closing.code, leader.disk.openFileCount]).toEqual(["resolved", 0]);
-    const { operationCount } = leader.memory;
-    heal();
-    await cluster.run(100);
-    expect(leader.memory.operationCount).toBe(operationCount);
-    expect(machine).not.toHaveProperty("pinnedCount", 1);
-    await cluster.close();
-  },
-);
+test.each(hanging)("%s hangs: close ends, and a late return does no harm", async (place) => {
+  const { cluster, leader, machine, fault, heal } = await afflicted(place, "hangs");
+  await cluster.until(() => fault.mock.calls.length > 0);
+  const closing = new Watched(leader.replica.close());
+  await cluster.run(9000);
+  expect(closing.code).toBe("pending");
+  await cluster.run(1100);
+  expect([closing.code, leader.disk.openFileCount]).toEqual(["resolved", 0]);
+  const { operationCount } = leader.memory;
+  heal();
+  await cluster.run(100);
+  expect(leader.memory.operationCount).toBe(operationCount);
+  expect(machine).not.toHaveProperty("pinnedCount", 1);
+  await cluster.close();
+});
 
 test.each([
   [0, "`appliedIndex` to reach"],

@@ -1,27 +1,53 @@
-import { presented, RaftError } from "@quorate/core";
-import { explain, type Replica, sectionOfFinding } from "@quorate/runtime";
+import { type ErrorCode, presented, RaftError } from "@quorate/core";
+import {
+  explain,
+  type Finding,
+  type Replica,
+  type ReplicaStatus,
+  sectionOfFinding,
+} from "@quorate/runtime";
 import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutHosts } from "../observe/words.ts";
 
-/** Warns of the background work that keeps failing in a copy of the group `name`, or else in the catalog. */
-export function noteFailingTasks(
-  replica: Pick<Replica<never, unknown>, "background" | "status">,
+/** How long a state machine may be stalled or overloaded without a warning, and how long it may restore. */
+const patienceMs = 10_000;
+const restoreMs = 30_000;
+
+/**
+ * Warns of the state machine and the background work of a copy of the group `name`, or else of the catalog.
+ */
+export function noteFailing(
+  replica: Pick<Replica<never, unknown>, "mayBeStrained" | "status">,
   name: string | undefined,
   warnings: HostWarnings,
 ): void {
-  if (replica.background?.failing() === undefined) return;
-  for (const { code, subject = "", message, remedy } of explain(replica.status())) {
-    // A move has its warning once it is overdue.
-    if ((code !== "snapshot_failing" && code !== "task_failing") || subject === "move-copy") {
-      continue;
-    }
+  if (replica.mayBeStrained !== true) return;
+  const status = replica.status();
+  for (const finding of explain(status)) {
+    const errorCode = warningCodeOf(finding, status);
+    if (errorCode === undefined) continue;
+    const { code, subject = "", message, remedy } = finding;
     warnings.note(`${code} ${subject} ${name === undefined}`, name, (groups) => {
-      const text = `${name === undefined ? "" : `In ${groups}: `}${aboutHosts(`${message} ${remedy}`)}`;
-      const error = new RaftError(
-        code === "task_failing" ? "unavailable" : "snapshot_failed",
-        text,
-      );
+      const place = name === undefined ? "" : `In ${groups}: `;
+      const error = new RaftError(errorCode, place + aboutHosts(`${message} ${remedy}`));
       return presented(error, { section: sectionOfFinding(code) });
     });
   }
+}
+
+/** The code of the warning that a finding deserves by now, if it deserves one. */
+function warningCodeOf(
+  { code, subject }: Finding,
+  { strain }: ReplicaStatus,
+): ErrorCode | undefined {
+  const { applyStalledMs, applyOverloadedMs = 0, runningCall } = strain;
+  if (code === "snapshot_failing") return "snapshot_failed";
+  if (code === "apply_slow" && applyOverloadedMs >= patienceMs) return "busy";
+  const isDue =
+    code === "apply_blocks" ||
+    (code === "apply_stalled" &&
+      applyStalledMs >= (runningCall === "restore" ? restoreMs : patienceMs)) ||
+    // A move has its warning once it is overdue.
+    (code === "task_failing" && subject !== "move-copy");
+  return isDue ? "unavailable" : undefined;
 }

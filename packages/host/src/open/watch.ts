@@ -10,7 +10,7 @@ import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
 import { Planner } from "../placement/planner.ts";
 import { aboutHosts } from "../observe/words.ts";
-import { noteFailingTasks } from "./failing.ts";
+import { noteFailing } from "./failing.ts";
 import type { Removals } from "./removals.ts";
 
 /** What the watch works with. */
@@ -96,9 +96,9 @@ export class Watch {
       const failing = copy.background?.failing()?.find(({ name }) => name === "move-copy");
       warnings.note("overdue", nameOf(group), (groups) => overdue(groups, failing?.reason));
     }
-    noteFailingTasks(catalog.replica, undefined, warnings);
+    noteFailing(catalog.replica, undefined, warnings);
     for (const group of copies.all()) {
-      if (group.copy !== undefined) noteFailingTasks(group.copy, group.name, warnings);
+      if (group.copy !== undefined) noteFailing(group.copy, group.name, warnings);
     }
     warnings.flush();
   }

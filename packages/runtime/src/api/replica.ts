@@ -247,6 +247,11 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   readonly members: ReplicaMembers;
   /** Where the store or the host around this replica reports work that has no caller. @internal */
   readonly background?: Background | undefined;
+  /**
+   * False if the status has no finding about the state machine or `background`. Much cheaper than the
+   * status. @internal
+   */
+  readonly mayBeStrained?: boolean;
 
   /**
    * Do not call this overload. It exists so that an implementation of `Replica` that was written

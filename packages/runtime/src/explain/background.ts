@@ -74,6 +74,7 @@ const standstills: ReadonlySet<FindingCode> = new Set([
   "leader_silent",
   "commit_stalled",
   "apply_stalled",
+  "apply_slow",
 ]);
 
 /** The work in the background that keeps failing or hangs, unless one of the `others` is the cause. */

@@ -224,6 +224,12 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     return this.#parts.backups.write(disk, options);
   }
 
+  get mayBeStrained(): boolean {
+    const { applyQueue, state, background } = this.#parts;
+    const isSlow = state.lag.overloadedTicks > 0 || state.pace.repeatedBlockMs > 0;
+    return isSlow || applyQueue.running !== undefined || background.failing() !== undefined;
+  }
+
   flightRecord(): Uint8Array | undefined {
     const state = this.#state;
     return flightRecordOf(this.#node, state.kind === "failed" ? state.error : undefined);

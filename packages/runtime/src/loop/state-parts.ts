@@ -9,6 +9,7 @@ import type { ApplyQueue } from "../state/apply-queue.ts";
 import { ApplyLag } from "../state/lag.ts";
 import { ApplyPace } from "../state/pace.ts";
 import { Scope } from "../time/scope.ts";
+import { closeWaitMs } from "../snapshots/content.ts";
 import type { Wiring } from "./wiring.ts";
 
 /** The longest time slice of a state machine, in milliseconds. */
@@ -19,9 +20,6 @@ const slicesPerTimeout = 20;
 
 /** On a host, a time slice is this many times shorter, since each group's state machine gets one in turn. */
 const hostDivisor = 4;
-
-/** How long a replica that ends waits for a call that only reads the state, in milliseconds. */
-const stopMsMax = 10_000;
 
 interface Neighbours {
   readonly members: Members;
@@ -71,7 +69,7 @@ export function stopStateMachine<Query, Answer>(
   const stopped = queue.stop();
   const { running } = queue;
   if (running === undefined || running === "apply" || running === "restore") return stopped;
-  return Scope.ofCall(clock, {}, stopMsMax).wait("the state machine", stopped).catch(expected);
+  return Scope.ofCall(clock, {}, closeWaitMs).wait("the state machine", stopped).catch(expected);
 }
 
 function reportOf(node: RaftNode, lag: ApplyLag, pace: ApplyPace): ApplyReport {
