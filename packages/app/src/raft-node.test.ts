@@ -31,6 +31,7 @@ test.each<[string, unknown]>([
   ['unknown option "hardState": there are', storage],
   ["options must be an object: got 10", 10],
   ["the end of the log: got 2", { storage, applied: 2 }],
+  ["storage.entries must be an array: got a function", { storage: { entries: () => [] } }],
   ["the two differ", { storage, applied: 1, appliedIndex: 0 }],
   ["JSON does not keep bytes: use encodeEntry", JSON.parse(JSON.stringify({ storage }))],
 ])("the constructor refuses options with: %s", (text, options) => {

@@ -1,5 +1,5 @@
 import { RaftError } from "./errors.ts";
-import { checkOptionsObject, shownForBytes } from "./given.ts";
+import { checkOptionsObject, shownForBytes, shownWithType } from "./given.ts";
 import { none } from "./ids.ts";
 import type { RaftOptions } from "./options.ts";
 import { shown } from "./shown.ts";
@@ -62,7 +62,14 @@ function appliedIndexOf({ applied = none, appliedIndex }: RaftOptions): number |
 }
 
 function checkStoredBytes({ storage }: RaftOptions): void {
-  for (const { index, data } of storage?.entries ?? []) {
+  const entries = storage?.entries ?? [];
+  if (typeof entries[Symbol.iterator] !== "function") {
+    throw invalid(
+      `storage.entries must be an array: got ${shownWithType(entries)}. The node never reads your ` +
+        "disk, so load the log first, and pass { ...emptyStorage, hardState, entries }",
+    );
+  }
+  for (const { index, data } of entries) {
     if (data instanceof Uint8Array) continue;
     const got = shownForBytes(data, "encodeEntry and decodeEntry");
     throw invalid(`the data of stored entry ${shown(index)} must be a Uint8Array: got ${got}`);
