@@ -98,8 +98,12 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: handover,
-        find: "      if (entry.index <= baseIndex) continue;\n",
-        replace: "      if (entry.index <= baseIndex && baseIndex < 0) continue;\n",
+        find: "    this.#noteApplying(offer.committedIndex);\n",
+        replace:
+          '    const changes = given.committed.filter(({ kind }) => kind === "conf-change");\n' +
+          "    const all = [...state.applyingChanges, ...changes];\n" +
+          "    this.#noteApplying(offer.committedIndex);\n" +
+          "    state.applyingChanges = all;\n",
       },
     ],
     why: "A change that was offered before a snapshot took its place takes effect after it.",

@@ -27,8 +27,8 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: handover,
-        find: "    state.applyingIndex = last.index;\n",
-        replace: "    state.applyingIndex = last.index;\n    state.appliedIndex = last.index;\n",
+        find: "    state.applyingIndex = lastIndex;\n",
+        replace: "    state.applyingIndex = lastIndex;\n    state.appliedIndex = lastIndex;\n",
       },
     ],
     why: "Entries count as applied when they are handed out, before the state machine has them.",

@@ -267,7 +267,7 @@ test("fingerprint tells what the host was handed", () => {
     committed: [],
     reads: [],
   };
-  const counts = { outboxCount: 1, afterPersistCount: 0, readCount: 0 };
+  const counts = { outboxCount: 1, afterPersistCount: 0, readCount: 0, committedIndex: 0 };
   const offer = { ...ready, ...counts, ready, appends: [], reports: undefined, isCurrent: false };
   const handed: DriverState[] = [
     nothingHanded,
@@ -280,6 +280,7 @@ test("fingerprint tells what the host was handed", () => {
       { outboxCount: 0 },
       { afterPersistCount: 1 },
       { readCount: 1 },
+      { committedIndex: 1 },
       { appends: [{ kind: "install-snapshot", from: 1, to: 2, term: 2, snapshot } as const] },
       { hardState: undefined },
       { snapshot },

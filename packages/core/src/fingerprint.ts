@@ -252,7 +252,7 @@ function offerText(offer: NonNullable<DriverState["offer"]>, name: Namer, data: 
     snapshotText(offer.snapshot, name),
     offer.hardState === undefined ? "" : hardText(offer.hardState, name),
     entriesText(offer.entries, data),
-    entriesText(offer.committed, data),
+    offer.committedIndex,
     byName(offer.reports ?? new Map(), name, (ok) => (ok ? "y" : "n")),
   ].join("!");
 }

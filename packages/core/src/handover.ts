@@ -1,13 +1,13 @@
 import { at, dropFirst, sliceOf } from "./assert.ts";
 import { countOwnVote } from "./election.ts";
-import { type Entry, entryBytes } from "./entry.ts";
+import type { Entry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import type { DriverState } from "./fingerprint.ts";
 import { shownWithType } from "./given.ts";
 import { type HardState, mustSync, sameHardState } from "./hard-state.ts";
 import { announceChange } from "./heartbeat.ts";
 import { type HeldImage, HeldMessages } from "./held-messages.ts";
-import { isSafe, type LogIndex, type NodeId } from "./ids.ts";
+import { isSafe, type LogIndex, type NodeId, none } from "./ids.ts";
 import type { Message } from "./message.ts";
 import { applyChange, leaveJointIfDue } from "./membership.ts";
 import type { Offer, Pending } from "./outbox.ts";
@@ -131,6 +131,7 @@ export class Handover {
     const hardState = sameHardState(current, state.handedHardState) ? undefined : current;
     const entries = state.log.unhanded();
     const snapshot = state.restoring;
+    const committed = nextCommitted(state);
     const appends = dueAppends(state);
     const afterPersist = outbox.messagesAfterPersist;
     this.#madeNumber += 1;
@@ -142,7 +143,7 @@ export class Handover {
       entries,
       mustSync: entries.length > 0 || snapshot !== undefined || bindsSoon(state, current),
       messagesAfterPersist: this.#held === undefined ? sliceOf(afterPersist) : [],
-      committed: nextCommitted(state),
+      committed,
       reads: sliceOf(outbox.reads),
     };
     this.#offer = {
@@ -155,7 +156,7 @@ export class Handover {
       snapshot,
       hardState,
       entries: kept(entries),
-      committed: kept(ready.committed),
+      committedIndex: committed.length === 0 ? none : at(committed, committed.length - 1).index,
       reports: undefined,
     };
     this.#offerIsCurrent = true;
@@ -194,7 +195,7 @@ export class Handover {
       // A newer snapshot may have arrived in the meantime; it is handed out next.
       if (state.restoring === offer.snapshot) state.restoring = undefined;
     }
-    this.#noteApplying(offer.committed);
+    this.#noteApplying(offer.committedIndex);
     this.changed();
   }
 
@@ -211,18 +212,17 @@ export class Handover {
     }
   }
 
-  #noteApplying(committed: readonly Entry[]): void {
+  #noteApplying(lastIndex: LogIndex): void {
+    if (lastIndex === none) return;
     const state = this.#state;
-    const last = committed.at(-1);
-    if (last === undefined) return;
-    state.applyingIndex = last.index;
-    const baseIndex = state.log.base.index;
-    for (let offset = 0; offset < committed.length; offset++) {
-      const entry = at(committed, offset);
-      // Entries that a snapshot has replaced since they were offered are still applied, but no
-      // longer count.
-      if (entry.index <= baseIndex) continue;
-      state.applyingBytes += entryBytes(entry);
+    const { log } = state;
+    // Entries that a snapshot has replaced since they were offered are still applied, but no longer count.
+    const after = Math.max(state.applyingIndex, log.base.index);
+    state.applyingIndex = lastIndex;
+    if (lastIndex <= after) return;
+    state.applyingBytes += log.bytesBetween(after, lastIndex);
+    if (!log.hasChange(after, lastIndex)) return;
+    for (const entry of log.slice(after + 1, lastIndex)) {
       if (entry.kind === "conf-change") state.applyingChanges = [...state.applyingChanges, entry];
     }
   }

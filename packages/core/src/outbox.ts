@@ -1,5 +1,5 @@
 import { dropFirst } from "./assert.ts";
-import type { NodeId } from "./ids.ts";
+import type { LogIndex, NodeId } from "./ids.ts";
 import type { AppendEntries, InstallSnapshot, Message } from "./message.ts";
 import type { Ready, ReadState } from "./ready.ts";
 
@@ -69,11 +69,10 @@ export interface Pending {
  * A Ready that was handed out but not accepted yet. The driver may change `ready` and its arrays, so the node
  * goes only by the other fields.
  */
-export interface Offer extends Pick<
-  Ready,
-  "number" | "snapshot" | "hardState" | "entries" | "committed"
-> {
+export interface Offer extends Pick<Ready, "number" | "snapshot" | "hardState" | "entries"> {
   readonly ready: Ready;
+  /** The index of the last entry of `committed`, or `none`. */
+  readonly committedIndex: LogIndex;
   /** How many of the outbox's `messages` the Ready covers. The next two count its other lists. */
   readonly outboxCount: number;
   readonly afterPersistCount: number;

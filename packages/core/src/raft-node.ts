@@ -321,11 +321,11 @@ export class RaftNode {
    * changed the Ready's arrays.
    */
   advance(ready: Ready): void {
-    const { number, committed, snapshot } = this.#handover.offerOf(ready);
+    const { number, committedIndex, snapshot } = this.#handover.offerOf(ready);
     this.accept(ready);
     this.persisted(number);
-    const last = committed.at(-1) ?? snapshot;
-    if (last !== undefined) this.applied(last.index);
+    if (committedIndex !== none) this.applied(committedIndex);
+    else if (snapshot !== undefined) this.applied(snapshot.index);
   }
 
   /**

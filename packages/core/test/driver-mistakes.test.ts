@@ -28,6 +28,7 @@ function readysOfRun(holdMessages: boolean, meddle: (ready: Ready) => unknown): 
       }
       meddle(ready);
       node.advance(ready);
+      seen.push(node.fingerprint());
     }
   }
   expect(nodes.map((node) => node.appliedIndex)).toEqual([2, 2, 2]);
