@@ -89,6 +89,7 @@ export const floorPlan: FloorPlan = {
     "whole/platform/",
     "whole/platform/episodes/",
     "whole/hosts/",
+    "whole/state-machines/",
     "whole/",
   ],
   node: [

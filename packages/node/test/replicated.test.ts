@@ -187,9 +187,10 @@ longTest("typed state is linearizable under the faults of the simulator", async 
     stateMachine: stock.newStateMachine,
     workload: (draw, number) => (draw.chance(600) ? take("apple", number) : left("apple")),
     seeds: 2,
+    stateMachineFaults: true,
     onRun: () => void runCount++,
   });
-  expect(runCount).toBe(2);
+  expect(runCount).toBe(4);
 });
 
 const counter = { initial: () => ({ n: 0 }), queries: { n: (state: { n: number }) => state.n } };

@@ -1,5 +1,11 @@
 // @module-tag long
-import { type AppDefect, AppFailure, simulateApp, type SimulateAppOptions } from "@quorate/sim";
+import {
+  type AppDefect,
+  AppFailure,
+  type AppRun,
+  simulateApp,
+  type SimulateAppOptions,
+} from "@quorate/sim";
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
@@ -163,4 +169,41 @@ longTest("a state machine that waits for the world outside is told so", async ()
     }),
   };
   expect((await failureOf(waiting)).message).toContain("liveness");
+});
+
+test("a scenario can give the state machine a fault", async () => {
+  const scenario = [
+    "service state-machines",
+    "plan nodes=1",
+    "expect holds",
+    'episode {"fault":"apply-blocks-per-call","on":"all","ms":30}',
+  ].join("\n");
+  const { coverage } = await simulateApp({ ...boxOffice, seeds: 0, scenarios: [scenario] });
+  expect(coverage.get("apply-blocks-per-call")).toBe(1);
+  await expect(
+    simulateApp({ ...boxOffice, scenarios: [`${scenario}\nplan onHosts=true`] }),
+  ).rejects.toThrow("runs no hosts");
+});
+
+longTest("stateMachineFaults adds a run to a seed, and leaves its first run alone", async () => {
+  const hashes: string[] = [];
+  const options = { ...boxOffice, seeds: [2], onRun: ({ hash }: AppRun) => void hashes.push(hash) };
+  await simulateApp(options);
+  await simulateApp({ ...options, stateMachineFaults: true });
+  expect(hashes.map((hash) => hash === hashes[0])).toEqual([true, true, false]);
+});
+
+longTest("what only the backlog after a fault shows is found, with a scenario", async () => {
+  const stateMachine = (): StateMachine<number, number> => {
+    const office = new BoxOffice();
+    return {
+      apply: (entries) => office.apply(entries.slice(0, 30)),
+      query: (show) => office.query(show),
+    };
+  };
+  const options = { ...boxOffice, stateMachine, stateMachineFaults: true, shrinkRunsMax };
+  const { scenario } = await failureOf({ ...options, seeds: [36] });
+  expect(scenario).toContain("service state-machines");
+  const again = await failureOf({ ...options, seeds: 0, scenarios: [scenario] });
+  expect(again.message).toContain("apply gives 30 results");
 });

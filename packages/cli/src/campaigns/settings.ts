@@ -9,14 +9,22 @@ export type Level = (typeof levels)[number];
 /**
  * What whole replicas can run. With `deploys`, they are the stores of an application that is deployed, and
  * with `forming`, they also form their group by themselves. With `hosts`, they are the copies of many groups.
+ * With `state-machines`, their state machines are slow, hang or fail.
  */
-export const services = ["registers", "store", "deploys", "forming", "hosts"] as const;
+export const services = [
+  "registers",
+  "store",
+  "deploys",
+  "forming",
+  "hosts",
+  "state-machines",
+] as const;
 
 /** Whether the runs of `service` are a few episodes, which the dashboard does not show. */
 export function hasEpisodes(
   service: string | undefined,
-): service is "deploys" | "forming" | "hosts" {
-  return service === "deploys" || service === "forming" || service === "hosts";
+): service is "deploys" | "forming" | "hosts" | "state-machines" {
+  return ["deploys", "forming", "hosts", "state-machines"].includes(service ?? "");
 }
 
 /** What is simulated. */

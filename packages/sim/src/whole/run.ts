@@ -8,9 +8,9 @@ import { Nemesis } from "./faults/nemesis.ts";
 import { checkOperations } from "./checks/operations-verdict.ts";
 import { usPerMs } from "./ports/timeline.ts";
 import { checkCalls } from "./checkers/verdict.ts";
-import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { demandWholeLiveness } from "./checks/liveness.ts";
 import type { FaultRates, WholePlan } from "./plan/plan.ts";
+import { type RunSummary, summaryOf } from "./world/summary.ts";
 import { WholeWorld, type WholeWorldOptions } from "./world/world.ts";
 
 /** The options of one run. */
@@ -30,11 +30,7 @@ export interface WholeRunOptions<Query, Answer> {
 }
 
 /** The result of one run. */
-export interface WholeRun {
-  readonly hash: string;
-  readonly eventCount: number;
-  readonly simulatedMs: number;
-  readonly coverage: ReadonlyMap<WholeCoverageKind, number>;
+export interface WholeRun extends RunSummary {
   /** All decisions that made it differ from a calm run. */
   readonly decisions: readonly Decision[];
   /** The error that ended it, or undefined. */
@@ -57,14 +53,7 @@ export async function runWhole<Query, Answer>(
   } catch (error) {
     failure = asError(error);
   }
-  return {
-    hash: world.trace.hash,
-    eventCount: world.timeline.eventCount,
-    simulatedMs: world.timeline.now / usPerMs,
-    coverage: world.coverage.counts,
-    decisions: world.decisions.list,
-    failure,
-  };
+  return { ...summaryOf(world), decisions: world.decisions.list, failure };
 }
 
 async function play<Query, Answer>(

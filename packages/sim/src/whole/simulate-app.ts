@@ -1,4 +1,4 @@
-import { isSafe, RaftError, recognizeCopies } from "@quorate/core";
+import { asError, checkFlag, isSafe, RaftError, recognizeCopies } from "@quorate/core";
 import { refuse } from "@quorate/runtime";
 import type { App } from "./apps/app.ts";
 import type { CallRecord } from "./apps/call.ts";
@@ -13,6 +13,10 @@ import {
   printWholeScenario,
   type WholeScenario,
 } from "./decisions/scenario.ts";
+import { parseScriptedScenario, serviceOfScenario } from "./scripted/scenario.ts";
+import { shrinkFailure } from "./scripted/simulation.ts";
+import { drawMachinesPlan, machinesFormat } from "./state-machines/plan.ts";
+import { runOnReplicas } from "./state-machines/on-replicas.ts";
 import { replay, shrinkDecisions, type Setup } from "./shrink.ts";
 
 /** How to simulate a service. Only `stateMachine` and `workload` are required. */
@@ -26,6 +30,15 @@ export interface SimulateAppOptions<Query, Answer> extends App<Query, Answer> {
 
   /** Scenarios of failures that have been fixed, as provided by `AppFailure.scenario`. They run first. */
   readonly scenarios?: readonly string[];
+
+  /**
+   * Whether each seed has a second run, in which the state machine is made slow, or made to hang or to fail,
+   * on some replicas or on all. That run has the default timeouts, and checks while the fault lasts that the
+   * group serves if a majority of its state machines is sound.
+   *
+   * @default false
+   */
+  readonly stateMachineFaults?: boolean;
 
   /** Examines a finished run, and throws if anything is wrong. */
   readonly check?: (run: FinishedRun<Query, Answer>) => void | Promise<void>;
@@ -116,18 +129,18 @@ export async function simulateApp<Query, Answer>(
   if (typeof options?.stateMachine !== "function") {
     refuse("stateMachine must be a function; for typed state, give its newStateMachine");
   }
-  const { scenarios = [], seeds = 100, onRun } = options;
+  const { scenarios = [], seeds = 100, stateMachineFaults = false, onRun } = options;
+  checkFlag("stateMachineFaults", stateMachineFaults);
   const list = listOf(seeds);
   const total = new Total();
-  for (const text of scenarios) {
-    const run = await runScenario(text, options);
+  const report = async (run: AppRun): Promise<void> => {
     total.add(run);
     await onRun?.(run);
-  }
+  };
+  for (const text of scenarios) await report(await runScenario(text, options));
   for (const seed of list) {
-    const run = await runSeed(seed, options);
-    total.add(run);
-    await onRun?.(run);
+    await report(await runSeed(seed, options));
+    if (stateMachineFaults) await report(await runMachineFaults(seed, options));
   }
   return total;
 }
@@ -169,6 +182,16 @@ async function runScenario<Query, Answer>(
   options: SimulateAppOptions<Query, Answer>,
 ): Promise<AppRun> {
   const { writer } = options;
+  const format = machinesFormat();
+  if (serviceOfScenario(text) === format.service) {
+    const { plan } = parseScriptedScenario(format, text);
+    if (plan.onHosts) refuse("simulateApp runs no hosts: play this scenario with quorate sim");
+    try {
+      return { ...(await runOnReplicas(plan, { ...setupOf(options), writer })), seed: undefined };
+    } catch (error) {
+      throw new AppFailure(undefined, text, asError(error));
+    }
+  }
   const run = await replay(parseWholeScenario(text), { ...setupOf(options), writer });
   if (run.failure !== undefined) throw new AppFailure(undefined, text, run.failure);
   return { ...run, seed: undefined };
@@ -192,6 +215,26 @@ async function runSeed<Query, Answer>(
   const again = await replay(scenario, setup);
   const cause = again.failure ?? failure;
   throw new AppFailure(seed, textOf(scenario, options, seed, cause), cause);
+}
+
+async function runMachineFaults<Query, Answer>(
+  seed: number,
+  options: SimulateAppOptions<Query, Answer>,
+): Promise<AppRun> {
+  const plan = drawMachinesPlan(seed, false);
+  const { writer, shrinkRunsMax = 1000 } = options;
+  const setup = setupOf(options);
+  try {
+    return { ...(await runOnReplicas(plan, { ...setup, writer })), seed };
+  } catch (error) {
+    const { text, failure } = await shrinkFailure(
+      machinesFormat(),
+      { seed, plan, failure: asError(error) },
+      (smaller) => runOnReplicas(smaller, setup).then(() => undefined, asError),
+      shrinkRunsMax,
+    );
+    throw new AppFailure(seed, text, failure);
+  }
 }
 
 function textOf<Query, Answer>(

@@ -39,6 +39,8 @@ export type WholeStall =
   | "lease-lost"
   /** A member calls for an election, although only the thread of an application was blocked. */
   | "needless-election"
+  /** Leadership moves although no other state machine does better than the leader's. */
+  | "leader-not-kept"
   /** A name has candidates, and no leader. */
   | "nobody-leads"
   /** A lock is free, and a process waits for it. */

@@ -87,6 +87,11 @@ export abstract class Computer {
     return this.process?.clock;
   }
 
+  /** How long the process is still blocked by synchronous work, which delays what it sends now. */
+  get blockedUs(): Microseconds {
+    return this.clock?.aheadUs ?? 0;
+  }
+
   get isPaused(): boolean {
     return this.process?.life.isPaused ?? false;
   }

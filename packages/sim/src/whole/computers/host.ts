@@ -2,6 +2,7 @@ import { isError, type NodeId, RaftError } from "@quorate/core";
 import { openReplica, type Replica } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
+import { InjectedFailure } from "../apps/intercepted-machine.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
 import { replicaOptionsOf } from "../plan/options.ts";
@@ -229,7 +230,9 @@ export class Host<Query, Answer> extends Computer {
       return;
     }
     const isExcused =
-      (code === "storage_failed" && process.diskFailed) || (code === "disk_full" && this.wasFull);
+      error instanceof InjectedFailure ||
+      (code === "storage_failed" && process.diskFailed) ||
+      (code === "disk_full" && this.wasFull);
     if (!isExcused) {
       this.#world.broken(
         new Violation("contract", `node ${this.id} does not start: ${String(error)}`),
@@ -241,7 +244,10 @@ export class Host<Query, Answer> extends Computer {
 
   #failed(process: Process<Query, Answer>, error: Error): void {
     const code = error instanceof RaftError ? error.code : "";
-    if (code === "log_lost" && this.damage === "wiped") {
+    if (
+      (code === "log_lost" && this.damage === "wiped") ||
+      error.cause instanceof InjectedFailure
+    ) {
       this.#startAnew(process);
       return;
     }

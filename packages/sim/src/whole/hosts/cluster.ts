@@ -6,6 +6,7 @@ import {
   type NewGroupMachine,
   partsOf,
 } from "@quorate/host";
+import type { StateMachine } from "@quorate/runtime";
 import type { Frame } from "@quorate/wire";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
@@ -62,7 +63,8 @@ export class Cluster
     this.computers = ids.map((id) => new HostComputer(id, this));
     this.network = new FrameNetwork(this.timeline, {
       ids,
-      delay: ({ from, to }, number) => 1 + scatter(plan.frameUsMax, plan.seed, from, to, number),
+      delay: ({ from, to }, number) =>
+        this.host(from).blockedUs + 1 + scatter(plan.frameUsMax, plan.seed, from, to, number),
       fate: () => this.drawFate?.(),
       deadConnectionUs: plan.deadConnectionMs * usPerMs,
       connectUs: plan.connectMs * usPerMs,
@@ -133,12 +135,22 @@ export class Cluster
   machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number> {
     return (shard, { group, isNew }) =>
       this.host(life.node).machines.make({ name, shard, group, isNew }, life, (store) =>
-        this.troubles.afflicted(this.group(group).newMachine(life, store), group, life),
+        this.wrapped(this.group(group).newMachine(life, store), group, life),
       );
   }
 
+  /** Returns `machine` with the faults that its copy may get. */
+  wrapped(
+    machine: StateMachine<KvQuery, number>,
+    group: GroupId,
+    life: Life,
+  ): StateMachine<KvQuery, number> {
+    return this.troubles.afflicted(machine, group, life);
+  }
+
   mayFail(host: NodeId, code: string): boolean {
-    return this.troubles.explain(host, code);
+    // A host warns with `busy` of a state machine that is too slow.
+    return (code === "busy" && this.plan.applyUsMax > 0) || this.troubles.explain(host, code);
   }
 
   ended(host: NodeId): void {

@@ -157,3 +157,12 @@ export function checkFindings({ groups, running }: Cluster): void {
     throw new Violation("contract", `a host reports ${code}: ${message} ${remedy}`);
   }
 }
+
+/** Closes all hosts, and waits until they have ended. */
+export async function closeAll(cluster: Cluster): Promise<void> {
+  for (const computer of cluster.computers) computer.close(() => {});
+  await demand(cluster, () => {
+    const left = cluster.computers.find(({ isUp }) => isUp);
+    return left && ["not-stopped", `host ${left.id}`];
+  });
+}

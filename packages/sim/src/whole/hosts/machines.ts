@@ -2,6 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { GroupId } from "@quorate/host";
 import type { DurableSnapshots, MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
+import { intercepted } from "../apps/intercepted-machine.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import type { Crash } from "../computers/computer.ts";
 import { DurableStore } from "../computers/durable-store.ts";
@@ -110,16 +111,12 @@ export class Machines {
     life: Life,
   ): StateMachine<Query, Answer> {
     const { timeline } = this.#world;
-    return {
-      ...machine,
-      apply: (entries) => {
-        const leftUs = this.#stalledUntil - timeline.now;
-        if (leftUs <= 0) return machine.apply(entries);
-        this.#world.count("apply-stalled");
-        const over = new Promise<void>((resolve) => timeline.add(leftUs, "apply", resolve, life));
-        return over.then(() => machine.apply(entries));
-      },
-    };
+    return intercepted(machine, (method) => {
+      const leftUs = this.#stalledUntil - timeline.now;
+      if (method !== "apply" || leftUs <= 0) return undefined;
+      this.#world.count("apply-stalled");
+      return new Promise((resolve) => timeline.add(leftUs, "apply", resolve, life));
+    });
   }
 
   #blame(what: string): void {

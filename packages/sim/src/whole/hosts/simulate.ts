@@ -3,7 +3,7 @@ import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulat
 import type { RunReport, Writer } from "../scripted/world.ts";
 import { Cluster } from "./cluster.ts";
 import { hostsCoverageKinds } from "./context.ts";
-import { checkFindings, checkLogs, demand, demandRecovery, demandService } from "./demands.ts";
+import { checkFindings, checkLogs, closeAll, demandRecovery, demandService } from "./demands.ts";
 import { HostsNemesis } from "./nemesis.ts";
 import { HostOperator } from "./operator.ts";
 import { calmClusterPlan, drawHostsPlan, type HostsPlan, hostsPlanShape } from "./plan.ts";
@@ -45,14 +45,6 @@ export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<RunRep
   await closeAll(cluster);
   for (const group of cluster.groups.values()) await group.checkHistory();
   return cluster.result;
-}
-
-async function closeAll(cluster: Cluster): Promise<void> {
-  for (const computer of cluster.computers) computer.close(() => {});
-  await demand(cluster, () => {
-    const left = cluster.computers.find(({ isUp }) => isUp);
-    return left && ["not-stopped", `host ${left.id}`];
-  });
 }
 
 /** The simulation of hosts, with their groups, clients and operator. */

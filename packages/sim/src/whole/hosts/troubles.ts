@@ -1,7 +1,8 @@
 import { hasCode, type NodeId } from "@quorate/core";
 import { directoryOf, type GroupId, hostOf, partsOf } from "@quorate/host";
-import { decodeSessionCommand, type StateMachine } from "@quorate/runtime";
+import type { StateMachine } from "@quorate/runtime";
 import type { Draw } from "../../engine/draw.ts";
+import { failOnPurpose, intercepted } from "../apps/intercepted-machine.ts";
 import { between } from "../faults/partition.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import { rotParts, turnBits } from "../ports/rot.ts";
@@ -160,22 +161,14 @@ export class Troubles {
     life: Life,
   ): StateMachine<Query, Answer> {
     const { timeline } = this.#world;
-    return {
-      ...machine,
-      apply: (entries) => {
-        const name = this.isAfflicted(group, life.node) ? this.#current?.name : undefined;
-        if (name === "machine-fails") {
-          // A replica skips the opening of a session if its state machine has never decoded such a command.
-          for (const { data } of entries) decodeSessionCommand(data);
-          throw new Error("this state machine fails on purpose");
-        }
-        if (name !== "machine-hangs") return machine.apply(entries);
-        const over = new Promise<void>((resolve) => {
-          this.#hanging.push(() => timeline.add(0, "apply", resolve, life));
-        });
-        return over.then(() => machine.apply(entries));
-      },
-    };
+    return intercepted(machine, (method, entries) => {
+      if (method !== "apply" || !this.isAfflicted(group, life.node)) return undefined;
+      if (this.#current?.name === "machine-fails") failOnPurpose(entries);
+      if (this.#current?.name !== "machine-hangs") return undefined;
+      return new Promise((resolve) => {
+        this.#hanging.push(() => timeline.add(0, "apply", resolve, life));
+      });
+    });
   }
 
   /** Kills the host, does something to the directory of the copy, and starts the host again. */

@@ -190,10 +190,28 @@ const storeEventKinds = [
   "access-over-snapshot",
 ] as const;
 
+/** The ways in which a state machine is made slow, or made to hang or to fail. */
+export const machineFaultNames = [
+  "apply-awaits-per-command",
+  "apply-awaits-per-call",
+  "apply-blocks-per-command",
+  "apply-blocks-per-call",
+  "apply-hangs",
+  "apply-throws",
+  "query-hangs",
+  "digest-hangs",
+  "pin-hangs",
+  "save-throws",
+  "restore-awaits",
+  "restore-hangs",
+  "restore-throws",
+] as const;
+
 /** Something that must have occurred in a range of whole-level runs. */
 export type WholeCoverageKind =
   | FaultName
   | OperationName
+  | (typeof machineFaultNames)[number]
   | (typeof eventKinds)[number]
   | (typeof storeEventKinds)[number];
 

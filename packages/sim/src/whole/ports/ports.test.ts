@@ -148,3 +148,16 @@ test("a process that is over does nothing more, and one that is paused does it l
   await timeline.advance();
   expect(done).toEqual(["first"]);
 });
+
+test("a process that blocks sees the time pass, and handles its timers only afterwards", async () => {
+  const timeline = new Timeline(new Trace(undefined));
+  const clock = new SkewedClock(timeline, aliveOn(1), 1);
+  const firedAt: number[] = [];
+  clock.setTimer(1, () => firedAt.push(timeline.now));
+  clock.block(2000);
+  clock.block(3000);
+  clock.setTimer(1, () => firedAt.push(timeline.now));
+  expect([clock.now(), timeline.now]).toEqual([5, 0]);
+  await untilOf(timeline)(() => firedAt.length === 2);
+  expect([...firedAt, clock.now()]).toEqual([5000, 6000, 6]);
+});

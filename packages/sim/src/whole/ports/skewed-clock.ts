@@ -35,6 +35,8 @@ export class SkewedClock implements Clock {
   #worldStart: Microseconds;
   #ratePerMille: number;
   #suspended = false;
+  /** The world's time at which the synchronous work of the process ends. */
+  #busyUntil: Microseconds = 0;
   /** What this clock showed when its process last went on after a pause, or when the clock last jumped. */
   #wokeAt: Microseconds = 0;
   /** How far the time of day is ahead of the clock, without the current suspension. */
@@ -109,7 +111,7 @@ export class SkewedClock implements Clock {
   }
 
   defer(callback: () => void): void {
-    this.#timeline.add(this.#deferUs, "defer", callback, this.#life);
+    this.#timeline.add(this.aheadUs + this.#deferUs, "defer", callback, this.#life);
   }
 
   /** Sets the rate to `perMille` units per thousand, at least 1. */
@@ -126,6 +128,24 @@ export class SkewedClock implements Clock {
     this.#wokeAt = this.#show();
     this.#armAll();
     for (const fork of this.#forks) fork.jump(by);
+  }
+
+  /** How far synchronous work has taken the process ahead of the world. */
+  get aheadUs(): Microseconds {
+    return Math.max(0, this.#busyUntil - this.#timeline.now);
+  }
+
+  /**
+   * Lets synchronous work take `us`. The running code sees the later time at once, and the process handles no
+   * other event until the world has caught up. Do not pause the process or change the rate meanwhile.
+   */
+  block(us: Microseconds): void {
+    this.#busyUntil = this.#timeline.now + this.aheadUs + us;
+    this.#wokeAt = this.#show();
+    this.#life.isPaused = true;
+    this.#timeline.add(this.aheadUs, "world", () => {
+      if (this.aheadUs === 0) this.#timeline.resume(this.#life);
+    });
   }
 
   /** Sets the time of day ahead by `by`, or back if `by` is negative. */
@@ -158,7 +178,7 @@ export class SkewedClock implements Clock {
 
   /** The time since the start of the current period, according to this clock. */
   #passed(): Microseconds {
-    const passed = this.#timeline.now - this.#worldStart;
+    const passed = this.#timeline.now + this.aheadUs - this.#worldStart;
     return Math.floor((passed * this.#ratePerMille) / trueRatePerMille);
   }
 
@@ -174,7 +194,7 @@ export class SkewedClock implements Clock {
     if (this.#suspended) return;
     const left = Math.max(0, timer.dueAt - this.#show());
     const delay = Math.ceil((left * trueRatePerMille) / this.#ratePerMille);
-    this.#timeline.add(delay, "timer", () => this.#fire(timer), this.#life);
+    this.#timeline.add(this.aheadUs + delay, "timer", () => this.#fire(timer), this.#life);
   }
 
   #fire(timer: SkewedTimer): void {

@@ -61,16 +61,7 @@ export function scriptedSimulation<Plan extends ScriptedPlan>(
       const drawn = script.drawPlan(seed);
       const first = await failureOf(drawn);
       if (first === undefined) return undefined;
-      const expect = nameWholeFailure(first);
-      let { message } = first;
-      const plan = await shrinkPlan(drawn, script.calmPlan, async (candidate) => {
-        const failure = await failureOf(candidate);
-        if (failure === undefined || nameWholeFailure(failure) !== expect) return false;
-        ({ message } = failure);
-        return true;
-      });
-      const comments = [message.split("\n")[0] ?? "", `Found with seed ${seed}.`];
-      return printScriptedScenario(script, { plan, expect }, comments);
+      return (await shrinkFailure(script, { seed, plan: drawn, failure: first }, failureOf)).text;
     },
     parse: (text) => parseScriptedScenario(script, text),
     async play(text, writer) {
@@ -102,6 +93,29 @@ export async function explainFailure(
     `repeat it with: npm run sim -- --level whole --service ${service} --seed ${seed} --print`,
   ].join("\n");
   return new SimFailure(seed, message, failure);
+}
+
+/**
+ * Shrinks the plan of a seed that has failed, in at most `trialCountMax` runs of `failureOf`. Returns the
+ * smallest scenario that fails in the same way, and its failure.
+ */
+export async function shrinkFailure<Plan extends ScriptedPlan>(
+  format: PlanFormat<Plan>,
+  found: { readonly seed: number; readonly plan: Plan; readonly failure: Error },
+  failureOf: (plan: Plan) => Promise<Error | undefined>,
+  trialCountMax: number = Number.POSITIVE_INFINITY,
+): Promise<{ readonly text: string; readonly failure: Error }> {
+  let { failure } = found;
+  let trialCount = 0;
+  const expect = nameWholeFailure(failure);
+  const plan = await shrinkPlan(found.plan, format.calmPlan, async (candidate) => {
+    const other = ++trialCount > trialCountMax ? undefined : await failureOf(candidate);
+    if (other === undefined || nameWholeFailure(other) !== expect) return false;
+    failure = other;
+    return true;
+  });
+  const comments = [failure.message.split("\n")[0] ?? "", `Found with seed ${found.seed}.`];
+  return { text: printScriptedScenario(format, { plan, expect }, comments), failure };
 }
 
 /** Removes episodes from `plan`, and replaces its values by those of `calm`, as long as it still `fails`. */

@@ -13,6 +13,7 @@ import { messageKinds } from "../../engine/message-kind.ts";
 import { Trace } from "../../engine/trace.ts";
 import type { App } from "../apps/app.ts";
 import type { CallRecord } from "../apps/call.ts";
+import { intercepted, type Interceptor } from "../apps/intercepted-machine.ts";
 import { Callers } from "./callers.ts";
 import { type Decision, formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import { Decisions } from "../decisions/decisions.ts";
@@ -48,6 +49,8 @@ export interface WholeWorldOptions<Query, Answer> {
   /** Receives every line of the trace. */
   readonly writer?: ((line: string) => void) | undefined;
   readonly observer?: WholeObserver | undefined;
+  /** Returns what runs before each call of the state machine of a process. */
+  readonly interceptorOf?: ((life: Life) => Interceptor) | undefined;
 }
 
 /**
@@ -87,17 +90,19 @@ export class WholeWorld<Query, Answer> {
   onCallEnded: (record: CallRecord<Query, Answer>) => void = () => {};
   readonly #hostOf: ReadonlyMap<NodeId, Host<Query, Answer>>;
   readonly #statuses = new Map<NodeId, ReplicaStatus>();
+  readonly #interceptorOf: ((life: Life) => Interceptor) | undefined;
   #broken: Error | undefined;
   #isHealed = false;
 
   constructor(
     plan: WholePlan,
     app: App<Query, Answer>,
-    { script, writer, service, observer }: WholeWorldOptions<Query, Answer> = {},
+    { script, writer, service, observer, interceptorOf }: WholeWorldOptions<Query, Answer> = {},
   ) {
     this.plan = plan;
     this.seed = plan.seed;
     this.app = app;
+    this.#interceptorOf = interceptorOf;
     this.founders = Array.from({ length: plan.nodes }, (_, offset) => offset + 1);
     this.ids = [
       ...this.founders,
@@ -192,7 +197,7 @@ export class WholeWorld<Query, Answer> {
    * heard from, or are left with full disks.
    */
   heal(members: readonly NodeId[]): void {
-    this.#tell(none, () => `heal for ${members.join(" ")}`);
+    this.tell(none, () => `heal for ${members.join(" ")}`);
     this.#isHealed = true;
     this.decisions.end();
     const others = this.ids.filter((id) => !members.includes(id));
@@ -227,7 +232,9 @@ export class WholeWorld<Query, Answer> {
     const program = this.service?.open(life, clock);
     const own = program?.stateMachine ?? this.app.stateMachine();
     if (isMaker(own)) refuse("for typed state, give its newStateMachine as stateMachine");
-    const machine = asPlanned(this, log.machine(node, onApplied, own), life, host.durable);
+    const planned = asPlanned(this, log.machine(node, onApplied, own), life, host.durable);
+    const intercept = this.#interceptorOf?.(life);
+    const machine = intercept === undefined ? planned : intercepted(planned, intercept);
     return { ...program, stateMachine: withChecksOf(own, machine) };
   }
 
@@ -253,7 +260,7 @@ export class WholeWorld<Query, Answer> {
   }
 
   refused(node: NodeId, error: Error): void {
-    this.#tell(node, () => `n${node} does not start: ${error.message}`);
+    this.tell(node, () => `n${node} does not start: ${error.message}`);
   }
 
   ended(node: NodeId): void {
@@ -267,7 +274,7 @@ export class WholeWorld<Query, Answer> {
   }
 
   replicaEvent(node: NodeId, event: ReplicaEvent): void {
-    this.#tell(node, () => describeEvent(node, event));
+    this.tell(node, () => describeEvent(node, event));
     countEvent(this.coverage, event);
     this.#check(() => checkEvent(this, node, event));
   }
@@ -287,7 +294,9 @@ export class WholeWorld<Query, Answer> {
   // Called by the network.
 
   delay({ from, to }: Link, number: number): Microseconds {
-    return 1 + scatter(this.plan.frameUsMax, this.seed, from, to, number);
+    return (
+      this.host(from).blockedUs + 1 + scatter(this.plan.frameUsMax, this.seed, from, to, number)
+    );
   }
 
   isNarrow({ from, to }: Link): boolean {
@@ -366,17 +375,17 @@ export class WholeWorld<Query, Answer> {
     const { ending } = record;
     this.trace.mix(record.number + 16_384 * endings.indexOf(ending.kind));
     if ("index" in ending) this.trace.mix(ending.index);
-    this.#tell(record.node, () => describeCall(record));
+    this.tell(record.node, () => describeCall(record));
     countEnding(this.coverage, record);
     this.onCallEnded(record);
   }
 
   operationEnded(record: OperationRecord): void {
-    this.#tell(record.operation.node, () => describeOperation(record));
+    this.tell(record.operation.node, () => describeOperation(record));
   }
 
   /** A line for the trace and for the observer. */
-  #tell(node: NodeId, text: () => string): void {
+  tell(node: NodeId, text: () => string): void {
     this.trace.line(() => `${this.#clock()} ${text()}`);
     this.observerFeed?.note(node, text());
   }

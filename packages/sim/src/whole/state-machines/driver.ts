@@ -1,0 +1,94 @@
+import { describeStatus, isJoint, membersOf, type NodeId, type Term } from "@quorate/core";
+import type { ReplicaStatus } from "@quorate/runtime";
+import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import { Clients } from "./clients.ts";
+import type { Testbed } from "./testbed.ts";
+
+/** How often the group is looked at. A replica that has failed stays open for longer than this. */
+const stepMs = 50;
+
+/** How long anything may take that must happen in the end. */
+const boundMs = 180_000;
+
+/** Lets time pass while clients call a group, and says what state the group is in. */
+export class Driver {
+  readonly testbed: Testbed;
+  readonly clients: Clients;
+  /** Whether an earlier fault may have displaced a leader that is still to get its leadership back. */
+  mayLeaderReturn = false;
+  /** Called after every step. */
+  onStep: (() => void) | undefined;
+
+  constructor(testbed: Testbed) {
+    this.testbed = testbed;
+    this.clients = new Clients(testbed);
+  }
+
+  get nowMs(): number {
+    return this.testbed.world.timeline.now / usPerMs;
+  }
+
+  /** The statuses of all open replicas. */
+  get statuses(): readonly ReplicaStatus[] {
+    const { testbed } = this;
+    return testbed.world.born.flatMap((node) => testbed.replicaOn(node)?.status() ?? []);
+  }
+
+  /** The status of the leader with the highest term. */
+  get leader(): ReplicaStatus | undefined {
+    const leaders = this.statuses.filter(
+      ({ role, state }) => role === "leader" && state === "running",
+    );
+    return leaders.sort((a, b) => b.term - a.term)[0];
+  }
+
+  /** The highest term of any replica. */
+  get term(): Term {
+    return Math.max(0, ...this.statuses.map(({ term }) => term));
+  }
+
+  /** Runs for `ms`, or until something `isDone`. */
+  async run(ms: number, isDone = (): boolean => false): Promise<void> {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs && !isDone();) {
+      this.clients.act(this.nowMs);
+      await this.testbed.pass(stepMs);
+      this.onStep?.();
+    }
+  }
+
+  /** Runs until `find` returns something. Throws `stall` with the text `what` if that takes too long. */
+  async until<T>(stall: WholeStall, what: string, find: () => T | undefined): Promise<T> {
+    for (const endMs = this.nowMs + boundMs; this.nowMs < endMs; await this.run(stepMs)) {
+      const found = find();
+      if (found !== undefined) return found;
+    }
+    throw this.failure(stall, what);
+  }
+
+  /** Runs until all members have applied what is in the leader's log now. Returns the leader's status. */
+  async converge(): Promise<ReplicaStatus> {
+    const { last } = await this.until(
+      "no-leader",
+      "all state machines are sound",
+      () => this.leader,
+    );
+    return this.until("not-converged", "all state machines are sound", () => {
+      const { leader, statuses } = this;
+      if (leader === undefined || isJoint(leader.confState)) return undefined;
+      const index = Math.min(last.index, leader.last.index);
+      const isCurrent = (member: NodeId): boolean =>
+        statuses.some(
+          ({ id, term, appliedIndex }) =>
+            id === member && term === leader.term && appliedIndex >= index,
+        );
+      return membersOf(leader.confState).every(isCurrent) ? leader : undefined;
+    });
+  }
+
+  /** Returns the error for a lack of progress, with the state of each replica. */
+  failure(stall: WholeStall, what: string): WholeLivenessFailure {
+    const states = this.statuses.map((status) => describeStatus(status));
+    return new WholeLivenessFailure(stall, [what, ...states].join("\n"));
+  }
+}

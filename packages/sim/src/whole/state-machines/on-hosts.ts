@@ -1,0 +1,89 @@
+import { assert, at, type NodeId } from "@quorate/core";
+import { type GroupId, hostOf } from "@quorate/host";
+import type { StateMachine } from "@quorate/runtime";
+import { callOf } from "../apps/app.ts";
+import { intercepted } from "../apps/intercepted-machine.ts";
+import type { KvQuery } from "../apps/kv-app.ts";
+import { checkCalls } from "../checkers/verdict.ts";
+import { Cluster } from "../hosts/cluster.ts";
+import {
+  checkFindings,
+  checkLogs,
+  closeAll,
+  demandRecovery,
+  demandService,
+} from "../hosts/demands.ts";
+import { calmClusterPlan } from "../hosts/plan.ts";
+import { addressOf } from "../plan/wish-text.ts";
+import type { Life } from "../ports/timeline.ts";
+import type { RunReport, Writer } from "../scripted/world.ts";
+import { playEpisodes } from "./episodes.ts";
+import { Injector } from "./injector.ts";
+import { type MachinesPlan, wholePlanOf } from "./plan.ts";
+import type { Testbed } from "./testbed.ts";
+
+/** The group whose state machines get faults. The others give the hosts leaders to balance. */
+const target: GroupId = 1;
+
+/** What a host may report once a state machine has had a fault. */
+const errorCodes: ReadonlySet<string> = new Set([
+  "state_machine_failed",
+  "snapshot_failed",
+  "busy",
+]);
+
+/** A cluster in which the state machines of one group get faults. */
+class InjectedCluster extends Cluster {
+  readonly injector = new Injector();
+
+  override wrapped(
+    machine: StateMachine<KvQuery, number>,
+    group: GroupId,
+    life: Life,
+  ): StateMachine<KvQuery, number> {
+    return group === target ? intercepted(machine, this.injector.interceptorOf(life)) : machine;
+  }
+
+  override mayFail(host: NodeId, code: string): boolean {
+    return errorCodes.has(code) && this.injector.victims.has(host);
+  }
+}
+
+/** Runs the episodes of `plan` on one of three groups on hosts. Throws what the checkers find. */
+export async function runOnHosts(plan: MachinesPlan, writer?: Writer): Promise<RunReport> {
+  const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
+  const cluster = new InjectedCluster(calmClusterPlan(wishes, wholePlanOf(plan)), writer);
+  const groups = await demandRecovery(cluster);
+  await playEpisodes(testbedOf(cluster), cluster.injector, plan.episodes);
+  checkFindings(cluster);
+  for (const group of groups) await demandService(cluster, group, cluster.born);
+  await checkLogs(cluster);
+  await closeAll(cluster);
+  for (const { app, log, callers } of groups) await checkCalls(app, log.commands, callers.records);
+  return cluster.result;
+}
+
+function testbedOf(cluster: Cluster): Testbed {
+  const group = cluster.group(target);
+  /** For each joiner, the host whose copies it takes over. */
+  const replaced = new Map<NodeId, NodeId>();
+  return {
+    world: cluster,
+    pass: (ms) => cluster.pass(ms),
+    tell: (text) => cluster.tell(() => text),
+    replicaOn: (node) => group.copies.find(({ id }) => hostOf(id) === node),
+    computerOf: hostOf,
+    findingsOn: (node) => cluster.host(node).host?.explain() ?? [],
+    callOf: (number) => callOf(group.app, group.plan.seed, number),
+    call: (request) => group.call(request),
+    async admit(id, asked) {
+      const { host } = cluster.host(asked);
+      assert(host !== undefined, "the operator asks a host that runs");
+      const drained = replaced.get(id) ?? at(cluster.born, replaced.size);
+      replaced.set(id, drained);
+      await host.members.add({ id, address: addressOf(id) });
+      // The time of a restore counts towards the timeout of a drain.
+      await host.members.drain(drained, { timeoutMs: 150_000 });
+    },
+  };
+}

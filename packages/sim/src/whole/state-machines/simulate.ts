@@ -1,0 +1,25 @@
+import { kvApp } from "../apps/kv-app.ts";
+import { machineFaultNames } from "../plan/coverage.ts";
+import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
+import type { RunReport, Writer } from "../scripted/world.ts";
+import { runOnHosts } from "./on-hosts.ts";
+import { runOnReplicas } from "./on-replicas.ts";
+import { drawMachinesPlan, machinesFormat, type MachinesPlan } from "./plan.ts";
+
+/** Runs registers through the episodes of `plan`. Throws what the checkers find. */
+export async function runMachines(plan: MachinesPlan, writer?: Writer): Promise<RunReport> {
+  writer?.(JSON.stringify(plan));
+  if (plan.onHosts) return runOnHosts(plan, writer);
+  const { simulatedMs, ...summary } = await runOnReplicas(plan, { app: kvApp, writer });
+  return { ...summary, tickCount: Math.floor(simulatedMs / 100) };
+}
+
+/** The simulation of registers whose state machines are slow, hang or fail. Every third seed runs hosts. */
+export function stateMachinesSimulation(): ScriptedSimulation {
+  return scriptedSimulation<MachinesPlan>({
+    ...machinesFormat(),
+    coverageKinds: machineFaultNames,
+    drawPlan: (seed) => drawMachinesPlan(seed, seed % 3 === 0),
+    run: runMachines,
+  });
+}
