@@ -29,10 +29,9 @@ function newMachine(): StateMachine<undefined, number> & { readonly snapshots: M
  * A process that uses `store`. `choice` is its answer to every choice: 0 means to sync, and to clear the
  * state before a restore.
  */
-function start(store: DurableStore, choice: number) {
+function start(store: DurableStore, choice: number, inner = newMachine()) {
   const timeline = new Timeline(new Trace(undefined));
   const life: Life = { node: 1, isAlive: true, isPaused: false };
-  const inner = newMachine();
   const host = { store, timeline, life, syncUs: 5, choose: () => choice };
   const machine = durable(inner, inner.snapshots, host);
   const { snapshots } = machine;
@@ -106,4 +105,22 @@ test("a pinned state stays what it was, and counts until it is released", async 
   expect([bytes, store.pinCount]).toEqual([[30], 1]);
   await pinned.release();
   expect(store.pinCount).toBe(0);
+});
+
+test("a pinned state is read to its end before the next state is saved", async () => {
+  let saveCount = 0;
+  function* chunks(): Generator<Uint8Array> {
+    for (let left = 20; left > 0; left--) yield Uint8Array.of(saveCount);
+  }
+  const inner = newMachine();
+  inner.snapshots.save = () => {
+    saveCount += 1;
+    return chunks();
+  };
+  const { apply, snapshots } = start(new DurableStore(), 1, inner);
+  const pinned = await snapshots.pin();
+  await apply(3, 30);
+  const bytes: number[] = [];
+  for await (const chunk of pinned.chunks()) bytes.push(...chunk);
+  expect(new Set(bytes)).toEqual(new Set([1]));
 });

@@ -92,8 +92,9 @@ function durableSnapshots(inner: MemorySnapshots, deps: DurableDeps): DurableSna
       return store.synced.index;
     },
     pin: async () => {
-      const saved = collect(inner.save());
-      store.pinCount += 1;
+      // The next apply saves again, and typed state can be read for only one snapshot at a time.
+      const saved = await collect(inner.save());
+      if (life.isAlive) store.pinCount += 1;
       return {
         chunks: () => iterate(saved),
         release: async () => {
@@ -125,8 +126,6 @@ async function collect(
   return collected;
 }
 
-async function* iterate(
-  chunks: readonly Uint8Array[] | Promise<readonly Uint8Array[]>,
-): AsyncGenerator<Uint8Array, void> {
-  yield* await chunks;
+async function* iterate(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void> {
+  yield* chunks;
 }
