@@ -32,6 +32,7 @@ export { jsonBytesMax, keyBytesMax, valueBytesMax } from "./api/limits.ts";
 export { isLoopback } from "./api/loopback.ts";
 export {
   adminTimeoutMsMax,
+  interimHeader,
   consistencies,
   type Consistency,
   consistencyOf,

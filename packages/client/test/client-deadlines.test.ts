@@ -5,6 +5,7 @@ import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
 import { EndpointChoice } from "../src/calls/endpoint-choice.ts";
 import { ClientRequests } from "../src/calls/requests.ts";
+import { Timeout } from "../src/calls/timeout.ts";
 import { atEnd, cleanUp, client, deadEnd, failure, node, stranger } from "./client-fixture.ts";
 
 const key = Buffer.from("key/ÿ?");
@@ -161,4 +162,21 @@ test("Client says why it gave up a copy", async () => {
   const url = await stranger((_request, response) => response.write("the beginning"));
   const copying = client([url]).copySnapshot(url, async () => {}, { timeoutMs: 200 });
   expect((await failure(copying)).message).toBe("nothing was received for 200 ms");
+});
+
+test("Client waits past its timeout for a change of members that the group has extended", async () => {
+  const { replica, url } = await node();
+  const refresh = vi.spyOn(Timeout.prototype, "refresh");
+  atEnd(() => refresh.mockRestore());
+  replica.hold();
+  await withStoppedClock(async (advance) => {
+    const change = client([url], { timeoutMs: 10_000 }).changeMembers({ kind: "promote", id: 2 });
+    await until("the change has arrived", () => replica.wishes.length > 0);
+    for (const count of [1, 2, 3]) {
+      advance(9500);
+      await until("the client is told to wait", () => refresh.mock.calls.length === count);
+    }
+    replica.release();
+    expect((await change).index).toBe(replica.view.index);
+  });
 });

@@ -244,7 +244,11 @@ export class Autopilot {
     this.#isSwapping = plan.voters.join() !== voters.join();
     this.#removing = [...voters, ...learners].filter((id) => !staying.has(id));
     // Even if the plan changes nothing, the call's success proves that a majority knows who the voters are.
-    await replica.members.set(plan, { ifIndex: status.appliedIndex, timeoutMs });
+    await replica.members.set(plan, {
+      ifIndex: status.appliedIndex,
+      timeoutMs,
+      isTimeoutFixed: true,
+    });
     for (const { id } of leavers) this.#released.set(id, { isNotified: false });
     return true;
   }

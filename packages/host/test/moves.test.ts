@@ -189,3 +189,27 @@ longTest(
     expect(cluster.directoriesOf(4)).toEqual(["group-2-4", "group-3-4", "group-4-4"]);
   },
 );
+
+longTest("a drain and a removal wait for a long restore, unless they have a timeout", async () => {
+  const cluster = await Cluster.start(1);
+  const group = await cluster.done(
+    cluster
+      .node(1)
+      .replica("a", { ...words, copies: 1, snapshotTailCount: 0, snapshotTailBytes: 0 }),
+  );
+  await cluster.done(group.propose("a"));
+  await cluster.done(group.snapshot());
+  const stateMachine = (): Words => {
+    const machine = new Words();
+    const { restore } = machine.snapshots;
+    machine.snapshots.restore = async (chunks) => {
+      await restore(chunks);
+      await new Promise<void>((resolve) => cluster.clock.setTimer(90_000, resolve));
+    };
+    return machine;
+  };
+  const { members } = await cluster.add(2, { groups: () => ({ stateMachine }) });
+  const calls = [members.drain(1, { timeoutMs: 70_000 }), members.drain(1), members.remove(1)];
+  const ends = await cluster.done(Promise.allSettled(calls));
+  expect(ends.map(({ status }) => status)).toEqual(["rejected", "fulfilled", "fulfilled"]);
+});

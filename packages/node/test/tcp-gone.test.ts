@@ -1,6 +1,12 @@
+import { lookup } from "node:dns";
+import { once } from "node:events";
 import net from "node:net";
-import { assert } from "@quorate/core";
+import { assert, confStateOf } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
+import { Contacts } from "../../runtime/src/observe/contacts.ts";
+import { ManualClock } from "../../runtime/src/testing/manual-clock.ts";
+import { dial } from "../src/network/dial.ts";
+import { withStoppedClock } from "./stopped-clock.ts";
 import { freeAddresses, introduce, openNode, peer, type TcpNode } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
@@ -89,4 +95,26 @@ test("a peer is not known to be gone while something else answers for it", async
   await two.network.close();
   await until("it is hung up on again and again", () => one.failures.length > 2);
   expect(one.gone).toEqual([]);
+});
+
+test("a peer seems to run while its port accepts connections, even if nothing answers", async () => {
+  const [address = ""] = await freeAddresses(1);
+  const port = Number(address.split(":")[1]);
+  const server = net.createServer((socket) => socket.on("error", () => {}).resume());
+  onTestFinished(() => void server.close());
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  const contacts = new Contacts(new ManualClock());
+  await withStoppedClock(async (advance) => {
+    for (const isListening of [true, false]) {
+      const { socket } = dial(
+        { host: "127.0.0.1", port },
+        { tls: undefined, lookup, timeoutMs: 5000 },
+      );
+      socket.once("connect", () => advance(5000));
+      const error = await new Promise<Error>((resolve) => socket.once("error", resolve));
+      contacts.onConnectFailed(2, error.message, confStateOf([1, 2]));
+      expect(contacts.seemsRunning(2)).toBe(isListening);
+      server.close();
+    }
+  });
 });

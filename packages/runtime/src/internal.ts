@@ -50,6 +50,7 @@ export {
   type LinkHealth,
   pieceBytesMax,
   probeBytesMin,
+  blockedPeerHint,
 } from "./network/link-probe.ts";
 export { Names } from "./network/names.ts";
 export { readableOrigin, tellApart } from "./network/origin.ts";

@@ -107,6 +107,7 @@ export class MemberNode {
       random: new SeededRandom(seed),
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       isConnected: () => true,
+      seemsRunning: () => true,
       refusal: () => this.refusal,
       wake,
       onChanged: (_, peers, gone) => {

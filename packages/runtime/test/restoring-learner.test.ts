@@ -1,5 +1,5 @@
 import { at, type NodeId, RaftError } from "@quorate/core";
-import type { DurableSnapshots } from "@quorate/runtime";
+import type { ChangeOptions, DurableSnapshots } from "@quorate/runtime";
 import { expect, test, vi, onTestFinished } from "vitest";
 import { ApplySurvey } from "../src/calls/apply-survey.ts";
 import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
@@ -92,7 +92,7 @@ test("a group of one goes on if the restore of its second member fails", async (
   expect((await cluster.done(leader.replica.members.remove(2))).removed).toEqual([2]);
 });
 
-test("only a change that concerns the learner displaces the wait for its restore", async () => {
+test("the removal of a learner displaces the wait for its restore, and another add does not", async () => {
   const cluster = await compacted(1);
   await joiner(cluster, 2);
   const { members } = cluster.leader.replica;
@@ -101,6 +101,121 @@ test("only a change that concerns the learner displaces the wait for its restore
   await expect(cluster.done(members.add({ id: 3, address: "" }))).rejects.toThrow("change_pending");
   expect((await cluster.done(members.remove(2))).removed).toEqual([2]);
   expect(add.code).toBe("catch_up_failed");
+});
+
+/** Starts to add node 4 to a group of three, and returns while that node restores. */
+async function adding(role: string, options: ChangeOptions = {}) {
+  const cluster = await compacted(3);
+  const end = await joiner(cluster, 4);
+  const caller = role === "leader" ? cluster.leader : at(cluster.followers, 0);
+  const { members } = caller.replica;
+  const all = { timeoutMs: 5000, ifIndex: members.list().index, ...options };
+  const add = new Watched(members.add({ id: 4, address: "" }, all));
+  await cluster.run(2000, 50);
+  /** Ends the restore after twice the timeout, and returns how the add ends. */
+  const finish = async (): Promise<string> => {
+    await cluster.run(10_000, 50);
+    end();
+    await cluster.until(() => add.isSettled);
+    return add.code;
+  };
+  return { cluster, caller, add, finish };
+}
+
+test("an add waits for a restore that blocks the learner's event loop", async () => {
+  const { cluster, finish } = await adding("follower");
+  cluster.clockOf(4).block(10_000);
+  expect(await finish()).toBe("resolved");
+});
+
+test("an add waits for a learner that falls silent between its snapshot and the log", async () => {
+  const cluster = await compacted(1);
+  (await joiner(cluster, 2))();
+  const { replica } = cluster.leader;
+  const hasSnapshot = (): boolean =>
+    replica.status().progress.some(({ id, matchIndex }) => id === 2 && matchIndex > 0);
+  cluster.hub.meddle(() => {
+    if (hasSnapshot()) return 0;
+    // The log stays ahead of the snapshot.
+    cluster.clock.defer(() => void cluster.propose(cluster.leader, "more"));
+    return 1;
+  });
+  const add = new Watched(replica.members.add({ id: 2, address: "" }, { timeoutMs: 5000 }));
+  await cluster.run(10_000, 50);
+  cluster.hub.meddle(() => 1);
+  await cluster.until(() => add.isSettled);
+  expect(add.code).toBe("resolved");
+});
+
+test("an add fails within its timeout once the blocked learner has died", async () => {
+  const { cluster, add } = await adding("leader");
+  cluster.clockOf(4).block(60_000);
+  await cluster.run(8000, 50);
+  expect(add.code).toBe("pending");
+  cluster.kill(4);
+  await cluster.run(5500, 50);
+  expect(add.code).toBe("catch_up_failed");
+});
+
+test("an add waits for a learner that ignores the question, as 0.5.0 may at first", async () => {
+  const spy = vi.spyOn(ApplySurvey.prototype, "onCall").mockImplementation(() => {});
+  onTestFinished(() => spy.mockRestore());
+  const { cluster, finish } = await adding("leader");
+  cluster.clock.setTimer(9000, () => spy.mockRestore());
+  expect(await finish()).toBe("resolved");
+});
+
+test.each(["leader", "follower"])("an add on the %s goes on with the next leader", async (role) => {
+  const { cluster, finish } = await adding(role);
+  cluster.clockOf(4).block(10_000);
+  if (role === "leader") await cluster.done(cluster.leader.replica.transferLeadership());
+  else cluster.kill(cluster.leader.id);
+  expect(await finish()).toBe("resolved");
+});
+
+test("an add that finds no next leader does not claim that nothing has happened", async () => {
+  const { cluster, add, finish } = await adding("leader");
+  for (const { id } of cluster.followers) cluster.kill(id);
+  expect([await finish(), add.error.outcome]).toEqual(["leadership_lost", "unknown"]);
+});
+
+test("several calls can wait for the same promotion", async () => {
+  const { cluster, finish } = await adding("follower");
+  const { members } = cluster.leader.replica;
+  const second = members.add({ id: 4, address: "" });
+  await cluster.run(2000, 50);
+  const others = new Watched(Promise.all([second, members.promote(4)]));
+  expect(await finish()).toBe("resolved");
+  await cluster.until(() => others.isSettled);
+  expect(others.code).toBe("resolved");
+});
+
+test.each([
+  ["goes on", { ifIndex: undefined }, "resolved"],
+  ["ends if it has an ifIndex", {}, "catch_up_failed"],
+])("a dead voter is removed during a restore, and the add %s", async (_, options, code) => {
+  const { cluster, caller, finish } = await adding("leader", options);
+  const { id } = at(cluster.followers, 0);
+  cluster.kill(id);
+  expect((await cluster.done(caller.replica.members.remove(id))).removed).toEqual([id]);
+  expect(await finish()).toBe(code);
+});
+
+test.each(["aborts", "dies"])(
+  "the leader gives up a forwarded add whose caller %s",
+  async (how) => {
+    const controller = new AbortController();
+    const { cluster, caller } = await adding("follower", { signal: controller.signal });
+    if (how === "aborts") controller.abort();
+    else cluster.kill(caller.id);
+    await cluster.run(how === "aborts" ? 500 : 5500, 50);
+    expect(cluster.leader.replica.status().memberChange).toBeUndefined();
+  },
+);
+
+test.each(["leader", "follower"])("a fixed timeout on the %s is not extended", async (role) => {
+  const { finish } = await adding(role, { isTimeoutFixed: true });
+  expect(await finish()).toBe("catch_up_failed");
 });
 
 test("a learner whose apply hangs is not promoted, and does not extend the timeout", async () => {

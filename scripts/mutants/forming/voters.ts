@@ -92,11 +92,7 @@ export const voterMutants: readonly Mutant[] = [
         "await replica.members.set(plan,",
         "await Promise.race([0, replica.members.set(plan,",
       ),
-      patch(
-        "autopilot",
-        "status.appliedIndex, timeoutMs });",
-        "status.appliedIndex, timeoutMs })]);",
-      ),
+      patch("autopilot", "isTimeoutFixed: true,\n    });", "isTimeoutFixed: true })]);"),
     ],
     why: "A leaver goes before its change is over, and the next leader needs its vote.",
   },

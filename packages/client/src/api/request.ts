@@ -48,6 +48,9 @@ export const timeoutMsMax = 60_000;
 /** The longest timeout for a request about members, leadership or snapshots, in milliseconds. */
 export const adminTimeoutMsMax = 3_600_000;
 
+/** With this header, a request asks for `102 Processing` whenever it outlasts its timeout and goes on. */
+export const interimHeader = "x-quorate-interim";
+
 /** The methods that each kind of resource supports, in the order in which `allow` lists them. */
 export const methods: Record<Resource["kind"], readonly string[]> = {
   key: ["GET", "HEAD", "PUT", "DELETE"],

@@ -6,7 +6,7 @@ import { givenBytes } from "../api/given-bytes.ts";
 import { checkKey } from "../api/idempotency.ts";
 import { encodeKey } from "../api/key-path.ts";
 import type { NodeStatus } from "../api/node-status.ts";
-import type { Consistency } from "../api/request.ts";
+import { type Consistency, interimHeader } from "../api/request.ts";
 import type { ClientCredentials } from "./credentials.ts";
 import {
   decodeForgotten,
@@ -198,11 +198,13 @@ export class Client {
 
   /**
    * Changes the members as `wish` asks, and resolves with the new members. If the outcome is unknown, ask
-   * for the same change again.
+   * for the same change again. The timeout is extended while a new voter restores a snapshot.
    */
   async changeMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<MembersAnswer> {
     const body = jsonBody({ ...wish, ifIndex: options.ifIndex });
-    return decodeMembers(await this.#post("/v1/members", body, options));
+    const headers = { [interimHeader]: "true" };
+    const request = { method: "POST", path: "/v1/members", headers, body, need: "ready" } as const;
+    return decodeMembers(await this.#requests.call(request, options));
   }
 
   /** Resolves with the steps that `changeMembers` would take for `wish`. Changes nothing. */

@@ -4,6 +4,7 @@ import { isError, limitedMessage } from "@quorate/core";
 import { certificateProblem, connectionFailure, lacksTls } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
 import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
+import { adminTimeoutMsMax, interimHeader } from "../api/request.ts";
 import { Timeout } from "./timeout.ts";
 
 /** One request to one endpoint. */
@@ -102,11 +103,11 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
       if (!socket.connecting) sent = !socket.destroyed;
       else socket.once(stands, () => (sent = true));
     });
+    if (interimHeader in headers) restartAtInterim(request, timeouts);
     request.on("error", (error) => {
       settle();
-      reject(
-        new (error instanceof SilenceError ? SilenceError : ExchangeError)(describe(error), sent),
-      );
+      const Failure = error instanceof SilenceError ? SilenceError : ExchangeError;
+      reject(new Failure(describe(error), sent));
     });
     request.on("response", (response) => {
       const head = {
@@ -138,6 +139,15 @@ export function exchange(connections: ClientConnections, call: Exchange): Promis
     });
     if (call.signal?.aborted === true) abort();
     else request.end(call.body);
+  });
+}
+
+/** Restarts `timeouts` whenever the server says that it is still at work, for up to an hour. */
+function restartAtInterim(request: ClientRequest, timeouts: readonly Timeout[]): void {
+  const lastAt = performance.now() + adminTimeoutMsMax;
+  request.on("information", ({ statusCode }) => {
+    if (statusCode !== 102 || performance.now() > lastAt) return;
+    for (const timeout of timeouts) timeout.refresh();
   });
 }
 

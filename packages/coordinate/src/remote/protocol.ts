@@ -59,6 +59,7 @@ const isSent: Readonly<Record<string, boolean>> = {
   granted: true,
   keys: true,
   ifIndex: true,
+  isTimeoutFixed: true,
 } satisfies Record<keyof AnyOptions, boolean>;
 
 /**

@@ -167,7 +167,11 @@ export class MemberChanges {
   /** If the leader changes meanwhile, the next one is asked: a wish that has come true does no harm. */
   async #ask(wish: MemberWish, left: Left, ifIndex?: LogIndex): Promise<MembersView> {
     try {
-      return await this.#node.replica.members.change(wish, { ...left(), ifIndex });
+      return await this.#node.replica.members.change(wish, {
+        ...left(),
+        ifIndex,
+        isTimeoutFixed: true,
+      });
     } catch (error) {
       if (!(error instanceof RaftError) || error.code !== "leadership_lost") throw error;
       return this.#ask(wish, left);

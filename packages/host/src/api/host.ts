@@ -108,7 +108,7 @@ export interface Shards<Query, Answer> {
 
 /**
  * The methods that change which hosts a cluster has. Every method works on every host, and is safe
- * to repeat.
+ * to repeat. Without a `timeoutMs`, `drain` and `remove` wait for as long as copies move, up to an hour.
  */
 export interface HostMembers {
   /** Adds a host that is started with `join`. It then takes its share of copies and of leaders. */

@@ -17,16 +17,21 @@ const timeoutMsDefault = 60_000;
 
 const noMajority = "a majority of the hosts: start them, or add this one if it was started to join";
 
+/** Starts the scope of a call to a host. */
+export function newCall({ clock, signal }: CallDeps, options: CallOptions): Scope {
+  return Scope.ofCall(clock, options, timeoutMsDefault, { name: "the host", signal });
+}
+
 /**
  * Runs the `steps` of a call to a host, in a scope that also ends when the host does. Once one step may
  * have taken effect, the outcome is unknown, whatever the error of a later step says.
  */
 export async function runCall<T>(
-  { clock, signal }: CallDeps,
+  deps: CallDeps,
   options: CallOptions,
   steps: (call: Scope) => Promise<T>,
 ): Promise<T> {
-  const call = Scope.ofCall(clock, options, timeoutMsDefault, { name: "the host", signal });
+  const call = newCall(deps, options);
   try {
     return await steps(call);
   } catch (error) {

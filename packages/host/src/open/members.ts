@@ -1,12 +1,21 @@
-import { expected, isSafe, membersOf, type NodeId, RaftError, shownForNumber } from "@quorate/core";
+import {
+  expected,
+  isSafe,
+  membersOf,
+  type NodeId,
+  quorum,
+  RaftError,
+  shownForNumber,
+} from "@quorate/core";
 import type { CallOptions, MembersView, MemberWish, NewMember, Scope } from "@quorate/runtime";
 import type { HostMembers } from "../api/host.ts";
-import { hostIdMax } from "../api/ids.ts";
+import { hostIdMax, hostOf } from "../api/ids.ts";
+import type { Links } from "../api/links.ts";
 import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
-import { type CallDeps, catchUp, runCall, submit, untilHolds } from "./call.ts";
+import { type CallDeps, catchUp, newCall, runCall, submit, untilHolds } from "./call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([
@@ -15,11 +24,16 @@ const passing: ReadonlySet<string> = new Set([
   "invalid_change",
 ]);
 
+/** For how many default timeouts a call waits while copies move: an hour, as a group waits for a restore. */
+const roundCountMax = 60;
+
+type MembersDeps = CallDeps & { readonly links: Pick<Links, "isAlive"> };
+
 /** Adds, drains and removes hosts. The planner does what follows from that. */
 export class Members implements HostMembers {
-  readonly #deps: CallDeps;
+  readonly #deps: MembersDeps;
 
-  constructor(deps: CallDeps) {
+  constructor(deps: MembersDeps) {
     this.#deps = deps;
   }
 
@@ -41,17 +55,21 @@ export class Members implements HostMembers {
 
   drain(id: NodeId, options: CallOptions = {}): Promise<void> {
     return runCall(this.#deps, options, async (call) => {
-      if (await this.#isMember(call, id)) await this.#empty(call, id, "drained");
+      if (!(await this.#isMember(call, id))) return;
+      await this.#beginDrain(call, id, "drained");
+      await this.#untilEmpty(call, id, options);
     });
   }
 
   remove(id: NodeId, options: CallOptions = {}): Promise<void> {
     return runCall(this.#deps, options, async (call) => {
       if (!(await this.#isMember(call, id))) return;
-      await this.#empty(call, id, "leaving");
+      await this.#beginDrain(call, id, "leaving");
+      const rest = await this.#untilEmpty(call, id, options);
       try {
-        await this.#change(call, () => ({ kind: "remove", id }));
+        await this.#change(rest, () => ({ kind: "remove", id }));
       } catch (error) {
+        call.mayHaveApplied ||= rest.mayHaveApplied;
         // A host that removes itself may end before it has the answer.
         const { replica } = this.#deps.catalog;
         if (id !== replica.id || replica.status().state !== "removed") throw error;
@@ -69,14 +87,12 @@ export class Members implements HostMembers {
     throw new RaftError("invalid_change", `there is no host ${id}`);
   }
 
-  async #empty(call: Scope, id: NodeId, drain: Drain): Promise<void> {
+  async #beginDrain(call: Scope, id: NodeId, drain: Drain): Promise<void> {
     const { catalog } = this.#deps;
-    const held = (): GroupRecord[] =>
-      groupsInUse(catalog.state).filter((group) => copyOn(group, id) !== undefined);
     const hosts = membersOf(catalog.replica.members.list().confState);
     const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
     const before = catalog.state.drains.get(id);
-    const unplaceable = held().filter(
+    const unplaceable = this.#heldBy(id).filter(
       (group) =>
         group.move === undefined && others.every((host) => copyOn(group, host) !== undefined),
     );
@@ -87,17 +103,59 @@ export class Members implements HostMembers {
     if (before !== drain && before !== "leaving") {
       await submit(call, catalog, { kind: "drain", host: id, drain });
     }
+  }
+
+  /**
+   * Waits until host `id` has no copy, and returns the scope for the rest of the call. A move includes a
+   * restore, which other hosts cannot observe. So the default timeout begins again while copies move.
+   */
+  async #untilEmpty(call: Scope, id: NodeId, options: CallOptions): Promise<Scope> {
+    const { catalog } = this.#deps;
     const isCalledOff = (): boolean => !catalog.state.drains.has(id);
-    await untilHolds(
-      call,
-      catalog,
-      () => isCalledOff() || held().length === 0,
-      () =>
-        `host ${id} to give away its copy of ${groupsNamed(held().map(nameOf))}. The moves continue, if ` +
-        "a group has a majority and another host can take the copy: ask again, or see explain(). A " +
-        "group that has lost its majority for good can only be removed",
-    );
+    const what = (): string =>
+      `host ${id} to give away its copy of ${groupsNamed(this.#heldBy(id).map(nameOf))}. ` +
+      "The moves continue, if a group has a majority and another host can take the copy: ask again, " +
+      "or see explain(). A group that has lost its majority for good can only be removed";
+    let round = call;
+    for (let count = 1; ; count++) {
+      const heldCount = this.#heldBy(id).length;
+      try {
+        await untilHolds(
+          round,
+          catalog,
+          () => isCalledOff() || this.#heldBy(id).length === 0,
+          what,
+        );
+        break;
+      } catch (error) {
+        const mayRenew =
+          options.timeoutMs === undefined && round.isRunning && count < roundCountMax;
+        if (!mayRenew || !(this.#heldBy(id).length < heldCount || this.#isMovingFrom(id))) {
+          throw error;
+        }
+        round = newCall(this.#deps, options);
+        round.mayHaveApplied = call.mayHaveApplied;
+      }
+    }
     if (isCalledOff()) throw new RaftError("configuration_changed", `host ${id} was added again`);
+    return round;
+  }
+
+  #heldBy(id: NodeId): GroupRecord[] {
+    return groupsInUse(this.#deps.catalog.state).filter((group) => copyOn(group, id) !== undefined);
+  }
+
+  /** Whether a group of host `id` has a move whose new copy runs, as does a majority of its voters. */
+  #isMovingFrom(id: NodeId): boolean {
+    return this.#heldBy(id).some(({ move, copies }) => {
+      if (move === undefined || move.isCancelled) return false;
+      const running = copies.filter(
+        ({ node, state }) => state === "ready" && this.#deps.links.isAlive(hostOf(node)),
+      );
+      return (
+        running.some(({ node }) => node === move.to) && running.length > quorum(copies.length - 1)
+      );
+    });
   }
 
   async #change(call: Scope, wishFor: (view: MembersView) => MemberWish): Promise<void> {

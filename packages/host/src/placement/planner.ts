@@ -113,7 +113,9 @@ export class Planner {
     if (wish === undefined) task?.clear();
     if (wish === undefined || this.#isChangingVoters) return;
     this.#isChangingVoters = true;
-    const result = await members.change(wish, { ifIndex: index }).catch(expected);
+    const result = await members
+      .change(wish, { ifIndex: index, isTimeoutFixed: true })
+      .catch(expected);
     if (result instanceof RaftError) task?.fail(result);
     else task?.clear();
     this.#isChangingVoters = false;

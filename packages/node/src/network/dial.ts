@@ -1,4 +1,5 @@
 import net, { type LookupFunction } from "node:net";
+import { blockedPeerHint } from "@quorate/runtime";
 import type { Address } from "../addresses/address.ts";
 import { type PeerTls, socketOptions } from "../tls/peers.ts";
 
@@ -35,8 +36,9 @@ export function dial(
     next("connection");
   });
   socket.once("connect", () => {
-    if (tls === undefined) next("welcome");
-    else next("end of the TLS handshake", "; if it never ends, check the MTU on the way");
+    const hint = `; ${blockedPeerHint}`;
+    if (tls === undefined) next("welcome", hint);
+    else next("end of the TLS handshake", `${hint}; if it never ends, check the MTU on the way`);
   });
   socket.once("secureConnect", () => next("welcome"));
   return { socket, deadline };

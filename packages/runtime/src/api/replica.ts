@@ -74,6 +74,13 @@ export interface ChangeOptions extends CallOptions {
    * @default `ReplicaOptions.memberTimeoutMs`
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Whether the time of a restore counts too, for a caller that must soon decide again.
+   *
+   * @default false
+   * @internal
+   */
+  readonly isTimeoutFixed?: boolean | undefined;
 }
 
 /** A command that was applied. */

@@ -20,16 +20,21 @@ export interface CallBody {
 }
 
 /**
+ * Gives a call `ms` more milliseconds, also on the node that has forwarded it. From then on the call
+ * outlives its leader: the next one is asked with `resumePayload`, which must be safe to repeat.
+ */
+export type ExtendCall = (ms: number, resumePayload: Uint8Array) => void;
+
+/**
  * What the leader does for a call with `payload`, within `timeoutMs` milliseconds. It may `reply` at once or
  * later, or throw a `RaftError`. After `not_leader`, `leader_not_ready`, `transferring` or `disk_full`,
  * which mean that nothing happened, the call is retried. Called while this node is the leader.
- * `extend` gives the call that many more milliseconds, also on the node that has forwarded it.
  */
 export type Method = (
   payload: Uint8Array,
   timeoutMs: number,
   reply: CallReply,
-  extend: (ms: number) => void,
+  extend: ExtendCall,
 ) => CallBody;
 
 /**
@@ -39,7 +44,7 @@ export type Method = (
  *        ▲ └──────send──────────► forwarded ──result──►
  *        └──────── refused ───────────┘
  *
- * If it is given up while `waiting`, nothing has happened.
+ * If it is given up while `waiting`, nothing has happened, unless it has an `interruption`.
  */
 export type CallPlace =
   | { readonly kind: "waiting" }
@@ -67,6 +72,10 @@ export class Call implements Expiring {
   place: CallPlace = { kind: "waiting" };
   /** Why it was last refused, for the error if time runs out. */
   lastRefusal: RaftError | undefined = undefined;
+  /** What to ask of the next leader; undefined unless a leader has extended the call. */
+  resumePayload: Uint8Array | undefined = undefined;
+  /** How the call lost a leader that had begun it; undefined if it has lost none. */
+  interruption: RaftError | undefined = undefined;
   /** Stops listening to the caller's signal. */
   unlisten: (() => void) | undefined = undefined;
   readonly #onExpired: (call: Call) => void;
@@ -97,6 +106,7 @@ export function expiryOf(call: Call, leader: NodeId): RaftError {
   const { place, lastRefusal } = call;
   switch (place.kind) {
     case "waiting":
+      if (call.interruption !== undefined) return call.interruption;
       return new RaftError("unavailable", "no leader took the call in time", {
         leader,
         ...(lastRefusal === undefined ? {} : { cause: lastRefusal }),

@@ -1,4 +1,12 @@
-import { assert, type NodeId, none, RaftError, type RaftNode } from "@quorate/core";
+import {
+  assert,
+  expected,
+  type NodeId,
+  none,
+  RaftError,
+  type RaftNode,
+  withUnknownOutcome,
+} from "@quorate/core";
 import {
   type Call as CallFrame,
   type CallResult,
@@ -33,6 +41,7 @@ export const methods = {
   askInstance: 8,
   askApplied: 9,
   extendCall: 10,
+  abandonCall: 11,
 } as const;
 
 /** What the table of calls works with. */
@@ -65,7 +74,8 @@ const retryable: ReadonlySet<string> = new Set([
  * its deadline.
  *
  * It is forwarded at most once: after that, it is retried only if an answer says that it was refused. So a
- * method need not be idempotent, though that makes things easier for callers.
+ * method need not be idempotent, though that makes things easier for callers. Only a call that its
+ * method has extended is also repeated after its leader is lost.
  */
 export class Calls {
   readonly #deps: CallsDeps;
@@ -152,10 +162,22 @@ export class Calls {
   }
 
   /** `peer` says that a call which was forwarded to it has `timeoutMs` left. */
-  onExtended(peer: NodeId, { requestId, timeoutMs }: CallFrame): void {
+  onExtended(peer: NodeId, { requestId, timeoutMs, payload }: CallFrame): void {
     const call = this.#forwarded.get(requestId);
-    if (call?.place.kind !== "forwarded" || call.place.leader !== peer) return;
-    this.#extend(call, this.#deps.clock.now() + timeoutMs + answerMsMax);
+    if (call?.place.kind === "forwarded" && call.place.leader === peer) {
+      this.#extend(call, this.#deps.clock.now() + timeoutMs + answerMsMax, new Uint8Array(payload));
+      return;
+    }
+    const method = methods.abandonCall;
+    this.#send(peer, { requestId, method, payload: new Uint8Array(0), timeoutMs });
+  }
+
+  /** `peer` says that it no longer waits for a call which it has forwarded. */
+  onAbandoned(peer: NodeId, { requestId }: CallFrame): void {
+    for (const call of this.#performed) {
+      if (call.remote?.peer !== peer || call.remote.requestId !== requestId) continue;
+      this.#settle(call, abortOf(call, undefined));
+    }
   }
 
   /** The connection to `peer` was lost, and possibly the calls forwarded to it, or its answers. */
@@ -163,7 +185,7 @@ export class Calls {
     for (const call of [...this.#forwarded.values()]) {
       if (call.place.kind !== "forwarded" || call.place.leader !== peer) continue;
       const lost = `the connection to leader ${peer} was lost`;
-      this.#settle(call, new RaftError("leadership_lost", lost));
+      this.#onOutcome(call, new RaftError("leadership_lost", lost));
     }
   }
 
@@ -247,13 +269,13 @@ export class Calls {
     this.#performed.add(call);
     try {
       place.performance = method(
-        call.payload,
+        call.resumePayload ?? call.payload,
         timeoutMs,
         (result) => {
           if (call.place === place) this.#onOutcome(call, result);
         },
-        (ms) => {
-          if (call.place === place) this.#extend(call, call.deadlineAt + ms);
+        (ms, resumePayload) => {
+          if (call.place === place) this.#extend(call, call.deadlineAt + ms, resumePayload);
         },
       );
     } catch (error) {
@@ -262,18 +284,23 @@ export class Calls {
     }
   }
 
-  /** Puts off the deadline of `call`, and tells the node that has forwarded it. */
-  #extend(call: Call, deadlineAt: number): void {
+  /** Puts off the deadline of `call`, unless the node that has forwarded it cannot be told. */
+  #extend(call: Call, deadlineAt: number, payload: Uint8Array): void {
     const { clock, deadlines } = this.#deps;
+    call.resumePayload = payload;
     const timeoutMs = Math.min(deadlineAt - clock.now(), forwardTimeoutMsMax);
     if (deadlineAt <= call.deadlineAt || timeoutMs <= 0) return;
+    if (call.remote !== undefined) {
+      const { peer, requestId } = call.remote;
+      if (!this.#send(peer, { requestId, method: methods.extendCall, payload, timeoutMs })) return;
+    }
     call.deadlineAt = deadlineAt;
     deadlines.remove(call.deadlineKey);
     call.deadlineKey = deadlines.add(call, timeoutMs);
-    if (call.remote === undefined) return;
-    const { peer, requestId } = call.remote;
-    const notice = { requestId, method: methods.extendCall, payload: new Uint8Array(0), timeoutMs };
-    this.#deps.send(peer, encodeFrame("call", encodeCall(notice)));
+  }
+
+  #send(to: NodeId, frame: CallFrame): boolean {
+    return this.#deps.send(to, encodeFrame("call", encodeCall(frame)));
   }
 
   #forward(call: Call): void {
@@ -284,11 +311,10 @@ export class Calls {
       return;
     }
     const requestId = this.#deps.forwarding.newRequestId();
-    const { method, payload } = call;
+    const { method, resumePayload: payload = call.payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
-    const chunks = encodeFrame("call", encodeCall({ requestId, method, payload, timeoutMs }));
-    if (!this.#deps.send(leader, chunks)) {
+    if (!this.#send(leader, { requestId, method, payload, timeoutMs })) {
       this.#wait(call);
       return;
     }
@@ -299,11 +325,12 @@ export class Calls {
 
   /** Handles the leader's answer to `call`: it was done, it failed, or another node should do it. */
   #onOutcome(call: Call, result: Uint8Array | RaftError): void {
-    const isRefused = result instanceof RaftError && retryable.has(result.code);
+    const isRefused = result instanceof RaftError && mayRetry(call, result);
     if (call.remote !== undefined || !isRefused) {
       this.#settle(call, result);
       return;
     }
+    if (result.code === "leadership_lost") call.interruption = result;
     call.lastRefusal = result;
     this.#leave(call);
     this.#wait(call);
@@ -326,7 +353,8 @@ export class Calls {
     call.place = { kind: "settled" };
     this.#deps.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
-    call.reply(result);
+    const isPartlyDone = result instanceof RaftError && call.interruption !== undefined;
+    call.reply(isPartlyDone ? expected(withUnknownOutcome(result)) : result);
   }
 
   /** Removes a call from the table for its current state. */
@@ -345,6 +373,12 @@ export class Calls {
         break;
     }
   }
+}
+
+/** Whether `call` is made again after this error. One that resumes may have to wait for its turn. */
+function mayRetry({ resumePayload }: Call, { code }: RaftError): boolean {
+  if (retryable.has(code)) return true;
+  return resumePayload !== undefined && (code === "leadership_lost" || code === "change_pending");
 }
 
 /** What was asked for, and how long the caller waits, in milliseconds. */

@@ -243,6 +243,10 @@ export class Inbox {
       this.#deps.calls.onExtended(from, call);
       return;
     }
+    if (call.method === methods.abandonCall) {
+      this.#deps.calls.onAbandoned(from, call);
+      return;
+    }
     // A joining node is asked three things before it knows the members: any node may ask how far it
     // has applied and which commands it has, and its leader may ask its companion.
     if (call.method === methods.askApplied) {

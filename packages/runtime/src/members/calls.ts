@@ -25,7 +25,8 @@ export function membersCallsOf(members: Members, calls: Calls, timeoutMs: number
     list: () => members.view(),
     plan: (wish, ifIndex) => members.plan(wish, ifIndex),
     change: async (wish, options) => {
-      const payload = encodeChangeMembers({ wish, ifIndex: checkedIndex(options.ifIndex) });
+      const { ifIndex, isTimeoutFixed } = options;
+      const payload = encodeChangeMembers({ wish, ifIndex: checkedIndex(ifIndex), isTimeoutFixed });
       const answer = await calls.submit(methods.changeMembers, payload, options, timeoutMs);
       const { membership, index } = decodeChanged(answer);
       return viewOf(membership, index);

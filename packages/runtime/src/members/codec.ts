@@ -43,6 +43,10 @@ export interface ChangeMembers {
    * is still the current one. Undefined for any configuration.
    */
   readonly ifIndex: LogIndex | undefined;
+  /** Whether the leader must not extend the timeout. */
+  readonly isTimeoutFixed?: boolean | undefined;
+  /** Whether the change has already waited for the state machine of a learner, under an earlier leader. */
+  readonly isResumed?: boolean;
 }
 
 /** The numbers of the kinds: the position in this list plus one. */
@@ -62,9 +66,13 @@ const asLearner = 1;
 const hasAddress = 2;
 /** A priority is given; otherwise it stays the same, or is that of the replaced member. */
 const hasPriority = 4;
+/** The flags for `isTimeoutFixed` and `isResumed`, which versions up to 0.5.0 ignore. */
+const fixedTimeout = 8;
+const resumed = 16;
 
 /** Encodes `change`, whose wish must be valid. Throws `invalid_change` as `goalOf` would. */
-export function encodeChangeMembers({ wish, ifIndex }: ChangeMembers): Uint8Array {
+export function encodeChangeMembers(change: ChangeMembers): Uint8Array {
+  const { wish, ifIndex } = change;
   let id: NodeId = none;
   let flags = 0;
   let news: readonly NewMember[] = [];
@@ -105,6 +113,8 @@ export function encodeChangeMembers({ wish, ifIndex }: ChangeMembers): Uint8Arra
       news = [{ ...wish, address: wish.address ?? "" }];
       break;
   }
+  if (change.isTimeoutFixed === true) flags |= fixedTimeout;
+  if (change.isResumed === true) flags |= resumed;
   const members = news
     .map((member) => newMember(member.id, member.address, member.priority))
     .sort((a, b) => a.id - b.id);
@@ -130,7 +140,12 @@ export function decodeChangeMembers(bytes: Uint8Array): ChangeMembers {
     ifIndex,
     roles = emptyConfState,
   ] = fields;
-  return { wish: wishOf({ kind: kinds[kind - 1], id, flags, table, roles }), ifIndex };
+  return {
+    wish: wishOf({ kind: kinds[kind - 1], id, flags, table, roles }),
+    ifIndex,
+    ...((flags & fixedTimeout) !== 0 && { isTimeoutFixed: true }),
+    ...((flags & resumed) !== 0 && { isResumed: true }),
+  };
 }
 
 /** The fields of a wish. */

@@ -16,7 +16,7 @@ import {
 import type { MemberTable, Origin } from "@quorate/wire";
 import type { MemberPlan } from "../api/member-plan.ts";
 import type { ApplySurvey } from "../calls/apply-survey.ts";
-import type { CallReply, CallBody } from "../calls/call.ts";
+import type { CallReply, CallBody, ExtendCall } from "../calls/call.ts";
 import { isForeign, isOfFounders } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
 import { MemberOperation, type MemberOperationDeps } from "./operation.ts";
@@ -49,6 +49,8 @@ export interface MembersDeps {
   readonly forgetsRemoved?: boolean;
   /** Whether this node can send to another one. */
   isConnected(id: NodeId): boolean;
+  /** Whether the process of a node seems to exist, even if it answers nothing. */
+  seemsRunning(id: NodeId): boolean;
   /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
   isAway?(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
@@ -114,7 +116,8 @@ export class Members {
   #changedIndex: LogIndex;
   /** Changes that the state machine has passed, but the core has not been told about. */
   #passed: Entry[] = [];
-  #operation: MemberOperation | undefined;
+  /** The changes in progress, the oldest first. All but at most one of them wait for learners. */
+  readonly #operations = new Set<MemberOperation>();
 
   /**
    * `membership` is that at the core's `appliedIndex`, and `committed` that at its `commitIndex`. `self` is
@@ -211,7 +214,7 @@ export class Members {
 
   /** The change in progress; undefined if there is none. */
   get change(): MemberChangeReport | undefined {
-    return this.#operation?.report;
+    return [...this.#operations].find(({ isOver }) => !isOver)?.report;
   }
 
   /**
@@ -224,9 +227,9 @@ export class Members {
   }
 
   /** The method with which a leader changes members. Throws `malformed`, or `change_pending`. */
-  perform(payload: Uint8Array, reply: CallReply, extend: (ms: number) => void): CallBody {
+  perform(payload: Uint8Array, reply: CallReply, extend: ExtendCall): CallBody {
     const asked = decodeChangeMembers(payload);
-    if (this.#operation?.giveWay(asked.wish) === false) {
+    if (![...this.#operations].reverse().every((each) => each.giveWay(asked.wish))) {
       throw new RaftError("change_pending", "another change of members is in progress");
     }
     const { node, clock, electionTimeoutMs, survey } = this.#deps;
@@ -236,6 +239,8 @@ export class Members {
       electionTimeoutMs,
       survey,
       extend,
+      isTurnTaken: () => [...this.#operations].some(({ hasTurn }) => hasTurn),
+      seemsRunning: (id) => this.#deps.seemsRunning(id),
       membership: () => this.#informed(),
       changedIndex: () => this.#changedIndex,
       isAway: (id) => this.#deps.isAway?.(id) === true,
@@ -245,7 +250,7 @@ export class Members {
       wake: () => this.#deps.wake(),
     };
     const operation = new MemberOperation(asked, deps, reply);
-    this.#operation = operation;
+    this.#operations.add(operation);
     operation.advance();
     return operation;
   }
@@ -264,7 +269,7 @@ export class Members {
   /** Whether this leader is changing the members, or has something to record. */
   get isBusy(): boolean {
     const { table } = this.#membership;
-    if (this.#operation !== undefined) return true;
+    if (this.#operations.size > 0) return true;
     if (this.#deps.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
     const isUnfinished = table.origin === undefined || table.leaving.length > 0;
     return isUnfinished || this.#recorder.informed(this.#membership) !== table;
@@ -318,13 +323,13 @@ export class Members {
   /** Does what can be done now. Called after the core has changed, and at least once per tick. */
   observe(): void {
     if (this.#membership.table.origin === undefined) this.#recallOrigin();
-    if (this.#operation !== undefined) {
-      this.#operation.advance();
-      if (this.#operation.isOver) this.#operation = undefined;
+    for (const operation of this.#operations) {
+      operation.advance();
+      if (operation.isOver) this.#operations.delete(operation);
     }
     // A change that waits for a learner must not delay the dismissal of removed nodes, or the first commands.
     const isUrgent = this.#membership.table.leaving.length > 0 || this.isBootstrapping;
-    if (this.#operation === undefined || isUrgent) this.#record();
+    if (this.#operations.size === 0 || isUrgent) this.#record();
   }
 
   /** Whether node `id` came with the log of another group. */
@@ -398,7 +403,7 @@ export class Members {
     }
     this.#tell();
     // At once: what is applied is done, even if leadership is lost before the next check.
-    this.#operation?.advance();
+    for (const operation of this.#operations) operation.advance();
   }
 
   #tell(): void {

@@ -13,10 +13,11 @@ import type { PlannedStep } from "../api/member-plan.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { MemberWish } from "../api/member-wish.ts";
 import type { ApplySurvey } from "../calls/apply-survey.ts";
-import type { CallEnd, CallBody } from "../calls/call.ts";
+import type { CallEnd, CallBody, ExtendCall } from "../calls/call.ts";
 import { CatchUp, type CatchUpLook } from "./catch-up.ts";
-import { type ChangeMembers, encodeChanged } from "./codec.ts";
+import { type ChangeMembers, encodeChanged, encodeChangeMembers } from "./codec.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
+import { type Precedence, precedenceOf } from "./precedence.ts";
 import { RestoreWait } from "./restore-wait.ts";
 import { memberOf, type Membership } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
@@ -40,8 +41,12 @@ export interface MemberOperationDeps {
   checkVoter(id: NodeId): RaftError | "wait" | undefined;
   /** Tells how far the state machines of learners have come. */
   readonly survey: Pick<ApplySurvey, "poll">;
-  /** Adds `ms` to the timeout of the change. */
-  readonly extend: (ms: number) => void;
+  /** Adds time to the timeout of the change. */
+  readonly extend: ExtendCall;
+  /** Whether the process of a node seems to exist, even if it answers nothing. */
+  readonly seemsRunning: (id: NodeId) => boolean;
+  /** Whether any operation `hasTurn`. */
+  isTurnTaken(): boolean;
   /** Why nothing can be appended now; undefined if something can. */
   refusal(): RaftError | undefined;
   /** The core has new work. */
@@ -97,6 +102,8 @@ export class MemberOperation implements CallBody {
   #isClosing = false;
   /** The learners that have caught up. */
   #ready: readonly NodeId[] = [];
+  /** What the leader knew when the learners began to catch up. */
+  #firstLook: CatchUpLook | undefined;
   /** The wait for the state machines of the learners that are catching up. */
   #restoreWait: RestoreWait | undefined;
   /** Why the core postponed the next change. */
@@ -117,6 +124,11 @@ export class MemberOperation implements CallBody {
 
   get isOver(): boolean {
     return this.#waiting.kind === "over";
+  }
+
+  /** Whether this operation is taking steps, which only one may do at a time. */
+  get hasTurn(): boolean {
+    return !this.isOver && this.#waiting.kind !== "catching-up";
   }
 
   /** What the change is, and what it is waiting for; undefined once it is over. */
@@ -147,14 +159,16 @@ export class MemberOperation implements CallBody {
 
   /**
    * Another change was asked for. Ends this one if it waits for nodes that are silent: it might wait in vain,
-   * and the other change may be the one that helps. It also ends if it waits for the state machine of a
-   * learner that `other` concerns, since a restore may hang. Returns whether this one is over.
+   * and the other change may be the one that helps. Since a restore may hang, a change that waits for one
+   * also makes room for some others. Returns whether `other` may begin.
    */
   giveWay(other: MemberWish): boolean {
     const waiting = this.#waiting;
     const cause = this.#postponement;
     const reason = "another change was asked for";
-    if (waiting.kind === "catching-up" && this.#yieldsTo(other, waiting.catchUp)) {
+    if (waiting.kind === "catching-up") {
+      const precedence = this.#precedenceOf(other, waiting.catchUp);
+      if (precedence !== "displaces") return precedence === "runs-beside";
       this.#finish(this.#catchUpFailed(waiting.catchUp, this.#look(), reason));
     } else if (
       waiting.kind === "turn" &&
@@ -197,7 +211,7 @@ export class MemberOperation implements CallBody {
         const mayVote = this.#mayVote(catchUp.ids);
         const haveRestored = this.#haveRestored(catchUp.ids, look, state === "done");
         if (state === "going-on") return;
-        if (!mayVote || !haveRestored) {
+        if (!mayVote || !haveRestored || this.#deps.isTurnTaken()) {
           // By the time they answer, they may be behind again.
           const again = new CatchUp(catchUp.ids, this.#deps.electionTimeoutMs, look);
           this.#waiting = { kind: "catching-up", catchUp: again };
@@ -254,6 +268,7 @@ export class MemberOperation implements CallBody {
 
   #catchUp({ catchUp: ids }: PlannedStep): void {
     const look = this.#look();
+    this.#firstLook = look;
     const catchUp = new CatchUp(ids, this.#deps.electionTimeoutMs, look);
     this.#waiting = { kind: "catching-up", catchUp };
     // Members that have the whole log need not wait for news of it.
@@ -291,23 +306,46 @@ export class MemberOperation implements CallBody {
     { now, matchIndexOf }: CatchUpLook,
     haveLog: boolean,
   ): boolean {
-    const { electionTimeoutMs, survey, extend } = this.#deps;
+    const { electionTimeoutMs, survey, seemsRunning } = this.#deps;
+    const { isResumed = false } = this.#asked;
     const takesLong =
       now - this.#beganMs >= electionTimeoutMs && ids.some((id) => matchIndexOf(id) > none);
-    if (haveLog || takesLong) this.#restoreWait ??= new RestoreWait(ids, now, survey, extend);
+    if (haveLog || takesLong || isResumed) {
+      const extend = (ms: number): void => this.#extend(ms);
+      const hasReceived = (id: NodeId): boolean =>
+        matchIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
+      const silenceMs = electionTimeoutMs / 2;
+      this.#restoreWait ??= new RestoreWait(ids, now, {
+        survey,
+        seemsRunning,
+        extend,
+        silenceMs,
+        mayBeRestoring: isResumed || ids.some(hasReceived),
+      });
+    }
     if (haveLog) this.#restoreWait?.onCaughtUp(now);
-    this.#restoreWait?.look();
+    this.#restoreWait?.look(now);
     return this.#restoreWait?.awaited.length === 0;
   }
 
-  #yieldsTo(other: MemberWish, catchUp: CatchUp): boolean {
-    const now = this.#deps.clock.now();
-    if (catchUp.isStalled(now)) return true;
+  #extend(ms: number): void {
+    const { wish, ifIndex, isTimeoutFixed } = this.#asked;
+    if (isTimeoutFixed === true) return;
+    // The steps that this change has taken itself must not make the next leader refuse it.
+    const isPast = ifIndex !== undefined && this.#proposedCount > 0;
+    const index = isPast ? this.#deps.node.appliedIndex : ifIndex;
+    this.#deps.extend(ms, encodeChangeMembers({ wish, ifIndex: index, isResumed: true }));
+  }
+
+  #precedenceOf(other: MemberWish, catchUp: CatchUp): Precedence {
+    const { clock, electionTimeoutMs, seemsRunning } = this.#deps;
+    const now = clock.now();
     const wait = this.#restoreWait;
-    if (wait?.describe() === undefined || now - wait.beganAt < this.#deps.electionTimeoutMs) {
-      return false;
+    const isLong = wait?.describe() !== undefined && now - wait.beganAt >= electionTimeoutMs;
+    if (isLong && catchUp.ids.every(seemsRunning)) {
+      return precedenceOf(other, this.#asked, catchUp.ids);
     }
-    return wait.awaited.some((id) => concerns(other, id));
+    return catchUp.isStalled(now) ? "displaces" : "is-refused";
   }
 
   /**
@@ -402,9 +440,4 @@ export class MemberOperation implements CallBody {
     this.#waiting = { kind: "over" };
     this.#reply(result);
   }
-}
-
-/** Whether `wish` decides what becomes of the member `id`. */
-function concerns(wish: MemberWish, id: NodeId): boolean {
-  return wish.kind === "set" || wish.id === id || (wish.kind === "replace" && wish.by.id === id);
 }

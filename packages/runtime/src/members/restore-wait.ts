@@ -4,6 +4,19 @@ import type { ApplyAnswer, ApplyReport, ApplySurvey } from "../calls/apply-surve
 /** By how much the state machines of learners can extend the timeout of a change, in milliseconds. */
 const extensionMsMax = 3_600_000;
 
+/** What a `RestoreWait` works with. */
+export interface RestoreWaitDeps {
+  readonly survey: Pick<ApplySurvey, "poll">;
+  /** After how many milliseconds without an answer a learner counts as silent. */
+  readonly silenceMs: number;
+  /** Whether a learner may have begun a restore before it could be asked. */
+  readonly mayBeRestoring: boolean;
+  /** Whether the process of a node seems to exist, even if it answers nothing. */
+  seemsRunning(id: NodeId): boolean;
+  /** Adds time to the change's timeout: the time in which a learner has restored or applied. */
+  extend(ms: number): void;
+}
+
 interface Learner {
   /** What the learner knew to be committed once its log had caught up; undefined until then. */
   readonly goalIndex: LogIndex | undefined;
@@ -22,25 +35,19 @@ interface Learner {
 export class RestoreWait {
   readonly beganAt: number;
   readonly #ids: readonly NodeId[];
-  readonly #survey: Pick<ApplySurvey, "poll">;
-  readonly #extend: (ms: number) => void;
+  readonly #deps: RestoreWaitDeps;
   readonly #learners = new Map<NodeId, Learner>();
   #caughtUpAt: number | undefined;
   #awaited: readonly NodeId[];
   /** The time up to which work of the learners has extended the timeout. */
   #extendedUntil: number;
+  /** A learner that was taken to be at work at the last `look`, though it does not answer. */
+  #silentId: NodeId | undefined;
 
-  /** `extend` adds time to the change's timeout: the time in which a learner has restored or applied. */
-  constructor(
-    ids: readonly NodeId[],
-    now: number,
-    survey: Pick<ApplySurvey, "poll">,
-    extend: (ms: number) => void,
-  ) {
+  constructor(ids: readonly NodeId[], now: number, deps: RestoreWaitDeps) {
     this.beganAt = now;
     this.#ids = ids;
-    this.#survey = survey;
-    this.#extend = extend;
+    this.#deps = deps;
     this.#awaited = ids;
     this.#extendedUntil = now;
   }
@@ -51,7 +58,7 @@ export class RestoreWait {
   }
 
   /**
-   * What the state machine of a learner still has to do, as text for people; undefined if none has said so.
+   * What the state machine of a learner still has to do, as text for people; undefined if nothing is known.
    */
   describe(): string | undefined {
     for (const [id, { report, goalIndex = none }] of this.#learners) {
@@ -61,7 +68,8 @@ export class RestoreWait {
         return `${machine} has applied entry ${report.appliedIndex} of ${goalIndex}`;
       }
     }
-    return undefined;
+    if (this.#silentId === undefined) return undefined;
+    return `node ${this.#silentId} does not say how far its state machine has come`;
   }
 
   /** The logs of the learners have caught up. From now on, their answers can show that they are ready. */
@@ -70,11 +78,36 @@ export class RestoreWait {
   }
 
   /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
-  look(): void {
+  look(now: number): void {
+    const { survey, silenceMs } = this.#deps;
+    const since = this.#caughtUpAt ?? this.beganAt;
+    this.#silentId = undefined;
     this.#awaited = this.#ids.filter((id) => {
-      const answer = this.#survey.poll(id, this.#caughtUpAt ?? this.beganAt);
-      return answer === undefined || !this.#note(id, answer);
+      const answer = survey.poll(id, since);
+      if (answer !== undefined && this.#note(id, answer)) return false;
+      const isSilent = now - (answer?.askedAt ?? since) >= silenceMs;
+      if (isSilent && this.#mayWorkSilently(id)) this.#silentId = id;
+      return true;
     });
+    if (this.#silentId !== undefined && now - this.#extendedUntil >= silenceMs) {
+      this.#extendUntil(now);
+    }
+  }
+
+  /**
+   * Whether its state machine may be why a learner does not answer. A restore can block the event loop, and
+   * 0.5.0 ignores the question until it has applied the entry that made this leader a member.
+   */
+  #mayWorkSilently(id: NodeId): boolean {
+    const wasRestoring = this.#learners.get(id)?.hadSnapshot ?? this.#deps.mayBeRestoring;
+    return (wasRestoring || this.#caughtUpAt !== undefined) && this.#deps.seemsRunning(id);
+  }
+
+  #extendUntil(time: number): void {
+    const until = Math.min(time, this.beganAt + extensionMsMax);
+    if (until <= this.#extendedUntil) return;
+    this.#deps.extend(until - this.#extendedUntil);
+    this.#extendedUntil = until;
   }
 
   /** Returns whether the learner is ready. For an older version, which cannot tell, its log is enough. */
@@ -86,11 +119,7 @@ export class RestoreWait {
     const hadSnapshot = report.isRestoring || before?.hadSnapshot === true;
     const learner = { goalIndex, hadSnapshot, report };
     this.#learners.set(id, learner);
-    const until = Math.min(askedAt, this.beganAt + extensionMsMax);
-    if (before !== undefined && hasWorked(before, report) && until > this.#extendedUntil) {
-      this.#extend(until - this.#extendedUntil);
-      this.#extendedUntil = until;
-    }
+    if (before !== undefined && hasWorked(before, report)) this.#extendUntil(askedAt);
     return isReady(learner);
   }
 }

@@ -1,6 +1,7 @@
 import { type ConfState, isMember, membersOf, type NodeId } from "@quorate/core";
 import type { PeerContact } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
+import { blockedPeerHint } from "../network/link-probe.ts";
 
 /** A node that this one is, was, or tries to be connected to. */
 interface Contact {
@@ -35,6 +36,12 @@ export class Contacts {
 
   isConnected(peer: NodeId): boolean {
     return this.#contacts.get(peer)?.connected === true;
+  }
+
+  /** Whether `peer` is connected, or its system still accepts connections for it. */
+  seemsRunning(peer: NodeId): boolean {
+    const reason = this.#contacts.get(peer)?.lostReason ?? "";
+    return this.isConnected(peer) || reason.includes(blockedPeerHint);
   }
 
   /** For how long nothing has arrived from `peer`, in milliseconds; `Infinity` if nothing ever has. */

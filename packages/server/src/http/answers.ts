@@ -35,6 +35,7 @@ import {
 import type { Exchange } from "./admission/exchange.ts";
 import { type Answering, type HttpAnswer, jsonAnswer } from "./answer.ts";
 import type { GroupStreams } from "./group-streams.ts";
+import { startInterim } from "./interim.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import type { HttpPage } from "./page.ts";
 import { Readiness } from "./readiness.ts";
@@ -261,12 +262,14 @@ export class Answers {
     refuseOtherThanJson(request);
     const timeoutMs = timeoutMsOf(request, adminTimeoutMsMax);
     const body = await readBody(request, response, this.#limits("body", adminBytesMax));
+    const interim = startInterim(response, timeoutMs);
     try {
       // It waits for other nodes, and sends nothing meanwhile.
       request.socket.setTimeout(adminTimeoutMsMax + idleMs);
       const requester = { request, users: this.#options.users };
       return await call(this.#replica, body.bytes, { signal, timeoutMs }, requester);
     } finally {
+      clearInterval(interim);
       body.release();
     }
   }
