@@ -82,8 +82,7 @@ function testbedOf(cluster: Cluster): Testbed {
       const drained = replaced.get(id) ?? at(cluster.born, replaced.size);
       replaced.set(id, drained);
       await host.members.add({ id, address: addressOf(id) });
-      // The time of a restore counts towards the timeout of a drain.
-      await host.members.drain(drained, { timeoutMs: 150_000 });
+      await host.members.drain(drained);
     },
   };
 }
