@@ -320,3 +320,9 @@ test("a trace is finished once", () => {
   observer.finish();
   expect(lines.length).toBe(length);
 });
+
+test("a trace ends when an append arrives whose sender has restarted without it", () => {
+  const { events, stopped } = trace(drawPlan(196), 3000);
+  check(events);
+  expect(stopped).toBe("node 3 lost in a crash what others had heard of");
+});

@@ -13,6 +13,8 @@ export interface ReadyMark {
   readonly durable: Durable;
   /** Whether any message that it sent had an effect. */
   isNeeded: boolean;
+  /** Whether the node has restarted without this Ready, whose appends may still be on their way. */
+  isLost?: true;
 }
 
 /** What a node knows after a restart. */

@@ -119,7 +119,9 @@ export class TlaTrace implements Observer {
     this.#tell(after.id, (node, writer) => {
       const isHeard = isSpoken(message) && !isLost(before, after, message);
       const copy = isHeard ? this.#bag.take(message) : undefined;
-      if (isHeard && copy !== undefined) {
+      if (copy?.mark.isLost === true) {
+        this.#stop(`node ${message.from} lost in a crash what others had heard of`);
+      } else if (isHeard && copy !== undefined) {
         writer.writeReceived(node, { before, after }, message, copy);
       } else if (message.kind === "propose" || isQuiet(before, after)) {
         writer.writeStep(node, before, after);

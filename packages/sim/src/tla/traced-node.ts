@@ -144,6 +144,7 @@ export class TracedNode {
     const survived = this.#readys.findLastIndex(({ durable }) => isSame(durable, status));
     if (survived < needed || (survived < 0 && !isSame(this.#start, status))) return false;
     for (const { place } of this.#readys.slice(0, survived + 1)) place.count = 1;
+    for (const mark of this.#readys.slice(survived + 1)) mark.isLost = true;
     this.#isUp = true;
     this.status = status;
     this.#terms = log.map(({ term }) => term);

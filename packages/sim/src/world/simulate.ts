@@ -69,10 +69,7 @@ export function liveThrough(world: World): void {
 
 function run(seed: number, { raft, observe, flaw, writer }: SimOptions): SimReport {
   const drawn = drawPlan(seed);
-  // Programs turn off pre-vote to write a `TlaTrace`, which was not made for held messages either.
-  const mayBeTraced = raft?.preVote === false && drawn.options.holdMessages === true;
-  const overrides = mayBeTraced ? { holdMessages: false, ...raft } : raft;
-  const plan: Plan = { ...drawn, options: { ...drawn.options, ...overrides } };
+  const plan: Plan = { ...drawn, options: { ...drawn.options, ...raft } };
   const world = new World(plan, { flaw, writer, observers: observe?.(plan) });
   liveThrough(world);
   return {
