@@ -128,7 +128,7 @@ export class Reads<Query, Answer> {
   /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
   readonly #leaseMs: number;
   readonly #pending = new Set<Read<Query, Answer>>();
-  readonly #arrived = new Set<Read<Query, Answer>>();
+  #arrived = new Set<Read<Query, Answer>>();
   readonly #asked = new Map<ReadId, PendingReadIndex<Query, Answer>>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
@@ -194,8 +194,8 @@ export class Reads<Query, Answer> {
       return;
     }
     for (const read of this.#arrived) read.readId = readId;
-    this.#asked.set(readId, { began, term: node.term, reads: new Set(this.#arrived) });
-    this.#arrived.clear();
+    this.#asked.set(readId, { began, term: node.term, reads: this.#arrived });
+    this.#arrived = new Set();
   }
 
   /** The core confirmed reads, or gave them up. Confirmed reads wait for the apply queue to run. */
