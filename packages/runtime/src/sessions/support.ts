@@ -54,6 +54,13 @@ export class SessionSupport {
         cause,
       });
     }
+    if (isPromiseLike<unknown>(problem)) {
+      problem.then(undefined, () => {});
+      return new RaftError(
+        "invalid_argument",
+        "commandFlaw has returned a promise: make it synchronous",
+      );
+    }
     return problem === undefined ? undefined : new RaftError("invalid_argument", problem);
   }
 
