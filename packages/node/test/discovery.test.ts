@@ -1,3 +1,4 @@
+import { ManualClock } from "@quorate/runtime/testing";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { discoveryOf } from "../src/forming/discovery.ts";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
@@ -129,4 +130,14 @@ describe("discovery", () => {
   test("does not repeat a secret that is in the wrong variable", () => {
     expect(() => discoveryOf("0123456789abcdef".repeat(4))).toThrow(/got a long word$/);
   });
+});
+
+test("a function that has hung for 30 s is called again", async () => {
+  const clock = new ManualClock();
+  const answers = [new Promise<string[]>(() => {}), ["127.0.0.1:7001"]];
+  const discovery = discoveryOf(() => answers.shift() ?? [], [], clock);
+  const hanging = discovery.find();
+  clock.advance(30_000);
+  await expect(hanging).rejects.toThrow("no answer within 30 s");
+  expect(await discovery.find()).toEqual(["127.0.0.1:7001"]);
 });

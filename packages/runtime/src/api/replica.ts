@@ -314,7 +314,10 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    */
   flightRecord(): Uint8Array | undefined;
 
-  /** Calls `listener` for every event until the returned function is called. A listener must not throw. */
+  /**
+   * Calls `listener` for every event until the returned function is called. What the listener throws goes to
+   * `onError`. With `openReplica`, which has no such option, it is an uncaught exception.
+   */
   subscribe(listener: (event: ReplicaEvent) => void): () => void;
 
   /**
