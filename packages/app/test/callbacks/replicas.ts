@@ -12,6 +12,7 @@ import {
 } from "@quorate/node";
 import {
   type CompanionHost,
+  exactlyOnce,
   openReplica,
   type Replica,
   type ReplicaObserver,
@@ -21,6 +22,7 @@ import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { until } from "../../../node/test/until.ts";
+import { Database } from "../../../runtime/test/database.ts";
 import type { Scene, Stage, Trial } from "./trial.ts";
 
 type Machine = StateMachine<unknown, unknown>;
@@ -115,6 +117,17 @@ export const fullReplica: Stage = async (trial) => {
   return { ...scene, act: () => Promise.allSettled([scene.act()]) };
 };
 
+/** A database with sessions, which it reads before its first command. */
+export const database: Stage = async (trial) => {
+  const machine = new Database();
+  machine.sessionRecords = trial.fn("sessionRecords", () => []);
+  const scene = sceneOf(
+    trial,
+    await start(trial, { stateMachine: exactlyOnce(machine), digestEveryCount: 1024 }),
+  );
+  return { ...scene, serve: async (options) => trial.callCount > 0 && scene.serve?.(options) };
+};
+
 /** A replica that stops at its first command. */
 export const brokenReplica: Stage = async (trial) => {
   const broken = await start(trial, { stateMachine: { apply: () => [], query() {} } });
@@ -204,9 +217,10 @@ export const ports: Stage = async (trial) => {
     };
   }
   const options = { ...limits, id: 1, voters: [1], clusterId: "a", disk, network, clock, random };
+  const lockDisk = trial.fn("lockDisk", async () => ({ release: async () => {} }));
   const open = async () =>
-    trial.own(await openReplica({ ...options, stateMachine: machineOf(trial) }));
-  if (trial.name === "Random") return { act: () => trial.as("start", open) };
+    trial.own(await openReplica({ ...options, lockDisk, stateMachine: machineOf(trial) }));
+  if (["Random", "lockDisk"].includes(trial.name)) return { act: () => trial.as("start", open) };
   const opened = await open();
   const add = () => opened.members.add({ id: 2, address: "2", as: "learner" });
   return { ...sceneOf(trial, opened), ...(trial.name === "Network" && { act: add }) };

@@ -7,6 +7,7 @@ import { until } from "../../../node/test/until.ts";
 import {
   brokenReplica,
   companion,
+  database,
   fullReplica,
   hosted,
   ports,
@@ -55,6 +56,7 @@ const stages: Record<string, readonly Stage[]> = {
   apply: [replica, hosted],
   query: [replica, hosted],
   digest: [replica],
+  sessionRecords: [database],
   commandFlaw: [replica],
   memoryBytes: [replica, hosted],
   isMemoryFull: [replica],
@@ -81,6 +83,7 @@ const stages: Record<string, readonly Stage[]> = {
   "companion.start": [companion],
   "companion.answer": [companion],
   "companion.stop": [companion],
+  lockDisk: [ports],
   Disk: [ports],
   Network: [ports],
   Clock: [ports],
