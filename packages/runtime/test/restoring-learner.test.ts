@@ -76,6 +76,14 @@ test("the timeout is also extended if the learner takes no more of the log durin
   expect(add.code).toBe("resolved");
 });
 
+test("an add whose time runs out during the transfer of a snapshot says so", async () => {
+  const cluster = await compacted(1);
+  await joiner(cluster, 2);
+  cluster.hub.meddle(({ frame }) => (frame.type === "snapshot-chunk" ? 0 : 1));
+  const add = cluster.leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 3000 });
+  await expect(cluster.done(add)).rejects.toThrow("node 2 is still receiving a snapshot");
+});
+
 test("a group of one goes on if the restore of its second member fails", async () => {
   const cluster = await compacted(1);
   const end = await joiner(cluster, 2);

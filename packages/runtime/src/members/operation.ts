@@ -415,6 +415,18 @@ export class MemberOperation implements CallBody {
         `${reason}, and ${unfinished}; it stays a learner: ${remedy}`,
       );
     }
+    const receiver = this.#deps.node
+      .status()
+      .progress.find(
+        ({ id, kind }) => kind === "snapshot" && catchUp.ids.includes(id) && look.hears(id),
+      );
+    if (receiver !== undefined) {
+      return new RaftError(
+        "catch_up_failed",
+        `${reason}, and node ${receiver.id} is still receiving a snapshot; it stays a learner, and the ` +
+          "transfer goes on: ask again, with a longer timeoutMs for a large state",
+      );
+    }
     const { table } = this.#deps.membership();
     const addresses = catchUp.ids.map((id) => memberOf(table, id)?.address ?? "");
     return new RaftError(
