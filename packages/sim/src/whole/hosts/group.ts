@@ -210,6 +210,12 @@ export class Group implements CallTargets<KvQuery, number> {
     if (event.reason?.startsWith("disk") === true || event.reason === "event-loop-lag") {
       this.hasChosenLeader = true;
     }
+    if (event.reason === "transferred") {
+      const { strain, electionTimeoutMs } = copy.status();
+      const isBehind =
+        strain.applyStalledMs > electionTimeoutMs || (strain.applyOverloadedMs ?? 0) > 0;
+      this.hasChosenLeader ||= isBehind;
+    }
     const isIdle = this.callers.records.length === 0;
     if (isIdle && event.role === "leader" && event.term > 1) world.count("idle-leader-replaced");
   }
