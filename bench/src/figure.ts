@@ -3,7 +3,7 @@ export interface Figure extends CallCosts {
   /**
    * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
    * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
-   * servers with a rate limit, or about keys that expire together.
+   * servers with a rate limit, keys that expire together, or the replicated SQLite.
    */
   readonly group:
     | "elections"
@@ -16,7 +16,8 @@ export interface Figure extends CallCosts {
     | "thread"
     | "redis"
     | "requests"
-    | "expiry";
+    | "expiry"
+    | "sqlite";
   /** What was measured, in which setting. */
   readonly name: string;
   readonly value: number;

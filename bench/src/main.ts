@@ -31,6 +31,7 @@ import { buildIn } from "./redis/systems.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
+import { formatSqlite, measureSqlite } from "./sqlite/measure-sqlite.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
 import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
@@ -44,7 +45,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
                             [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
-                            [--arbiter [--against DIR]] [--whole --against DIR]
+                            [--arbiter [--against DIR]] [--whole --against DIR] [--sqlite]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -66,6 +67,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --backup     what a backup of 100 MB adds to the calls of such a group
   --arbiter    such a group with MinIO: the cost of calls, outages of the target and of DNS, a lone survivor
   --thread     three instances whose members have threads of their own, beside three on the caller's thread
+  --sqlite     examples/sqlite beside one SQLite, and a member that joins 2 GB; needs 12 GB of disk
   --skeleton   replicas beside three processes that only frame, checksum, sync and acknowledge
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
   --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
@@ -122,6 +124,7 @@ interface Choice {
   readonly arbiter: boolean;
   readonly thread: boolean;
   readonly skeleton: boolean;
+  readonly sqlite: boolean;
   readonly http: boolean;
   readonly hosts: boolean;
   readonly spread: boolean;
@@ -156,6 +159,7 @@ async function main(): Promise<void> {
       backup: { type: "boolean", default: false },
       thread: { type: "boolean", default: false },
       skeleton: { type: "boolean", default: false },
+      sqlite: { type: "boolean", default: false },
       http: { type: "boolean", default: false },
       hosts: { type: "boolean", default: false },
       spread: { type: "boolean", default: false },
@@ -205,6 +209,7 @@ function formatAlone(figures: readonly Figure[]): string {
     redis: formatRedis,
     requests: formatRequests,
     expiry: formatExpiry,
+    sqlite: formatSqlite,
   };
   const tables = [
     { format: formatFigures, rows: figures.filter(({ group }) => !(group in own)) },
@@ -256,7 +261,8 @@ function choiceOf(values: Values): Choice {
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
   const isService =
     store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
-  const isAlone = counts || growth || typed || skeleton || spread || values.redis || isService;
+  const isAlone =
+    counts || growth || typed || skeleton || spread || values.sqlite || values.redis || isService;
   if (values.peers && isAlone) {
     throw new Error(
       "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
@@ -350,6 +356,7 @@ async function measureAlone(choice: Choice): Promise<PeerFigures> {
     [choice.arbiter, (dir) => measureArbiter(dir, isQuick, choice.redisPlan.against)],
     [choice.thread, (dir) => measureThread(dir, isQuick ? quickThread : fullThread, choice.only)],
     [choice.skeleton, (dir) => measureSkeleton(dir, isQuick)],
+    [choice.sqlite, (dir) => measureSqlite(dir, isQuick)],
     [choice.http, (dir) => measureHttp(dir, isQuick)],
     [choice.hosts, async (dir) => (await measureHosts(dir, isQuick, { only: [], log })).figures],
     [choice.spread, (dir) => measureSpread(dir, isQuick)],

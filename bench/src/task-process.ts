@@ -1,7 +1,7 @@
 import type { ProcessGroup, ProcessOptions, Subprocess } from "@quorate/scripts/processes";
 
 /** The longest time that a process may take to answer, in milliseconds. */
-const answerMsMax = 300_000;
+const answerMsMax = 900_000;
 
 /** What a process says when it is ready, and after each task. */
 export interface Answer {
