@@ -5,9 +5,10 @@ import { dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import Database from "libsql";
+import AsyncDatabase from "libsql/promise";
 import type { PinnedState } from "quorate";
 
-const pagesPerChunk = 64;
+const pagesPerChunk = 256;
 
 /**
  * A SQLite database that can be copied and replaced while it is in use. Its file is `0.db` at first, and each
@@ -17,6 +18,7 @@ export class DatabaseFiles {
   readonly #folder: string;
   readonly #setup: string;
   #number = 0;
+  #pinCount = 0;
   #database: Database.Database | undefined;
 
   /** The SQL in `setup` runs whenever a file is opened. */
@@ -44,18 +46,20 @@ export class DatabaseFiles {
     const pages = reader
       .prepare("SELECT data FROM generate_series(?, ?) CROSS JOIN sqlite_dbpage ON pgno = value")
       .pluck();
+    this.#countPins(1);
     return {
       // The pages of a database, in their order, are a database file.
       async *chunks() {
         for (let first = 1; ; first += pagesPerChunk) {
           const chunk = Buffer.concat(pages.all(first, first + pagesPerChunk - 1).map(bytesOf));
           if (chunk.length === 0) return;
-          yield await setImmediate(chunk);
+          yield await setImmediate(chunk); // Reading blocks, so let heartbeats go first.
         }
       },
       release: async () => {
         reader.exec("ROLLBACK");
         reader.close();
+        await this.#checkpoint().finally(() => this.#countPins(-1));
       },
     };
   }
@@ -82,6 +86,27 @@ export class DatabaseFiles {
   close(): void {
     this.#database?.close();
     this.#database = undefined;
+  }
+
+  /**
+   * A pin keeps all later writes in the `-wal` file. Afterwards, SQLite's automatic checkpoint would move
+   * them into the database in the next commit, and block the event loop for seconds. So pins turn it off.
+   */
+  #countPins(change: number): void {
+    this.#pinCount += change;
+    this.#database?.exec(`PRAGMA wal_autocheckpoint = ${this.#pinCount > 0 ? 0 : 1000}`);
+  }
+
+  /** Makes checkpoints on another thread. Each is shorter, as it moves the writes made during the last. */
+  async #checkpoint(): Promise<void> {
+    if (this.#database === undefined) return;
+    const background = new AsyncDatabase(this.#path(), {});
+    try {
+      await background.exec("PRAGMA fullfsync = ON");
+      for (let round = 0; round < 4; round++) await background.exec("PRAGMA wal_checkpoint");
+    } finally {
+      background.close();
+    }
   }
 
   #open(): Database.Database {

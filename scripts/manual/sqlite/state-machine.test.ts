@@ -1,4 +1,5 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import {
@@ -99,10 +100,11 @@ test("a query cannot write", () => {
 
 test("a pin keeps its bytes through writes and a restore, and they restore its state", async () => {
   const machine = open();
-  apply(machine, 1, [create, ["INSERT INTO items VALUES (1, zeroblob(6e5))"]]);
+  apply(machine, 1, [create, ["INSERT INTO items VALUES (1, zeroblob(2e6))"]]);
   const pinned = await machine.snapshots.pin();
-  // This is enough for SQLite to attempt a checkpoint.
   apply(machine, 2, [["DELETE FROM items"], ["INSERT INTO items VALUES (2, zeroblob(5e6))"]]);
+  // The release of another pin attempts a checkpoint.
+  await (await machine.snapshots.pin()).release();
   const bytes = await buffer(pinned.chunks());
   await machine.snapshots.restore(pinned.chunks(), 9);
   expect(bytes.equals(await buffer(pinned.chunks()))).toBe(true);
@@ -111,6 +113,19 @@ test("a pin keeps its bytes through writes and a restore, and they restore its s
   expect(machine.query(["SELECT * FROM pragma_integrity_check"])).toEqual([
     { integrity_check: "ok" },
   ]);
+});
+
+test("the release of a pin makes the checkpoint that is due, and later commits make theirs", async () => {
+  const folder = testProcesses().directory();
+  const machine = open(folder);
+  const grow: Statement = ["INSERT INTO items (body) VALUES (zeroblob(5e6))"];
+  apply(machine, 1, [create]);
+  const pinned = await machine.snapshots.pin();
+  apply(machine, 2, [grow]);
+  await pinned.release();
+  expect(statSync(join(folder, "0.db")).size).toBeGreaterThan(5e6);
+  apply(machine, 3, [grow]);
+  expect(statSync(join(folder, "0.db")).size).toBeGreaterThan(10e6);
 });
 
 test("an interrupted restore leaves the old state, and a complete one only the new files", async () => {
