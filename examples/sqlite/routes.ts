@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { RaftError } from "quorate";
+import { backUpReplica, RaftError } from "quorate";
 import { book, bookings, transfer } from "./bank.ts";
 import type { ReplicatedDatabase } from "./database.ts";
 
@@ -48,6 +48,9 @@ async function route(
       const { confState } = await replica.members.replace(number("id"), by, { timeoutMs });
       return { voters: confState.voters };
     }
+    case "POST /backup":
+      await backUpReplica(replica, "bank.snap");
+      return { file: "bank.snap" };
     default:
       return undefined;
   }

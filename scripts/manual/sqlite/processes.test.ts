@@ -63,6 +63,13 @@ async function replace(
   await bank.progress();
 }
 
+function untilServing(origin: string): Promise<void> {
+  return until(
+    "a member reads",
+    async () => (await request(origin, "GET /bookings?of=ann")).status === 200,
+  );
+}
+
 test("the history is linearizable if the leader is killed in a transaction", async () => {
   const bank = await Bank.start();
   await killLeaderInTransaction(bank);
@@ -98,29 +105,43 @@ longTest(
   },
 );
 
-longTest("one command starts three members, restarts a killed one, and ends all", async () => {
-  needs("signals");
-  const processes = testProcesses();
-  const cluster = (await freePorts(3)).map((port, at) => `${at + 1}=127.0.0.1:${port}`);
-  const args = [join(built, "start.js"), `--cluster=${cluster.join()}`, "--port=0"];
-  const starter = processes.node(args, { cwd: processes.directory() });
-  onTestFinished(async () => void (await starter.stop("SIGTERM")));
-  process.kill(Number(await starter.printed(/Node 1 is process (\d+),/)), "SIGKILL");
-  const origin = await starter.printed(/(?:Node 1 is process \d+, and listens at (\S+)\.\n.*){2}/s);
-  await until(
-    "it reads",
-    async () => (await request(origin, "GET /bookings?of=ann")).status === 200,
-  );
-  for (const [line, answer] of [
-    ["POST /deposit?to=ann&amount=10", { rows: [{ name: "ann", balance: 10 }] }],
-    ["POST /transfer?from=ann&to=bob&amount=7", { rows: [{ name: "ann", balance: 3 }] }],
-    ["POST /transfer?from=ann&to=bob&amount=7", { status: 409 }],
-    ["GET /bookings?of=bob", { rows: [{ amount: 7 }] }],
-    ["POST /deposit?to=ann&amount=-1", { status: 400 }],
-    ["GET /bookings?of=%00", { status: 400 }],
-    ["GET /deposit", { status: 404 }],
-  ] as const) {
-    expect(await request(origin, line)).toMatchObject(answer);
-  }
-  expect(await starter.stop("SIGTERM")).toMatchObject({ status: 0 });
-});
+longTest(
+  "one command starts three members, restarts a killed one, and restores a backup",
+  async () => {
+    needs("signals");
+    const processes = testProcesses();
+    const cluster = (await freePorts(3)).map((port, at) => `${at + 1}=127.0.0.1:${port}`);
+    const args = [join(built, "start.js"), `--cluster=${cluster.join()}`, "--port=0"];
+    const cwd = processes.directory();
+    const starter = processes.node(args, { cwd });
+    onTestFinished(async () => void (await starter.stop("SIGTERM")));
+    process.kill(Number(await starter.printed(/Node 1 is process (\d+),/)), "SIGKILL");
+    const origin = await starter.printed(
+      /(?:Node 1 is process \d+, and listens at (\S+)\.\n.*){2}/s,
+    );
+    await untilServing(origin);
+    for (const [line, answer] of [
+      ["POST /deposit?to=ann&amount=10", { rows: [{ name: "ann", balance: 10 }] }],
+      ["POST /transfer?from=ann&to=bob&amount=7", { rows: [{ name: "ann", balance: 3 }] }],
+      ["POST /transfer?from=ann&to=bob&amount=7", { status: 409 }],
+      ["GET /bookings?of=bob", { rows: [{ amount: 7 }] }],
+      ["POST /deposit?to=ann&amount=-1", { status: 400 }],
+      ["GET /bookings?of=%00", { status: 400 }],
+      ["POST /backup", { status: 200 }],
+      ["POST /deposit?to=bob&amount=1", { status: 200 }],
+      ["GET /deposit", { status: 404 }],
+    ] as const) {
+      expect(await request(origin, line)).toMatchObject(answer);
+    }
+    expect(await starter.stop("SIGTERM")).toMatchObject({ status: 0 });
+
+    const flags = ["--restore=bank.snap", "--name=second-bank", "--data=data/second"];
+    const second = processes.node([...args, ...flags], { cwd });
+    onTestFinished(async () => void (await second.stop("SIGTERM")));
+    const restored = await second.printed(/listens at (\S+)\.\n/);
+    await untilServing(restored);
+    expect(await request(restored, "GET /bookings?of=bob")).toMatchObject({
+      rows: [{ amount: 7 }],
+    });
+  },
+);
