@@ -84,7 +84,9 @@ async function memberTasks(options: Parameters<typeof startDatabase>[0]): Promis
           perSecond,
           tickMs: 10,
           isOver: (passedMs) => passedMs > addedMs + 3000,
-          onFailure: () => failedCount++,
+          onFailure(error) {
+            if (failedCount++ === 0) console.error(`the first call that failed: ${String(error)}`);
+          },
         }),
         replica.members
           .add({ id, address: `127.0.0.1:${port}` }, { timeoutMs: 900_000 })
