@@ -83,6 +83,7 @@ export class Announcer<Query, Reply> {
       id: state.kind === "member" ? state.id : 1,
       last: { term: Number.MAX_SAFE_INTEGER, index: Number.MAX_SAFE_INTEGER },
       leaderlessMs: 0,
+      standing: state.kind === "member" ? state.standing : undefined,
     };
   }
 }

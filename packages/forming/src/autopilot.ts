@@ -165,7 +165,9 @@ export class Autopilot {
     const { id, isLeaving } = report;
     if (!this.#health.hasReported(id) || report.isStarting === true) this.#holder.wake();
     this.#health.onReport(report, clock.now());
-    if (report.isReplaced === true) this.#deps.lease.onReplaced();
+    const { succession } = this.#deps.lease;
+    if (report.isReplaced === true) succession.onReported(report.lostClaim);
+    if (report.isBidding === true) succession.bidders.add(id);
     if (report.isOrdered === true) this.#holder.onOrder();
     const asksAgain = this.#released.get(id)?.isNotified === true && !report.mayGo;
     if (!isLeaving || asksAgain) this.#released.delete(id);

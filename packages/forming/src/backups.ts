@@ -1,10 +1,11 @@
 import { expected, hasCode, inSection, none, RaftError } from "@quorate/core";
 import { type AbortSignalLike, Scope, shortOrigin } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";
+import { crc32c, encodeUtf8 } from "@quorate/wire";
 import { Claims, toRead } from "./backup/claims.ts";
 import { backupTimes } from "./backup/limits.ts";
 import { Restorer } from "./backup/restorer.ts";
-import { type Service, showsSuccessor } from "./backup/rights.ts";
+import type { Service, Survey } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
 import { type BackupTarget, GuardedTarget, isOutage } from "./backup/target.ts";
 import { Watcher } from "./backup/watcher.ts";
@@ -44,6 +45,10 @@ const snapshotMs = 300_000;
 export class Backups<Query, Answer> {
   readonly restorer: Restorer;
   readonly watcher: Watcher;
+  /** The checksum of the instance's setting for the target. */
+  readonly setting: number;
+  /** Reads the target. */
+  readonly survey: () => Promise<Survey>;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #deps: BackupsDeps<Query, Answer>;
   readonly #saving: SaverDeps;
@@ -82,6 +87,8 @@ export class Backups<Query, Answer> {
     const formatUsed = (): number => formatsOf(options).used;
     this.restorer = new Restorer({ claims, formatNewest, ...common });
     this.watcher = new Watcher({ clock, claims, restorer: this.restorer });
+    this.setting = crc32c(encodeUtf8(options.backupSetting ?? "", Infinity));
+    this.survey = () => claims.survey();
     this.#options = options;
     this.#deps = deps;
     this.#loop = new Scope(clock, deps.signal);
@@ -200,11 +207,13 @@ export class Backups<Query, Answer> {
     if (result instanceof RaftError || member === undefined || member !== this.#deps.member()) {
       return;
     }
-    if (showsSuccessor(result.survey, member.network.origin)) member.lease.onReplaced();
+    member.lease.succession.onSurvey(result.survey);
     if (member.isReplaced) await this.#putAside(member).catch(expected);
   }
 
   #poll(member: Member<Query, Answer>): void {
+    // The member may have taken itself for replaced, and have acknowledged more since.
+    if (member.gate.isOpen) this.#aside = undefined;
     this.#saverOf(member)?.poll(savingMemberOf(member));
     const { clock } = this.#options;
     if (!this.#isLeaving || clock.now() < this.#againAt) return;

@@ -7,6 +7,7 @@ import {
   encodeMessage,
   type FolderState,
   messageBytesMax,
+  type NextGroup,
   type Surroundings,
 } from "./messages.ts";
 
@@ -84,7 +85,7 @@ export class Folder {
       const state = (this.#state = await readState(disk));
       // The process that wrote the state file may have crashed before it was durable.
       await disk.syncDirectory();
-      if (state.kind === "retiring") await this.#setAside(state.reason, state.origin);
+      if (state.kind === "retiring") await this.#setAside(state.reason, state);
       // A member that has lost its log has forgotten its votes, and must not use its id again.
       else if (state.kind === "empty" || (state.kind === "member" && !hasFiles)) {
         await this.set({ kind: "empty" });
@@ -124,12 +125,15 @@ export class Folder {
   }
 
   /** Deletes any unused log, lets `write` create a new one, and records the member that `write` returns. */
-  async becomeMember<Owner extends LogOwner>(write: () => Promise<Owner>): Promise<Owner> {
+  async becomeMember<Owner extends LogOwner & Pick<StoredLease, "standing">>(
+    write: () => Promise<Owner>,
+  ): Promise<Owner> {
     // Without a state file, a half-written log would be mistaken for a fixed member's after a crash.
     if (this.#state.kind === "empty") await this.#write(this.#state);
     await this.#remove((name) => parseFileName(name) !== undefined);
     const owner = await write();
-    await this.set({ kind: "member", id: owner.id, origin: owner.origin, ...this.#surroundings() });
+    const { id, origin, standing } = owner;
+    await this.set({ kind: "member", id, origin, standing, ...this.#surroundings() });
     return owner;
   }
 
@@ -160,13 +164,13 @@ export class Folder {
   }
 
   /**
-   * Sets the log aside. It replaces any earlier log that was set aside with the same suffix. `origin` is that
-   * under which the log is to be continued, if a claim has been won for it.
+   * Sets the log aside. It replaces any earlier log that was set aside with the same suffix. `next` is the
+   * group that is to continue the log.
    */
-  async retire(reason: Reason, origin?: string): Promise<void> {
+  async retire(reason: Reason, next: NextGroup = {}): Promise<void> {
     await this.#remove((name) => name.endsWith(suffixes[reason]));
-    await this.set({ kind: "retiring", reason, origin });
-    await this.#setAside(reason, origin);
+    await this.set({ kind: "retiring", reason, ...next });
+    await this.#setAside(reason, next);
   }
 
   /** Deletes the log that the instance had before it was removed. */
@@ -174,13 +178,15 @@ export class Folder {
     return this.#remove((name) => name.endsWith(suffixes.removed));
   }
 
-  async #setAside(reason: Reason, origin: string | undefined): Promise<void> {
+  async #setAside(reason: Reason, { origin, standing }: NextGroup): Promise<void> {
     const disk = this.#disk;
     for (const name of await disk.list()) {
       if (isOfLog(name)) await disk.rename(name, name + suffixes[reason]);
     }
     await disk.syncDirectory();
-    await this.set(reason === "continued" ? { kind: "continuing", origin } : { kind: "empty" });
+    await this.set(
+      reason === "continued" ? { kind: "continuing", origin, standing } : { kind: "empty" },
+    );
   }
 
   async #write(state: FolderState): Promise<void> {

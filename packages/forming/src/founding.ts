@@ -10,8 +10,9 @@ import type { Question } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
 import { rightTo, waitForTarget } from "./rules/claim.ts";
 import { isOrderedIn, type Loss, withCommand } from "./rules/loss.ts";
-import { claimedOriginId, isSuccessorOf, newOriginId } from "./rules/origin.ts";
+import { claimedOriginId, isClaimedAfter, newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
+import type { Standing } from "./rules/standing.ts";
 import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How long the user's `mayFound` may take, and how often a waiting proposer polls, in milliseconds. */
@@ -50,12 +51,12 @@ export function originAfter<Query, Reply>(
   beginning: Beginning | undefined,
   earlier: string | undefined,
 ): string {
-  const { claim, backups = [] } = beginning?.survey ?? {};
-  const holder = claim?.origin ?? backups[0]?.origin;
+  const claim = beginning?.survey.claim;
+  const holder = claim?.origin;
   if (holder === undefined) return earlier ?? newOriginId(random, clock.wall());
   // An earlier attempt may have left a claim, under which no leader has written.
   const isOwn = holder === earlier && claim?.lease?.round === none;
-  const fits = earlier !== undefined && (isOwn || isSuccessorOf(earlier, holder));
+  const fits = earlier !== undefined && (isOwn || isClaimedAfter(earlier, holder));
   return fits ? earlier : claimedOriginId(random, clock.wall(), holder);
 }
 
@@ -129,13 +130,14 @@ export async function begin<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
   past: Past = pastOf(parts),
+  standing?: Standing,
 ): Promise<void> {
   const { options, folder, replicas, prober, notices, own } = parts;
   const id = founding.founders.findIndex(({ token }) => token === own.token) + 1;
   assert(id > 0, "an instance accepts only a founding that names it");
   const { origin } = founding;
   await folder.becomeMember(() =>
-    writeFounderLog(options, id, founding).then(() => ({ id, origin })),
+    writeFounderLog(options, id, founding).then(() => ({ id, origin, standing })),
   );
   await replicas.open(folder);
   notices.emit({ kind: "founded", origin, id }, { past });
@@ -170,12 +172,17 @@ async function claimAndBegin<Query, Reply>(
   if (backups === undefined) return begin(parts, founding).then(() => undefined);
   assert(beginning !== undefined, "a target that has not been read is an obstacle");
   const { origin } = founding;
-  const failure = await backups.restorer.claim(beginning, origin).catch(expected);
-  if (failure !== undefined) return parts.isRunning() ? waitForTarget(failure) : undefined;
+  const standing = await backups.restorer.claim(beginning, origin).catch(expected);
+  if (standing instanceof RaftError) return parts.isRunning() ? waitForTarget(standing) : undefined;
   const { claim, claims } = beginning.survey;
   // An earlier attempt at this very founding may have left a claim.
   const isOwn = claim?.origin === origin && claim.replaced.length === 0;
-  await begin(parts, founding, claims.length === 0 || isOwn ? "unused-target" : "used-target");
+  await begin(
+    parts,
+    founding,
+    claims.length === 0 || isOwn ? "unused-target" : "used-target",
+    standing,
+  );
   return undefined;
 }
 

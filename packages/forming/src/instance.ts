@@ -139,6 +139,7 @@ export class Instance<Query, Answer> {
       }),
       otherOrigin: () => this.#working?.reconciler.otherOrigin,
       backup: (before) => backups?.report(before),
+      target: backups,
       onClaimDue: () => backups?.wake(),
       onReceipt: () => {
         if (this.#newlyJoined !== undefined) scope.wake();

@@ -6,11 +6,12 @@ import type { Member } from "./member.ts";
 import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
-import { prevails } from "./rules/origin.ts";
+import { givesWay, mayGiveUpFor } from "./rules/standing.ts";
 import {
   isOneGroup,
   type Join,
   type InstanceMembership,
+  pausedGroup,
   twinsIn,
   type Wait,
   waitFor,
@@ -22,10 +23,11 @@ import {
  */
 export async function join<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
-  { address, origin, mayBeCopy }: Join,
+  step: Join,
   timeoutMs: number,
 ): Promise<Wait | undefined> {
   const { options, folder, replicas, prober, own } = parts;
+  const { address, origin, mayBeCopy } = step;
   const { announcement } = own;
   const answer = await prober
     .ask(address, { kind: "join", card: announcement, origin, mayBeCopy }, timeoutMs)
@@ -52,18 +54,21 @@ export async function join<Query, Reply>(
       `the leader at ${address} answers, but cannot reach ${announcement.address}`,
     );
   }
-  // If the instance's own group has a leader again and prevails, the other group is about to join it.
-  const isBack = replicas.member?.isInTouch === true && prevails(old?.origin ?? "", leader.origin);
-  if (isBack || !parts.isRunning()) return undefined;
+  if (!parts.isRunning()) return undefined;
   // The membership is read again, since the log may have received entries during the question.
   if (old !== undefined) {
     const member = own.announcement.member ?? old;
+    if (member.origin !== leader.origin) {
+      // If the instance's own group has a leader again and prevails, the other group is about to join it.
+      if (replicas.member?.isInTouch === true && !givesWay(member, leader)) return undefined;
+      if (!mayGiveUpFor(member, leader)) return pausedGroup(step);
+    }
     const hasTwin = twinsIn(prober.view(), { ...announcement, member }).length > 0;
     // A log without an origin may be that of another group, and one with a twin may be the original.
     const isRemoved = old.origin === leader.origin && !hasTwin;
     await giveUp(parts, member, leader.origin, isRemoved ? "removed" : "yielded");
   }
-  const owner = { id, origin: leader.origin };
+  const owner = { id, origin: leader.origin, standing: leader.standing };
   await folder.becomeMember(() => writeJoinerLog(options, id, owner.origin).then(() => owner));
   const member = await replicas.open(folder);
   member.onAdmitted(leader.id, answer.card.address);

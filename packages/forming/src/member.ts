@@ -14,7 +14,7 @@ import type { InstanceMembership } from "./rules/view.ts";
 /** What a member needs from its instance. */
 export interface MemberDeps
   extends
-    Pick<MemberLeaseDeps, "clock" | "random" | "policy" | "gate" | "onClaimDue">,
+    Pick<MemberLeaseDeps, "clock" | "random" | "policy" | "gate" | "onClaimDue" | "target">,
     Pick<HealthReporterDeps, "about">,
     RosterDeps {
   address(): string;
@@ -73,6 +73,7 @@ export class Member<Query, Answer> {
     this.reporter = new HealthReporter({
       ...deps,
       node,
+      about: () => ({ ...this.lease.succession.report, ...deps.about() }),
       ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
       onReceipt: ({ grant }, askedAt) => {
         // The gate may belong to the next member by now.
@@ -87,6 +88,7 @@ export class Member<Query, Answer> {
     replica.subscribe((event) => {
       if (event.kind === "role-changed") this.#pilot();
       else if (event.kind === "members-changed") this.lease.holder?.wake();
+      else if (event.kind === "peer-connected") this.lease.holder?.onConnected(event.peer);
       const isLeader = event.kind === "peer-connected" && event.peer === node.leader;
       if (isLeader) this.lease.onReconnected();
       if (isLeader || event.kind === "leader-changed") this.reporter.hurry();
@@ -184,6 +186,9 @@ export class Member<Query, Answer> {
         : undefined,
       leaderlessMs: Math.floor(this.#leaderlessMs),
       isReplaced: this.isReplaced,
+      standing: this.lease.succession.standing,
+      isServing: this.gate.isOpen,
+      hasLease: this.gate.hasLease,
       confState: { voters: confState.voters, votersOutgoing: confState.votersOutgoing },
     };
   }
@@ -232,7 +237,7 @@ export class Member<Query, Answer> {
 
   async answer(bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeRequest(bytes);
-    if ("kind" in request) return encodeLeaseMessage(await this.lease.right.confirm(request));
+    if ("kind" in request) return encodeLeaseMessage(await this.lease.answer(request));
     if (this.#autopilot === undefined) throw notLeading();
     return encodeMessage(await this.#autopilot.onReport(request));
   }
@@ -246,7 +251,7 @@ export class Member<Query, Answer> {
   stop(): void {
     this.#scope.stop();
     this.reporter.stop();
-    this.lease.stop();
+    this.lease.succession.stop();
     this.#pilot();
   }
 

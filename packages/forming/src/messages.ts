@@ -20,10 +20,18 @@ import {
   textMatching,
   whole,
 } from "@quorate/wire";
+import { claimIdShape } from "./backup/layout.ts";
 import type { BackupReport } from "./backup/saver.ts";
 import type { StoredLease } from "./lease/member.ts";
-import { type ConfirmRequest, confirmShape, type Grant, grantShape } from "./lease/messages.ts";
+import {
+  type ConfirmRequest,
+  confirmShape,
+  type Grant,
+  grantShape,
+  standingShape,
+} from "./lease/messages.ts";
 import { instanceCountMax } from "./rules/limits.ts";
+import type { ClaimId, Standing } from "./rules/standing.ts";
 import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/view.ts";
 
 /**
@@ -73,6 +81,10 @@ export interface Report {
   readonly isOrdered?: boolean | undefined;
   /** Whether the member knows that another group has taken the place of its own. */
   readonly isReplaced?: boolean | undefined;
+  /** The claim that the other group has taken. Version 0.5.0 does not say. */
+  readonly lostClaim?: ClaimId | undefined;
+  /** Whether the member has stored that its group bids for the backup target. */
+  readonly isBidding?: boolean | undefined;
   /** The checksum of the last roster that the member has received. */
   readonly checksum: number;
 }
@@ -111,6 +123,12 @@ export interface Surroundings {
   readonly names?: readonly string[] | undefined;
 }
 
+/** The group that continues a log. It has an `origin` already if it has won a claim. */
+export interface NextGroup {
+  readonly origin?: string | undefined;
+  readonly standing?: Standing | undefined;
+}
+
 /** The content of an instance's state file. `Folder` describes the transitions. */
 export type FolderState =
   /** The instance has no log. Any log files in the folder are to be deleted. */
@@ -121,13 +139,12 @@ export type FolderState =
   | (Surroundings &
       StoredLease & { readonly kind: "member"; readonly id: NodeId; readonly origin: string })
   /** The log is being set aside. */
-  | {
+  | (NextGroup & {
       readonly kind: "retiring";
       readonly reason: "removed" | "yielded" | "continued";
-      readonly origin?: string | undefined;
-    }
-  /** A new log is being made from the one that was set aside, under `origin` if that has won a claim. */
-  | { readonly kind: "continuing"; readonly origin?: string | undefined };
+    })
+  /** A new log is being made from the one that was set aside. */
+  | (NextGroup & { readonly kind: "continuing" });
 
 /** The maximum length of a message, in bytes. */
 export const messageBytesMax: number = 128 * 1024;
@@ -162,6 +179,9 @@ const membership = objectOf<InstanceMembership>({
   last: objectOf({ term: whole, index: whole }),
   leader: optional(text),
   leaderlessMs: whole,
+  standing: optional(standingShape),
+  isServing: optional(flag),
+  hasLease: optional(flag),
   isReplaced: optional(flag),
   confState: optional(objectOf({ voters: itemsOf(nodeId), votersOutgoing: itemsOf(nodeId) })),
 });
@@ -251,6 +271,8 @@ const report = objectOf<Report>({
   policy: optional(text),
   isOrdered: optional(flag),
   isReplaced: optional(flag),
+  lostClaim: optional(claimIdShape),
+  isBidding: optional(flag),
   checksum: whole,
 });
 
@@ -303,14 +325,22 @@ const folderState = kindOf<FolderState>({
     names: optional(itemsOf(text)),
     promisedRound: optional(whole),
     waivedRound: optional(whole),
+    targetSetting: optional(whole),
+    standing: optional(standingShape),
+    lostClaim: optional(claimIdShape),
     isReplaced: optional(flag),
   }),
   retiring: objectOf({
     kind: oneOf("retiring"),
     reason: oneOf("removed", "yielded", "continued"),
     origin: optional(origin),
+    standing: optional(standingShape),
   }),
-  continuing: objectOf({ kind: oneOf("continuing"), origin: optional(origin) }),
+  continuing: objectOf({
+    kind: oneOf("continuing"),
+    origin: optional(origin),
+    standing: optional(standingShape),
+  }),
 });
 
 /** Decodes a question. Throws `malformed`, or `unknown_message` for a kind of a later version. */

@@ -24,6 +24,8 @@ interface Circumstances {
   /** Whether the event needs no warning. */
   readonly isHarmless?: boolean;
   readonly past?: Past;
+  /** Whether the other group is one with which this one never merges. */
+  readonly isStranger?: boolean;
   /** Why a log that was continued from a pool may lack acknowledged writes. */
   readonly doubt?: string | undefined;
 }
@@ -72,7 +74,7 @@ export class Notices {
    * Emits `event`, with its warning if it has one. The meeting of two groups is emitted only once,
    * whichever of them the instance belongs to by then.
    */
-  emit(event: FormingEvent, { isHarmless = false, past, doubt }: Circumstances = {}): void {
+  emit(event: FormingEvent, { isHarmless = false, ...circumstances }: Circumstances = {}): void {
     if ("other" in event) {
       const pair = [event.origin, event.other].toSorted().join();
       if (event.kind === "met" && this.#pairs.includes(pair)) return;
@@ -83,7 +85,7 @@ export class Notices {
       this.#alerts.clearPending();
     }
     this.eventCounts = { ...this.eventCounts, [event.kind]: this.eventCounts[event.kind] + 1 };
-    const warning = warningOf(event, past, doubt);
+    const warning = warningOf(event, circumstances);
     if (warning !== undefined && !isHarmless) {
       const error = new RaftError(warning.code, warning.reason, { cause: event });
       this.#warn(presented(error, presentationOf(warning)));
@@ -112,11 +114,17 @@ function sectionOfWait({ cause, code }: Wait): Section {
   return "an-instance-never-becomes-ready";
 }
 
+const merge =
+  "Once both have a leader, the instances of one group join the other, and lose what only their group " +
+  "has stored";
+const stayApart =
+  "Each has had a backup target of its own, so both keep their data. Separate their discovery, or stop " +
+  "the instances of one group and empty their data directories";
+
 /** Returns the warning that goes with `event`, if there is one. */
 function warningOf(
   event: FormingEvent,
-  past: Past = "unknown",
-  doubt?: string,
+  { past = "unknown", doubt, isStranger = false }: Circumstances,
 ): RaftError | undefined {
   const own = shortOrigin(event.origin);
   const other = "other" in event ? shortOrigin(event.other) : "";
@@ -127,8 +135,7 @@ function warningOf(
       return new RaftError(
         "wrong_identity",
         `there are two groups of this name, ${own} and ${other}: both may have run the same jobs and ` +
-          "held the same locks. Once both have a leader, the instances of one group join the " +
-          "other, and lose what only their group has stored",
+          `held the same locks. ${isStranger ? stayApart : merge}`,
       );
     case "yielded":
       if (event.other === event.origin) {

@@ -35,6 +35,8 @@ export interface InstanceOptions<Query, Answer>
   readonly expectsReplacements?: boolean | undefined;
   /** Where the group keeps its backups, if anywhere. */
   readonly backupTarget?: BackupTarget | undefined;
+  /** A text that changes if the instance is given another `backupTarget`. */
+  readonly backupSetting?: string | undefined;
   /** The pool that `disk` is from, if all instances take their folders from one place. */
   readonly pool?: FolderPool | undefined;
   /** What the user gave as `mayFound`, if that option has been wrapped in a check of the pool. */

@@ -7,10 +7,10 @@ import type { InstanceParts } from "./parts.ts";
 import { checkLog, Return, verdictOn } from "./return.ts";
 import { times } from "./rules/limits.ts";
 import { stepOfMember } from "./rules/member.ts";
-import { isSuccessorOf } from "./rules/origin.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
 import { mismatchOf } from "./rules/service.ts";
+import { areStrangers, hasReplaced } from "./rules/standing.ts";
 import {
   type Announcement,
   announcementsIn,
@@ -174,8 +174,11 @@ export class Reconciler<Query, Reply> {
     if (other !== undefined) {
       // Survivors meet the group that has taken over from theirs. They warn when they give way to it.
       const isHarmless =
-        member.isReplaced || (isSuccessorOf(origin, other.origin) && other.leader === undefined);
-      notices.emit({ kind: "met", origin, id, other: other.origin }, { isHarmless });
+        member.isReplaced || (hasReplaced(membership, other) && other.leader === undefined);
+      notices.emit(
+        { kind: "met", origin, id, other: other.origin },
+        { isHarmless, isStranger: areStrangers(membership, other) },
+      );
     }
     const step =
       (options.pool && poolStepOfMember(membership, view)) ??

@@ -16,7 +16,7 @@ export interface HealthReporterDeps extends Pick<InnerHost<never, unknown>, "nod
   readonly gate: Gate;
   /** Returns the part of a report that concerns the instance rather than its replica. */
   about(): Omit<Report, "id" | "ageMs" | "isCaughtUp" | "mayGo" | "checksum">;
-  /** Called whenever a leader has answered a report, which was sent at `askedAt`. */
+  /** Called whenever a leader has answered a report, which was sent at `askedAt` by the gate's clock. */
   onReceipt(receipt: Receipt, askedAt: number): void;
 }
 
@@ -142,7 +142,7 @@ export class HealthReporter {
       checksum: this.#checksum,
       ...this.#deps.about(),
     };
-    const askedAt = clock.now();
+    const askedAt = this.#deps.gate.clock.now();
     const answer = await this.#deps
       .ask(node.leader, encodeMessage(report), receiptMs)
       .then(decodeReceipt)

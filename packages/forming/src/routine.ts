@@ -1,7 +1,6 @@
 // What a running member makes of its probes, apart from deciding its next step.
 import { membersOf } from "@quorate/core";
 import type { Member } from "./member.ts";
-import { isSuccessorOf } from "./rules/origin.ts";
 import { pauseOf } from "./rules/permit.ts";
 import { membersIn, type ProbeResult, type View, type Wait, waitFor } from "./rules/view.ts";
 
@@ -26,18 +25,30 @@ const fragile = waitFor(
 export function routineWaitOf<Query, Reply>(member: Member<Query, Reply>): Wait | undefined {
   if (!member.reporter.isCaughtUp) return behind;
   if (!member.gate.isOpen) return pauseOf(member.gate.permit);
+  const difference = member.lease.holder?.difference;
+  if (difference !== undefined) return unshared(difference);
   return member.reporter.mayBeReady ? undefined : fragile;
+}
+
+function unshared(difference: string): Wait {
+  const reason =
+    `the instances have different backup targets: ${difference}. So the group does not continue by ` +
+    "itself after a loss, and each target may lack the newest backup. Give all the same QUORATE_BACKUP, " +
+    "and check that a directory is mounted on every machine. In a move to another target, this passes";
+  return { ...waitFor("backup differs", 2000, reason), code: "invalid_options" };
 }
 
 /** Tells `member` where its peers are, which of them have ended, and whether its group has a successor. */
 export function noteProbes<Query, Reply>(member: Member<Query, Reply>, view: View): void {
   const { network, connected } = member;
+  const { succession } = member.lease;
   for (const { address, member: fellow } of membersIn(view)) {
-    if (isSuccessorOf(fellow.origin, network.origin)) member.lease.onReplaced();
+    if (fellow.origin === network.origin) succession.learn(fellow.standing);
     // An answer may be older than the connection, and from an address that the peer has left.
     if (connected.includes(fellow.id)) continue;
     if (fellow.origin === network.origin) network.seenAt(fellow.id, address);
   }
+  succession.onTaken(membersIn(view).flatMap((other) => other.member.standing?.taken ?? []));
   for (const id of member.isLeader ? membersOf(member.replica.members.list().confState) : []) {
     const address = network.addressOf(id);
     const probe = view.probes.find((one) => one.address === address);

@@ -5,9 +5,11 @@ import type { Beginning, Restorer } from "./backup/restorer.ts";
 import { originAfter, refusalOfHook } from "./founding.ts";
 import { giveUp } from "./joining.ts";
 import { writeContinuedLog, writeRestoredLog } from "./logs.ts";
+import type { NextGroup } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
 import { waitForTarget } from "./rules/claim.ts";
 import { isOrderedIn, type TakeOver } from "./rules/loss.ts";
+import { standingAfterOrder } from "./rules/standing.ts";
 import { membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How the group `origin` uses the backup target in order to begin. */
@@ -72,9 +74,10 @@ export async function resume<Query, Reply>(
     claimed: state.origin,
     isLossless: doubt === undefined,
   };
-  const { id, origin, parent } = await folder.becomeMember(() =>
-    writeContinuedLog(options, folder.abandoned, next),
-  );
+  const { id, origin, parent } = await folder.becomeMember(async () => ({
+    standing: state.standing,
+    ...(await writeContinuedLog(options, folder.abandoned, next)),
+  }));
   await replicas.open(folder);
   notices.emit(
     { kind: "continued", origin, id, other: parent, ...loss },
@@ -90,25 +93,28 @@ async function claimAndContinue<Query, Reply>(
   const { member } = parts.replicas;
   assert(member !== undefined, "only a member continues its log");
   const source = { origin: member.network.origin, index: member.replica.status().commitIndex };
-  const failure = await restorer.claim(beginning, origin, source).catch(expected);
-  if (failure === undefined) return continueLog(parts, step, origin);
-  if (step.claim === "needed" || failure.code !== "unavailable") throw failure;
+  const result = await restorer.claim(beginning, origin, source).catch(expected);
+  if (!(result instanceof RaftError)) return continueLog(parts, step, { origin, standing: result });
+  if (step.claim === "needed" || result.code !== "unavailable") throw result;
   return continueLog(parts, step, undefined);
 }
 
-/** `origin` is that for which the instance has won a claim, if it has. */
+/** `claimed` is the group for which the instance has won a claim, if it has. */
 async function continueLog<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   { isProven }: TakeOver,
-  origin: string | undefined,
+  claimed: NextGroup | undefined,
 ): Promise<undefined> {
   const { replicas, folder, own, prober } = parts;
   const outOfTouchMs = replicas.member?.outOfTouchMs;
+  const next = claimed ?? {
+    standing: replicas.member && standingAfterOrder(replicas.member.membership),
+  };
   replicas.member?.gate.onMoving();
   await replicas.replace();
   own.renew();
-  await folder.retire("continued", origin);
-  await resume(parts, { isProven: isProven && origin !== undefined, outOfTouchMs });
+  await folder.retire("continued", next);
+  await resume(parts, { isProven: isProven && claimed !== undefined, outOfTouchMs });
   prober.hurry();
   return undefined;
 }
@@ -133,10 +139,11 @@ async function restore<Query, Reply>(
     if (refusal !== undefined) return refusal;
   }
   notices.onWait(waitFor("restoring", 60_000, `this instance is reading the backup ${name}`));
+  let standing: NextGroup["standing"];
   if (member !== undefined) {
     // The older log is given up only for a backup that is sound, and for a claim that is won.
     await restorer.verify(source);
-    await restorer.claim(beginning, origin);
+    standing = await restorer.claim(beginning, origin);
     await giveUp(parts, member, origin, "yielded");
   }
   const { id } = await folder.becomeMember(async () => {
@@ -147,12 +154,11 @@ async function restore<Query, Reply>(
       if (member !== undefined) restorer.giveUp(beginning, origin);
       throw error;
     });
-    if (member !== undefined) return written;
+    if (member !== undefined) return { standing, ...written };
     if (membersIn(prober.view()).length > 0) {
       throw new RaftError("busy", "an instance with a log has come in sight");
     }
-    await restorer.claim(beginning, origin);
-    return written;
+    return { standing: await restorer.claim(beginning, origin), ...written };
   });
   await replicas.open(folder);
   notices.emit({ kind: "founded", origin, id, backup: { name, ageMs } });

@@ -15,6 +15,7 @@ export class ProcessClock implements Clock {
   readonly #queued: (() => void)[] = [];
   #pauseCount = 0;
   #blockedUntilMs = -Infinity;
+  #suspendedMs = 0;
   #isDead = false;
 
   constructor(shared: Clock) {
@@ -36,7 +37,7 @@ export class ProcessClock implements Clock {
   }
 
   now(): number {
-    return this.#shared.now();
+    return this.#shared.now() - this.#suspendedMs;
   }
 
   wall(): number {
@@ -72,6 +73,15 @@ export class ProcessClock implements Clock {
     return () => {
       this.#pauseCount--;
       for (const callback of this.#queued.splice(0)) this.dispatch(callback);
+    };
+  }
+
+  /** Pauses the process as a suspended machine does, whose monotonic clock misses that time. */
+  suspend(): () => void {
+    const [resume, beganAt] = [this.pause(), this.#shared.now()];
+    return () => {
+      this.#suspendedMs += this.#shared.now() - beganAt;
+      resume();
     };
   }
 

@@ -4,6 +4,12 @@ import type { Lease } from "../rules/lease.ts";
 import { renewalCount, times } from "../rules/limits.ts";
 import type { Policy } from "../rules/policy.ts";
 import {
+  type ClaimId,
+  type ClaimPlace,
+  predecessorCountMax,
+  type Standing,
+} from "../rules/standing.ts";
+import {
   type Claim,
   claimBytesMax,
   claimNameOf,
@@ -16,7 +22,7 @@ import {
   type TargetFiles,
 } from "./layout.ts";
 import { Pruner } from "./pruner.ts";
-import { keptIn, type Service, type Survey } from "./rights.ts";
+import { chainOf, keptIn, type Service, type Survey, takenBefore } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
 /** What reading and writing claims needs. */
@@ -42,22 +48,22 @@ export interface Wish {
   readonly source?: SavedState | undefined;
   /** Whether that state is a backup. A log may be from the past, however high its index is. */
   readonly isFromBackup?: boolean;
+  /** The claims that the group has taken over before, perhaps in another target. */
+  readonly taken?: readonly ClaimId[];
   /** Called once the claim is known to be the newest. */
   onWritten?(written: Written): void;
 }
 
-/** A claim that has been written, and when it was sent. Its lease counts from then. */
+/** A claim that has been written. */
 export interface Written {
-  readonly claim: Claim;
-  readonly sentAt: number;
+  /** The standing that the claim gives its group. */
+  readonly standing: Standing & { readonly confirmed: ClaimPlace };
   /** Whether the target is known to have conditional writes. The test may have followed this claim. */
   readonly isTested: boolean;
 }
 
 /** How many claims stay. With only one, a listing that is not atomic could miss it and its successor. */
 const keptCount = 3;
-/** How many former groups a claim names. */
-const replacedCountMax = 16;
 /** The longest that any claim holds, whatever it says. */
 const holdMsMax = renewalCount * times.renewalMax;
 /** How many backups a claim keeps from being pruned. */
@@ -80,6 +86,10 @@ export class Claims {
   /** The newest claim that this instance has seen, and when it first saw that. */
   #seen: { readonly number: number; readonly at: number } | undefined;
   #hasWarnedOfUnrestored = false;
+  /**
+   * The group whose claim this instance has last seen, and whether it has seen a backup since it last warned.
+   */
+  #before: { readonly origin: string; readonly hadBackups: boolean } | undefined;
 
   constructor(deps: ClaimsDeps) {
     this.#deps = deps;
@@ -118,7 +128,7 @@ export class Claims {
       target.create(claimNameOf(number), only(bytes), bytes.length);
     // A write that fails may arrive all the same, and the target would then no longer look new.
     this.#warnOfUnrestored(survey, wish);
-    const sentAt = this.#deps.clock.now();
+    this.#warnOfEmptied(survey, wish);
     if (!(await create())) throw overtaken();
     const files = filesIn(await target.list());
     // The name was also free if its claim has been removed, because many later ones exist.
@@ -130,7 +140,10 @@ export class Claims {
       if (typeof isCreated === "boolean") this.#isConditional = !isCreated;
       if (isCreated === true) this.#deps.warn(unconditional());
     }
-    wish.onWritten?.({ claim, sentAt, isTested: this.#isConditional ?? isTested });
+    wish.onWritten?.({
+      standing: standingOf(claim, number),
+      isTested: this.#isConditional ?? isTested,
+    });
     this.#warnOfKept(survey, wish);
     await this.#pruner.prune(files.claims.slice(keptCount));
     return this.#surveyOf(files, claim, false);
@@ -143,12 +156,13 @@ export class Claims {
     const isOwn = claim?.origin === origin;
     // A leader with other options may still count on the rest of a longer lease.
     const holdMs = Math.max(policy.holdMs, isOwn ? Math.ceil(holdMsOf(survey) - survey.seenMs) : 0);
-    const holders = claim === undefined ? [] : [...claim.replaced, claim.origin];
+    const taken = takenBy(wish, survey);
     return {
       clusterId: service.clusterId,
       names: service.names,
       origin,
-      replaced: holders.filter((holder) => holder !== origin).slice(-replacedCountMax),
+      replaced: taken.map((one) => one.origin),
+      taken,
       index: Math.max(index, isOwn && !isRestore ? claim.index : none),
       writtenAt: Math.max(0, Math.floor(clock.wall())),
       holdMs: isReleased ? 0 : holdMs,
@@ -167,6 +181,14 @@ export class Claims {
     if (file === undefined || claims.length > 0 || isFromBackup === true) return;
     if (!this.#hasWarnedOfUnrestored) this.#deps.warn(unrestored(file.name));
     this.#hasWarnedOfUnrestored = true;
+  }
+
+  #warnOfEmptied({ claims, backups }: Survey, { origin }: Wish): void {
+    const before = this.#before;
+    if (before?.origin !== origin || backups.length > 0) return;
+    if (claims.length > 0 && !before.hadBackups) return;
+    this.#before = undefined;
+    this.#deps.warn(emptied());
   }
 
   /** Says where the backups are whose data the group does not have. */
@@ -202,6 +224,10 @@ export class Claims {
     const { clock } = this.#deps;
     const number = lastNumberIn(files);
     if (this.#seen?.number !== number) this.#seen = { number, at: clock.now() };
+    if (claim !== undefined) {
+      const hadBackups = this.#before?.origin === claim.origin && this.#before.hadBackups;
+      this.#before = { origin: claim.origin, hadBackups: hadBackups || files.backups.length > 0 };
+    }
     const seenMs = clock.now() - this.#seen.at;
     const ageMs = Math.max(
       seenMs,
@@ -232,6 +258,22 @@ function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): n
   return claim.holdMs === 0 && isFromBackup === true ? [] : [last];
 }
 
+/** Returns the standing of a group that has written `claim` under `number`. */
+export function standingOf(claim: Claim | undefined, number: number): Written["standing"] {
+  return {
+    confirmed: { round: claim?.lease?.round ?? none, number },
+    taken: takenBefore(claim),
+    parents: [],
+  };
+}
+
+/** Returns the claims that the group of `wish` has taken over once its claim follows `survey`. */
+function takenBy({ origin, taken = [] }: Wish, survey: Survey): ClaimId[] {
+  const here = chainOf(survey);
+  const elsewhere = taken.filter((one) => here.every((other) => other.origin !== one.origin));
+  return [...elsewhere, ...here].filter((one) => one.origin !== origin).slice(-predecessorCountMax);
+}
+
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
@@ -243,6 +285,14 @@ function unrestored(name: string): RaftError {
       "goes on with that data, and saves it to this target. If you meant to go back to that file, copy it " +
       "into another empty target now, stop all instances, empty their data directories, and start them " +
       "with that target",
+  );
+}
+
+function emptied(): RaftError {
+  return new RaftError(
+    "log_lost",
+    "the backup target has been emptied. The group still has its data, and saves a new backup now. If " +
+      "nobody has removed the files on purpose, check the target's mount, or its rules for expiring files",
   );
 }
 

@@ -15,6 +15,7 @@ import {
   whole,
 } from "@quorate/wire";
 import type { Lease } from "../rules/lease.ts";
+import type { ClaimId } from "../rules/standing.ts";
 import type { ListedFile } from "./target.ts";
 
 /** Says which group may write to the target. Of all claims, the one with the highest number counts. */
@@ -25,6 +26,8 @@ export interface Claim {
   readonly origin: string;
   /** The origins of the groups that had the target before, the latest last. */
   readonly replaced: readonly string[];
+  /** Which claims of those groups were taken over. Versions up to 0.5.0 leave this out. */
+  readonly taken?: readonly ClaimId[] | undefined;
   /** The highest index at which this group has begun a backup. */
   readonly index: LogIndex;
   /** The wall-clock time at which the claim was written. */
@@ -132,12 +135,20 @@ export function encodeClaim(claim: Claim): Uint8Array {
 }
 
 const origin = textMatching(/^[0-9a-f]{32}$/, "32 hexadecimal digits");
+/** The shape of a `ClaimId`. */
+export const claimIdShape: Shape<ClaimId> = objectOf<ClaimId>({
+  origin: text,
+  round: optional(whole),
+  number: optional(whole),
+});
+
 const versionShape = objectOf<{ version: number }>({ version: integerFrom(1) });
 const claimFields = objectOf<Claim>({
   clusterId: text,
   names: listOf(text),
   origin,
   replaced: listOf(origin),
+  taken: optional(listOf(claimIdShape)),
   index: whole,
   writtenAt: whole,
   holdMs: whole,

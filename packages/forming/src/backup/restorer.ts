@@ -3,8 +3,9 @@ import type { Clock } from "@quorate/runtime";
 import { openSnapshotIn, type SnapshotReader } from "@quorate/wal";
 import type { NewestBackup } from "../rules/claim.ts";
 import type { Policy } from "../rules/policy.ts";
+import type { Standing } from "../rules/standing.ts";
 import type { Watch } from "../rules/view.ts";
-import type { Claims } from "./claims.ts";
+import { type Claims, standingOf } from "./claims.ts";
 import { type BackupFile, lastNumberIn, type SavedState } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
 import { foreignIn, type Service, type Survey } from "./rights.ts";
@@ -121,7 +122,7 @@ export class Restorer {
    * Takes the target for the group `origin`, which begins from `log`, or else as the plan says. Rejects
    * with `busy` if the target has changed since the plan was made, and otherwise as a guarded target does.
    */
-  async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<void> {
+  async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<Standing> {
     const { survey, damages, source } = beginning;
     const { claims, policy } = this.#deps;
     const voterCount = survey.claim?.lease?.voterCount ?? policy.expect;
@@ -135,9 +136,10 @@ export class Restorer {
         ? undefined
         : { origin: source.origin, index: source.last.index };
     const wish = { origin, lease, source: log ?? backup, isFromBackup: log === undefined };
+    let written: Survey;
     try {
-      const { backups } = await claims.write(survey, wish);
-      if ((backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
+      written = await claims.write(survey, wish);
+      if ((written.backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
         throw new RaftError("busy", "a newer backup has appeared in the target");
       }
     } catch (error) {
@@ -145,9 +147,11 @@ export class Restorer {
       throw error;
     }
     const [damage] = damages;
-    if (damage === undefined || source === undefined || log !== undefined) return;
-    const reason = `the newest backup is damaged, so the group begins from ${source.name}: ${damage}`;
-    this.#deps.warn(new RaftError("corrupt", reason));
+    if (damage !== undefined && source !== undefined && log === undefined) {
+      const reason = `the newest backup is damaged, so the group begins from ${source.name}`;
+      this.#deps.warn(new RaftError("corrupt", `${reason}: ${damage}`));
+    }
+    return standingOf(written.claim, lastNumberIn(written));
   }
 
   /** Records that no group `origin` will run under the claim that follows `beginning`. */

@@ -1,9 +1,10 @@
 // Who may use a target, and which of its backups are kept, as pure functions.
 import { RaftError, shown } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
-import { isContinuationOf, isSuccessorOf } from "../rules/origin.ts";
+import { isContinuationOf } from "../rules/origin.ts";
 import { isOneService } from "../rules/service.ts";
-import type { BackupFile, Claim, TargetFiles } from "./layout.ts";
+import { type ClaimId, type ClaimPlace, type Group, isLater } from "../rules/standing.ts";
+import { type BackupFile, type Claim, lastNumberIn, type TargetFiles } from "./layout.ts";
 
 /** What a target held at one moment. */
 export interface Survey extends TargetFiles {
@@ -47,15 +48,55 @@ export function foreignIn(own: Service, other: Service | undefined): RaftError |
   );
 }
 
-/** Whether the newest claim shows that another group has taken the place of the group `origin`. */
-export function showsSuccessor({ claim }: Survey, origin: string): boolean {
-  // Version 0.4.0 could take the target from a group that was running well.
-  if (claim?.lease === undefined || claim.origin === origin) return false;
-  return claim.replaced.includes(origin) || isSuccessorOf(claim.origin, origin);
+/** Identifies the newest claim, if there is one. */
+function claimIdOf(survey: Survey): ClaimId | undefined {
+  const { claim, isDamaged } = survey;
+  const round = isDamaged ? undefined : claim?.lease?.round;
+  return claim && { origin: claim.origin, round, number: lastNumberIn(survey) };
 }
 
+/** Returns the claims that were taken over before `claim`, the latest last. */
+export function takenBefore(claim: Claim | undefined): ClaimId[] {
+  return (claim?.replaced ?? []).map(
+    (origin) => claim?.taken?.find((one) => one.origin === origin) ?? { origin },
+  );
+}
+
+/** Returns those claims for the newest one, followed by that one. */
+export function chainOf(survey: Survey): ClaimId[] {
+  const newest = claimIdOf(survey);
+  return newest === undefined ? [] : [...takenBefore(survey.claim), newest];
+}
+
+/**
+ * Returns the group that has the target. A claim of 0.4.0 does not count, since that version could take the
+ * target from a group that was running well.
+ */
+export function holderOf({ claim }: Survey): Group | undefined {
+  return (
+    claim?.lease && { origin: claim.origin, standing: { taken: takenBefore(claim), parents: [] } }
+  );
+}
+
+/** Whether the newest claim is the one at `place` of the group `origin`, or a later one of that group. */
+export function hasClaim(survey: Survey, origin: string, place: ClaimPlace | undefined): boolean {
+  const id = claimIdOf(survey);
+  return id?.origin === origin && !isLater(place, id);
+}
+
+/**
+ * When a running group may take a target that is not its own. With `by-lineage`, the target is no arbiter,
+ * or no group holds it as one, so only its backups need protection.
+ */
+export type Access = "now" | "later" | "never" | "by-lineage";
+
 /** Returns why the running group `origin` may not write to the target, or undefined if it may. */
-export function refusalOf(service: Service, origin: string, survey: Survey): RaftError | undefined {
+export function refusalOf(
+  service: Service,
+  origin: string,
+  survey: Survey,
+  access: Access = "by-lineage",
+): RaftError | undefined {
   const { claim, heldMs } = survey;
   // A claim that seems damaged may be a successor's that is still being copied.
   if (survey.isDamaged && heldMs > 0) return stillHeld(undefined);
@@ -63,7 +104,9 @@ export function refusalOf(service: Service, origin: string, survey: Survey): Raf
   const foreign = foreignIn(service, claim);
   if (foreign !== undefined) return foreign;
   const holder = claim?.origin ?? "";
-  if (heldMs > 0) return stillHeld(claim);
+  if (access === "now") return undefined;
+  if (access === "never") return ofStranger(holder, origin);
+  if (heldMs > 0 || access === "later") return stillHeld(claim);
   const owner = survey.backups[0]?.origin;
   const isReplaced = claim?.replaced.includes(origin) === true;
   const succeeds = (other: string): boolean => !isReplaced && isContinuationOf(origin, other);
@@ -79,13 +122,22 @@ export function refusalOf(service: Service, origin: string, survey: Survey): Raf
   );
 }
 
+function ofStranger(holder: string, origin: string): RaftError {
+  return new RaftError(
+    "wrong_identity",
+    `the backup target belongs to the group ${shortOrigin(holder)}, which the group ${shortOrigin(origin)} ` +
+      "must not replace. Give each group a target of its own. If the other group was only a trial, or is " +
+      "gone for good, move all files out of the target",
+  );
+}
+
 /** Returns the error for a target whose group may still be running. */
 function stillHeld(claim: Claim | undefined): RaftError {
   const group = claim === undefined ? "another group" : `the group ${shortOrigin(claim.origin)}`;
   return new RaftError(
     "unavailable",
     `${group} has just used the backup target, and may still be running. If it has ended, this passes ` +
-      "within half a minute. Otherwise let the instances reach one another's port",
+      "within a minute. Otherwise let the instances reach one another's port",
   );
 }
 

@@ -198,7 +198,11 @@ export class Saver {
     const before = writer.survey;
     try {
       await writer.renew(claimant);
-      if (this.#renewal.failure !== undefined) this.#backup.dueAt = clock.now();
+      const backup = this.#backup;
+      // The target may have been emptied.
+      const isMissing = writer.newestOf(this.origin) === undefined && backup.failure === undefined;
+      if (this.#renewal.failure !== undefined) backup.dueAt = clock.now();
+      else if (isMissing) backup.dueAt = Math.min(backup.dueAt, clock.now());
     } finally {
       this.#isInformed ||= writer.survey !== before;
     }

@@ -7,6 +7,7 @@ import { type Claims, holdMsOf } from "./claims.ts";
 import { lastNumberIn } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
 import type { Beginning, Restorer } from "./restorer.ts";
+import { chainOf } from "./rights.ts";
 
 /** What a watcher needs. */
 export interface WatcherDeps {
@@ -70,7 +71,7 @@ export class Watcher {
     const [{ watch }, lease] = [this, survey.claim?.lease];
     const claim: WatchedClaim | undefined = watch && {
       ...watch,
-      replaced: survey.claim?.replaced ?? [],
+      chain: chainOf(survey),
       holdMs: holdMsOf(survey),
       lease: lease && survey.isDamaged ? { ...lease, voters: [] } : lease,
     };

@@ -18,7 +18,14 @@ import {
 } from "./layout.ts";
 import { Pruner, type PrunerDeps } from "./pruner.ts";
 import { checkContent } from "./restorer.ts";
-import { foreignIn, refusalOf, type Service, surplusOf, type Survey } from "./rights.ts";
+import {
+  type Access,
+  foreignIn,
+  refusalOf,
+  type Service,
+  surplusOf,
+  type Survey,
+} from "./rights.ts";
 
 /** What writing to a target needs. */
 export interface WriterDeps extends PrunerDeps {
@@ -33,8 +40,8 @@ export interface WriterDeps extends PrunerDeps {
 /** The member of a running group, which says what its claims contain. */
 export interface Claimant {
   readonly origin: string;
-  /** Called whenever the target has been read. */
-  onSurvey(survey: Survey): void;
+  /** Called whenever the target has been read. Returns when the group may take it, if another has it. */
+  onSurvey(survey: Survey): Access;
   /** Returns the claim that is to follow `survey`. Throws a `RaftError` if none may. */
   wish(survey: Survey): Wish;
   /** Returns the claim by which the member says that it has ended, if it may write one. Throws likewise. */
@@ -166,8 +173,8 @@ export class BackupWriter {
 
   #checked(claimant: Claimant, survey: Survey): Survey {
     this.survey = survey;
-    claimant.onSurvey(survey);
-    const refusal = refusalOf(this.#deps.service, claimant.origin, survey);
+    const access = claimant.onSurvey(survey);
+    const refusal = refusalOf(this.#deps.service, claimant.origin, survey, access);
     if (refusal !== undefined) throw refusal;
     return survey;
   }

@@ -2,12 +2,15 @@ import { none, RaftError, type Term } from "@quorate/core";
 import { type Clock, type InstanceLife, type Timer, WaitQueue } from "@quorate/runtime";
 import { times } from "../rules/limits.ts";
 import { mayAcknowledge, type Permit } from "../rules/permit.ts";
+import { LeaseClock } from "./clock.ts";
 
 /** Holds the permit of an instance's current member. Every answer to a caller depends on `isOpen`. */
 export class Gate {
   /** The calls that wait for the gate to open. */
   readonly waiting: WaitQueue = new WaitQueue();
-  readonly #clock: Clock;
+  /** The clock of all times in permits. */
+  readonly clock: LeaseClock;
+  readonly #timers: Clock;
   readonly #life: InstanceLife;
   #permit: Permit = { kind: "free" };
   #node: { readonly term: Term } = { term: none };
@@ -16,9 +19,12 @@ export class Gate {
   #timer: Timer | undefined;
   /** Whether the instance is on its way to another group, in which its locks and leads mean nothing. */
   #isMoving = false;
+  /** Whether the current member has ended. If its group was replaced, its permit goes on saying that. */
+  #hasEnded = false;
 
   constructor(clock: Clock, life: InstanceLife) {
-    this.#clock = clock;
+    this.clock = new LeaseClock(clock);
+    this.#timers = clock;
     this.#life = life;
   }
 
@@ -31,24 +37,37 @@ export class Gate {
     return this.#permit.kind === "free" || this.staysOpenFor(0);
   }
 
+  /** Whether the group's claim is known to hold. */
+  get hasLease(): boolean {
+    return this.#permit.kind === "timed" && this.clock.now() < this.#permit.leaseUntil;
+  }
+
   get isReplaced(): boolean {
     return this.#permit.kind === "denied" && this.#permit.cause === "replaced";
   }
 
   /** Whether the member could go on acknowledging for `ms` milliseconds without a new permit. */
   staysOpenFor(ms: number): boolean {
-    return mayAcknowledge(this.#permit, this.#node.term, this.#clock.now() + ms);
+    return mayAcknowledge(this.#permit, this.#node.term, this.clock.now() + ms);
   }
 
   /** Begins anew for the member that runs `node`. */
   attach(node: { readonly term: Term }, permit: Permit): void {
     this.#node = node;
+    this.#hasEnded = false;
     this.#take(permit);
   }
 
   /** Replaces the permit, unless the one that the member has is final. */
   set(permit: Permit): void {
-    if (!this.isReplaced && this.#permit.kind !== "ended") this.#take(permit);
+    if (this.#hasEnded) return;
+    this.#hasEnded = permit.kind === "ended";
+    if (!this.isReplaced) this.#take(permit);
+  }
+
+  /** Accepts permits again, since the member has wrongly taken its group for replaced. */
+  reinstate(): void {
+    if (this.isReplaced && !this.#hasEnded) this.#take({ kind: "denied", cause: "unread" });
   }
 
   /** Closes the gate for the current member, whose group the instance is about to give up. */
@@ -72,7 +91,7 @@ export class Gate {
     // A write that was made before a restore must not come ahead of the entry that raises the fences.
     if (isOutdated(permit) && !isOutdated(this.#permit)) this.waiting.fail(restoring());
     this.#permit = permit;
-    const now = this.#clock.now();
+    const now = this.clock.now();
     // A new leader gives no permit for a moment. Locks outlast that, within the time of the earlier permit.
     const isBrief = !this.isReplaced && !isOutdated(permit);
     const graceUntil = isBrief ? Math.min(this.#abortsAt, now + times.confirmation) : now;
@@ -81,7 +100,7 @@ export class Gate {
     const leftMs = this.#abortsAt - now;
     this.#timer?.cancel();
     if (leftMs > 0 && leftMs < Infinity) {
-      this.#timer = this.#clock.setTimer(leftMs, () => this.#life.setHeldBack(true));
+      this.#timer = this.#timers.setTimer(leftMs, () => this.#life.setHeldBack(true));
     }
     this.#life.setHeldBack(leftMs <= 0 || this.#isMoving);
     if (this.isOpen) this.waiting.notify();

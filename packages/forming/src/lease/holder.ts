@@ -2,12 +2,14 @@ import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
 import type { Wish, Written } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
-import type { Survey } from "../backup/rights.ts";
+import { hasClaim, type Survey } from "../backup/rights.ts";
 import {
+  differenceIn,
   knows,
   type LeaderFacts,
   type LeaseRecord,
   markOf,
+  namesOf,
   nextRecord,
   noArbiterIn,
   type RecordedTerm,
@@ -16,9 +18,12 @@ import { times } from "../rules/limits.ts";
 import { randomHex } from "../rules/origin.ts";
 import { type Grounds, type Permit, permitOf } from "../rules/permit.ts";
 import type { Policy } from "../rules/policy.ts";
+import type { ClaimPlace } from "../rules/standing.ts";
 import type { SeenMember } from "../rules/voters.ts";
 import type { Gate } from "./gate.ts";
 import { decodeConfirmation, encodeLeaseMessage, type Grant, sentPermitOf } from "./messages.ts";
+import { SharingCheck } from "./sharing.ts";
+import type { Succession } from "./succession.ts";
 
 /** What the holder of a lease needs from the leader's replica and instance. */
 export interface HolderDeps {
@@ -27,6 +32,11 @@ export interface HolderDeps {
   readonly policy: Policy;
   readonly gate: Gate;
   readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "restoredIndex">;
+  readonly succession: Succession;
+  /** The instance's backup target, if it has one, with the checksum of the setting for it. */
+  readonly target: { readonly setting: number; survey(): Promise<Survey> } | undefined;
+  /** Called when this leader has written a claim. */
+  onWritten(): void;
   record(): LeaseRecord;
   members(): readonly SeenMember[];
   addressOf(id: NodeId): string | undefined;
@@ -59,7 +69,10 @@ const leaversMs = 500;
 export class LeaseHolder {
   /** Why nobody is named, as of the last poll. */
   noArbiter: string | undefined;
+  /** Which instances have another target, as of the last poll. */
+  difference: string | undefined;
   readonly #deps: HolderDeps;
+  readonly #sharing: SharingCheck;
   readonly #scope: Scope;
   readonly #term: RecordedTerm;
   readonly #startedAt: number;
@@ -68,8 +81,13 @@ export class LeaseHolder {
   /** For each member, the last request that it was sent. */
   readonly #asked = new Map<NodeId, { readonly at: number; readonly waives: number | undefined }>();
   #finding: Finding;
+  /** This time, like those of confirmations, is by the gate's clock. */
   #leaseUntil: number;
-  #written: { readonly round: number; readonly isTested: boolean } | undefined;
+  /** The last claim that this leader has written, unless its target has lost that since. */
+  #written: (ClaimPlace & { readonly isTested: boolean }) | undefined;
+  /** Whether the target, when it was last read, was another than that of the group's latest claims. */
+  #isElsewhere = false;
+  #sharedRound: number = none;
   /** From when on this leader owes the next claim. */
   #dueAt: number;
   #orderedUntil = -Infinity;
@@ -79,6 +97,11 @@ export class LeaseHolder {
     const { permit } = deps.gate;
     this.#deps = deps;
     this.#scope = new Scope(deps.clock);
+    this.#sharing = new SharingCheck({
+      clock: deps.clock,
+      ask: (to, request, timeoutMs) => deps.link.ask(to, request, timeoutMs),
+      onAnswer: () => this.wake(),
+    });
     this.#term = {
       id: deps.policy.hasTarget ? randomHex(deps.random, 8) : "",
       term,
@@ -94,9 +117,12 @@ export class LeaseHolder {
     return this.#deps.record().terms.at(-1)?.id === this.#term.id;
   }
 
-  /** Whether the target lacks a claim of the current round. */
+  /** Whether the target lacks a claim of the current round, or a voter needs a new one to look for. */
   get owesClaim(): boolean {
-    return this.mayClaim && this.#written?.round !== this.#deps.record().round;
+    return (
+      this.mayClaim &&
+      (this.#written?.round !== this.#deps.record().round || this.#sharing.needsClaim)
+    );
   }
 
   /** The committed round that has marked the log as restored, for as long as no claim shows that. */
@@ -111,7 +137,11 @@ export class LeaseHolder {
     if (this.#deps.policy.kind !== "target") return false;
     const facts = this.#facts();
     if (noArbiterIn(facts) !== undefined) return false;
-    return this.owesClaim || nextRecord(this.#deps.record(), facts) !== undefined;
+    return (
+      this.owesClaim ||
+      nextRecord(this.#deps.record(), { ...facts, isShared: this.#sharing.mayBeShared }) !==
+        undefined
+    );
   }
 
   /** Polls until `stop` is called, or until a leader without a target has nothing left to do. */
@@ -131,6 +161,11 @@ export class LeaseHolder {
 
   stop(): void {
     this.#scope.stop();
+  }
+
+  /** The member `id` has a new connection, and so may be a new process. */
+  onConnected(id: NodeId): void {
+    this.#sharing.onConnected(id);
   }
 
   /** Records that a person has ordered a member to serve without the target. */
@@ -155,15 +190,23 @@ export class LeaseHolder {
 
   /** Returns what the receipt of a member says about the lease. Undefined if the group is plain Raft. */
   grant(isDraining: boolean): Grant | undefined {
-    const { clock, link } = this.#deps;
+    const {
+      gate,
+      link,
+      succession: { standing, lostClaim },
+    } = this.#deps;
     this.#refresh();
-    const permit = sentPermitOf(this.#permit(isDraining), clock.now());
+    const permit = sentPermitOf(this.#permit(isDraining), gate.clock.now());
     const restoredIndex = link.restoredIndex?.() ?? none;
-    return permit && { permit, writtenRound: this.#written?.round ?? none, restoredIndex };
+    return (
+      permit && { permit, writtenRound: this.#sharedRound, restoredIndex, standing, lostClaim }
+    );
   }
 
-  /** Compares what the target has with the log of the group `origin`. Call this only if `mayClaim`. */
-  onSurvey(survey: Survey, origin: string): void {
+  /** Compares what the target has with the group's log. Call this only if `mayClaim`. */
+  onSurvey(survey: Survey): void {
+    const { origin } = this.#deps.succession;
+    if (this.#deps.policy.obeysTarget) this.#recognize(survey);
     const [record, { claim, seenMs }, number] = [this.#deps.record(), survey, lastNumberIn(survey)];
     const { round = none, mark } = claim?.lease ?? {};
     const isUnknown =
@@ -184,30 +227,71 @@ export class LeaseHolder {
   /**
    * Returns the claim that is to follow the one last given to `onSurvey`. Throws `unavailable` if none may.
    */
-  wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore"> {
+  wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore" | "onWritten"> {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
     if (this.#isOutdated) throw outdated();
+    if (this.#awaitsWaivers) throw elsewhere();
     const [closing, before] = [record.closing, claim?.lease?.closing];
     const lease = {
       round: record.round,
       voters: record.named.map((id) => ({ id, address: deps.addressOf(id) ?? "" })),
       voterCount: node.confState.voters.length,
-      waits: deps.policy.waits,
+      waits: deps.policy.waits || this.#sharing.withVerdict("differs").length > 0,
       mark: record.isMixed ? undefined : markOf(record, node),
       closing: closing && (before?.id === closing.id ? before : { id: closing.id, ended: [] }),
     };
-    return { lease, isRestore: this.#finding.kind === "restored" };
+    const [sentAt, onConfirmed] = [deps.gate.clock.now(), this.#sharing.onClaim()];
+    const onWritten = (written: Written): void => {
+      onConfirmed(written.standing.confirmed);
+      this.#onWritten(written, sentAt);
+    };
+    return { lease, isRestore: this.#finding.kind === "restored", onWritten };
   }
 
   /** Records that a claim which `wish` has described is the newest in the target. */
-  onWritten({ claim: { lease }, sentAt, isTested }: Written): void {
-    const { clock, policy } = this.#deps;
-    this.#written = { round: lease?.round ?? none, isTested };
+  #onWritten({ standing, isTested }: Written, sentAt: number): void {
+    const { clock, policy, succession } = this.#deps;
+    this.#written = { isTested, ...standing.confirmed };
+    succession.learn(standing);
     this.#finding = { kind: "known" };
-    this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
     this.#dueAt = clock.now() + policy.renewalMs;
+    this.#isElsewhere = false;
+    if (this.#sharing.withVerdict("differs").length === 0) {
+      this.#sharedRound = standing.confirmed.round;
+      this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
+    }
+    this.#deps.onWritten();
     this.wake();
+  }
+
+  /** Whether the needed members must waive their right to one target before this leader writes to another. */
+  get #awaitsWaivers(): boolean {
+    return this.#isElsewhere && this.#deps.record().needed.length > 0;
+  }
+
+  /** Notes whether `survey` is of the target that has the group's latest claims, and not of a copy. */
+  #recognize(survey: Survey): void {
+    const { succession, target } = this.#deps;
+    const { origin, standing } = succession;
+    const { home } = this.#deps.record();
+    const isHome =
+      home === undefined ||
+      (home.settings.includes(target?.setting ?? 0) &&
+        hasClaim(survey, origin, { round: home.round, number: 0 }));
+    this.#isElsewhere = !isHome || !hasClaim(survey, origin, standing.confirmed);
+    if (!this.#isElsewhere) return;
+    this.#written = undefined;
+    this.#sharing.reset();
+    if (this.#awaitsWaivers) this.wake();
+  }
+
+  /** Whether the target has lost claims, so that it gives out the numbers of this round a second time. */
+  #repeatsNumbers({ round }: LeaseRecord): boolean {
+    const [written, { confirmed }] = [this.#written, this.#deps.succession.standing];
+    return (
+      written?.round === round && confirmed?.round === round && confirmed.number > written.number
+    );
   }
 
   get #isCurrent(): boolean {
@@ -239,7 +323,10 @@ export class LeaseHolder {
     if (!this.#isCurrent) return true;
     const [record, facts, finding] = [deps.record(), this.#facts(), this.#finding];
     const { round } = facts;
-    this.noArbiter = noArbiterIn(facts);
+    const unable = namesOf(this.#sharing.withVerdict("unreadable"));
+    this.noArbiter =
+      noArbiterIn(facts) ?? (unable === "" ? undefined : `${unable} cannot read the backup target`);
+    this.difference = differenceIn(facts);
     this.#refresh();
     this.#askNeeded(record);
     if (this.owesClaim) {
@@ -247,7 +334,8 @@ export class LeaseHolder {
       deps.onClaimDue();
     }
     const restores = finding.kind === "unknown" && finding.hasRunOut;
-    const next = restores ? { ...record, round } : nextRecord(record, facts);
+    const next =
+      restores || this.#repeatsNumbers(record) ? { ...record, round } : nextRecord(record, facts);
     if (next === undefined) return finding.kind === "restored" && this.#isOutdated;
     if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined)) {
       return true;
@@ -261,21 +349,29 @@ export class LeaseHolder {
 
   #facts(): LeaderFacts {
     const deps = this.#deps;
+    const members = deps.members();
+    if (deps.policy.obeysTarget) this.#sharing.poll(members, deps.record().needed);
+    const differing = this.#sharing.withVerdict("differs");
     const now = deps.clock.now();
     const tried = this.#written?.isTested === true ? "working" : "unconditional";
     const usual = this.#written === undefined ? "untried" : tried;
     // A target that is only slow keeps the lease from getting short.
-    const leaseMs = this.#leaseUntil - now;
+    const leaseMs = this.#leaseUntil - deps.gate.clock.now();
     const isFailing = now - this.#dueAt >= times.target && leaseMs < deps.policy.holdMs / 2;
     return {
       policy: deps.policy,
       term: this.#term,
       round: deps.link.node.lastIndex + 1,
-      members: deps.members(),
-      target: isFailing ? "failing" : usual,
+      members,
+      target: isFailing || this.#awaitsWaivers || differing.length > 0 ? "failing" : usual,
       awaitsFirstClaim: usual === "untried" && now - this.#startedAt < times.firstClaim,
       hasLease: leaseMs > 0,
       writtenRound: this.#written?.round ?? none,
+      sharedRound: this.#sharedRound,
+      isShared: this.#sharing.isShared,
+      settings:
+        this.#written && deps.target ? [deps.target.setting, ...this.#sharing.settings] : [],
+      differing,
       waived: this.#waived,
       isDraining: deps.isDraining(),
       isOrdered: now < this.#orderedUntil,
@@ -284,7 +380,7 @@ export class LeaseHolder {
 
   /** Asks for the waivers that are due, and for confirmations if the lease is about to run out. */
   #askNeeded({ round, named, needed }: LeaseRecord): void {
-    const now = this.#deps.clock.now();
+    const now = this.#deps.gate.clock.now();
     const isShort = this.#leaseUntil - now < times.confirmation + pollMs;
     for (const known of [this.#asked, this.#confirmedAt, this.#waived]) {
       for (const id of known.keys()) if (!needed.includes(id)) known.delete(id);
@@ -318,7 +414,7 @@ export class LeaseHolder {
 
   #permit(isDraining: boolean): Permit {
     const deps = this.#deps;
-    const [record, now] = [deps.record(), deps.clock.now()];
+    const [record, now] = [deps.record(), deps.gate.clock.now()];
     const isOfClosing = record.closing?.voters.includes(deps.link.node.id) === true;
     return permitOf({
       policy: deps.policy,
@@ -328,7 +424,7 @@ export class LeaseHolder {
       isCurrent: this.#isCurrent && this.#isLeading,
       leaseUntil: this.#leaseUntil,
       confirmedAt: this.#confirmedAt,
-      denial: this.#denial(now),
+      denial: this.#denial(deps.clock.now()),
       mayDrain: isDraining && isOfClosing && deps.isDraining(),
     });
   }
@@ -340,6 +436,14 @@ export class LeaseHolder {
       ? "unread"
       : undefined;
   }
+}
+
+function elsewhere(): RaftError {
+  return new RaftError(
+    "unavailable",
+    "the backup target is not the one that the group has last used, or has lost files. The group uses it " +
+      "as soon as all its voters answer",
+  );
 }
 
 /** Returns the error of a member whose log does not know the newest claim of its own group. */

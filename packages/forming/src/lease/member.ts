@@ -1,21 +1,31 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { Wish } from "../backup/claims.ts";
-import { showsSuccessor, type Survey } from "../backup/rights.ts";
+import { type Access, hasClaim, type Survey } from "../backup/rights.ts";
 import type { Claimant } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
 import type { SeenMember } from "../rules/voters.ts";
 import { type HolderDeps, LeaseHolder, outdated } from "./holder.ts";
-import { decodeLeaseRecord, type Grant, receivedPermitOf } from "./messages.ts";
+import {
+  type Confirmation,
+  type ConfirmRequest,
+  decodeLeaseRecord,
+  type Grant,
+  receivedPermitOf,
+} from "./messages.ts";
 import { type StoredRight, TakeoverRight } from "./right.ts";
+import { type StoredSuccession, Succession } from "./succession.ts";
 
 /** What a member keeps in its state file about its group's lease. */
-export interface StoredLease extends StoredRight {
-  /** Whether the member knows that another group has taken the place of its own. */
-  readonly isReplaced?: boolean | undefined;
+export interface StoredLease extends StoredRight, StoredSuccession {
+  /** The checksum of the setting for the target with which the member may have been named. */
+  readonly targetSetting?: number | undefined;
 }
 
 /** What a member's part in the lease needs. */
-export interface MemberLeaseDeps extends Omit<HolderDeps, "record" | "members" | "onReopening"> {
+export interface MemberLeaseDeps extends Omit<
+  HolderDeps,
+  "record" | "members" | "onReopening" | "succession" | "onWritten"
+> {
   readonly link: HolderDeps["link"] & { readonly lease: () => Uint8Array | undefined };
   readonly stored: StoredLease;
   readonly store: (change: StoredLease) => Promise<boolean>;
@@ -25,6 +35,7 @@ export interface MemberLeaseDeps extends Omit<HolderDeps, "record" | "members" |
 /** One member's part in the lease of its group, as a follower and as the leader. */
 export class MemberLease implements Claimant {
   readonly right: TakeoverRight;
+  readonly succession: Succession;
   /** Undefined unless the member leads. */
   holder: LeaseHolder | undefined;
   readonly #deps: MemberLeaseDeps;
@@ -33,12 +44,19 @@ export class MemberLease implements Claimant {
   };
   /** The id of the last closing that this member has tried to take back. */
   #reopenedId: number | undefined;
-  #isStopped = false;
+  /**
+   * Whether the member has the target with which it may have been named, or its new one has had a fresh
+   * claim.
+   */
+  #hasKeptTarget: boolean;
 
   constructor(deps: MemberLeaseDeps) {
     const { clock, gate, policy, link, stored, store } = deps;
     this.#deps = deps;
     this.right = new TakeoverRight(clock, stored, store);
+    this.succession = new Succession(deps);
+    this.#hasKeptTarget = stored.targetSetting === deps.target?.setting;
+    if (stored.targetSetting === undefined) void this.#keepTarget();
     const cause = stored.isReplaced === true ? "replaced" : "unread";
     const isFree = !policy.obeysTarget && cause === "unread";
     gate.attach(link.node, isFree ? { kind: "free" } : { kind: "denied", cause });
@@ -69,6 +87,7 @@ export class MemberLease implements Claimant {
 
   /** Whether the member may make a promise for a claim of `round` that names it. */
   mayPromise(round: number): boolean {
+    if (!this.#hasKeptTarget) return false;
     // Directories from the past use rounds again. So a claim may be of a round that this log has yet to
     // reach, and a waiver may be later than a claim of a higher round.
     if (round > this.#deps.link.node.lastIndex) return false;
@@ -82,6 +101,8 @@ export class MemberLease implements Claimant {
     const holder = new LeaseHolder({
       ...this.#deps,
       members,
+      succession: this.succession,
+      onWritten: () => void this.#keepTarget(),
       record: () => this.record,
       onReopening: (id) => (this.#reopenedId = id),
     });
@@ -106,7 +127,11 @@ export class MemberLease implements Claimant {
       askedAt,
     );
     this.right.onWritten(grant?.writtenRound ?? none);
-    if (permit.kind === "denied" && permit.cause === "replaced") this.onReplaced();
+    this.succession.learn(grant?.standing);
+    if (permit.kind === "denied" && permit.cause === "replaced") {
+      this.succession.onReported(grant?.lostClaim);
+      return;
+    }
     // The leader gives itself its permits.
     if (this.holder !== undefined) return;
     if (link.node.appliedIndex >= (grant?.restoredIndex ?? none)) gate.set(permit);
@@ -121,12 +146,13 @@ export class MemberLease implements Claimant {
     if (gate.permit.kind === "timed") gate.set({ ...gate.permit, term: none });
   }
 
-  /** Records that another group has taken the place of this one, which then never acknowledges again. */
-  onReplaced(): void {
-    const { gate, policy, store } = this.#deps;
-    if (this.#isStopped || gate.isReplaced || policy.kind === "folders") return;
-    gate.set({ kind: "denied", cause: "replaced" });
-    void store({ isReplaced: true });
+  /** Answers a leader's request. Rejects if the member has a promise, or cannot read its target. */
+  async answer(request: ConfirmRequest): Promise<Confirmation> {
+    if (request.reads === undefined) return this.right.confirm(request);
+    const survey = await this.#deps.target?.survey();
+    const hasFound = survey && hasClaim(survey, this.origin, request.reads);
+    if (hasFound === true) await this.#keepTarget();
+    return { hasWaived: false, hasFound, setting: this.#deps.target?.setting };
   }
 
   /** Stops acknowledging and leading for good, before the last backup. */
@@ -135,28 +161,21 @@ export class MemberLease implements Claimant {
     this.resign();
   }
 
-  /**
-   * Call this when the replica has closed. What the target answers later must not concern the next member.
-   */
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  onSurvey(survey: Survey): void {
-    if (showsSuccessor(survey, this.origin)) this.onReplaced();
-    else if (this.holder?.mayClaim === true) this.holder.onSurvey(survey, this.origin);
+  onSurvey(survey: Survey): Access {
+    const { holder, succession } = this;
+    const { gate, link } = this.#deps;
+    succession.onSurvey(survey);
+    if (gate.isReplaced || succession.lostClaim !== undefined) {
+      throw new RaftError("wrong_identity", "another group has taken the place of this one");
+    }
+    if (holder?.mayClaim === true) holder.onSurvey(survey);
+    return succession.accessTo(survey, holder && link.node.confState);
   }
 
   wish(survey: Survey): Wish {
-    const { holder, origin } = this;
-    if (
-      this.#deps.policy.obeysTarget &&
-      (this.#deps.gate.isReplaced || showsSuccessor(survey, origin))
-    ) {
-      throw new RaftError("wrong_identity", "another group has taken the place of this one");
-    }
-    if (holder?.mayClaim !== true) return { origin, ...this.#copyOf(survey) };
-    return { origin, onWritten: (written) => holder.onWritten(written), ...holder.wish(survey) };
+    const { holder, origin, succession } = this;
+    const content = holder?.mayClaim === true ? holder.wish(survey) : this.#copyOf(survey);
+    return { origin, taken: succession.standing.taken, ...content };
   }
 
   ending(survey: Survey): Wish | undefined {
@@ -181,6 +200,12 @@ export class MemberLease implements Claimant {
 
   get #id(): NodeId {
     return this.#deps.link.node.id;
+  }
+
+  async #keepTarget(): Promise<void> {
+    if (this.#hasKeptTarget) return;
+    this.#hasKeptTarget = true;
+    await this.#deps.store({ targetSetting: this.#deps.target?.setting });
   }
 
   /** Returns what the newest claim says, for a member that is not the leader. Only the mark may advance. */

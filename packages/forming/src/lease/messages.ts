@@ -14,8 +14,10 @@ import {
   text,
   whole,
 } from "@quorate/wire";
+import { claimIdShape } from "../backup/layout.ts";
 import type { LeaseRecord } from "../rules/lease.ts";
 import { denials, type Permit } from "../rules/permit.ts";
+import type { ClaimId, ClaimPlace, Standing } from "../rules/standing.ts";
 
 /** A permit as a leader sends it, with durations in the place of times. A free permit is not sent. */
 export type SentPermit =
@@ -36,20 +38,39 @@ export interface Grant {
   readonly writtenRound: number;
   /** The member must apply its log up to the last restore before it uses the permit. */
   readonly restoredIndex: LogIndex;
+  /** Version 0.5.0 sends neither this field nor the next. */
+  readonly standing?: Standing | undefined;
+  /** The claim that another group has taken, if the permit says that this one was replaced. */
+  readonly lostClaim?: ClaimId | undefined;
 }
 
 /** A leader's request that a member confirm it, and perhaps waive its right to all claims up to a round. */
 export interface ConfirmRequest {
   readonly kind: "confirm";
   readonly waives?: number | undefined;
+  /** If present, the member only looks for this claim in its target. Version 0.5.0 ignores the field. */
+  readonly reads?: ClaimPlace | undefined;
 }
 
 /** The answer of a member that confirms its leader. One that has a promise answers with an error. */
 export interface Confirmation {
   readonly hasWaived: boolean;
+  /** Whether the member has found the claim that it was to read. Undefined if it has not looked. */
+  readonly hasFound?: boolean | undefined;
+  /** The checksum of its setting for the target. */
+  readonly setting?: number | undefined;
 }
 
 const ids = listOf(whole);
+const place = objectOf<ClaimPlace>({ round: whole, number: whole });
+
+/** The shape of a `Standing`. */
+export const standingShape: Shape<Standing> = objectOf<Standing>({
+  confirmed: optional(place),
+  taken: listOf(claimIdShape),
+  parents: listOf(claimIdShape),
+  isBidding: optional(flag),
+});
 
 /** The shape of a `Grant`. */
 export const grantShape: Shape<Grant> = objectOf<Grant>({
@@ -65,20 +86,28 @@ export const grantShape: Shape<Grant> = objectOf<Grant>({
   }),
   writtenRound: whole,
   restoredIndex: whole,
+  standing: optional(standingShape),
+  lostClaim: optional(claimIdShape),
 });
 
 /** The shape of a `ConfirmRequest`. */
 export const confirmShape: Shape<ConfirmRequest> = objectOf<ConfirmRequest>({
   kind: oneOf("confirm"),
   waives: optional(whole),
+  reads: optional(place),
 });
 
-const confirmation = objectOf<Confirmation>({ hasWaived: flag });
+const confirmation = objectOf<Confirmation>({
+  hasWaived: flag,
+  hasFound: optional(flag),
+  setting: optional(whole),
+});
 
 const record = objectOf<LeaseRecord>({
   round: whole,
   named: ids,
   needed: ids,
+  home: optional(objectOf({ round: whole, settings: listOf(whole) })),
   closing: optional(objectOf({ id: whole, voters: ids })),
   isMixed: flag,
   terms: listOf(objectOf({ id: text, term: whole, from: whole })),

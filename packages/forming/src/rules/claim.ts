@@ -4,6 +4,7 @@ import { shortOrigin } from "@quorate/runtime";
 import type { Lease } from "./lease.ts";
 import { driftFactor, times } from "./limits.ts";
 import type { Policy } from "./policy.ts";
+import type { ClaimId } from "./standing.ts";
 import {
   type Announcement,
   announcementsIn,
@@ -17,8 +18,8 @@ import {
 
 /** The newest claim, as an instance without a leader has watched it. */
 export interface WatchedClaim extends Watch {
-  /** The origins of the groups that had the target before, the latest last. */
-  readonly replaced: readonly string[];
+  /** The last claims of the groups that had the target before, followed by this claim. */
+  readonly chain: readonly ClaimId[];
   /** How long the claim holds, in milliseconds. It is 0 if the claim was released. */
   readonly holdMs: number;
   /** Undefined if 0.4.0 has written the claim. A damaged one has the lease before it, without the names. */
@@ -81,8 +82,8 @@ export function rightTo(claim: WatchedClaim, contender: Contender, view: View): 
   if (policy.waits || claim.lease?.waits === true) {
     return claimWait(
       `the group ${shortOrigin(claim.origin)} has not released the backup target, and ` +
-        "QUORATE_ON_LOSS=stop or QUORATE_DATA_DIR_LASTS forbids replacing it. Start its voters again " +
-        "with their data directories",
+        "QUORATE_ON_LOSS=stop or QUORATE_DATA_DIR_LASTS forbids replacing it, or its instances had " +
+        "different targets. Start its voters again with their data directories",
     );
   }
   const leftMs = lapsesInMs(claim, policy);

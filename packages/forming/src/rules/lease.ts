@@ -32,12 +32,22 @@ export interface LeaseRecord {
   readonly named: readonly NodeId[];
   /** The members that must confirm a leader which has no lease. They include `named`. */
   readonly needed: readonly NodeId[];
+  /** The target that the needed members watch. It is absent if nobody is needed, and in records of 0.5.0. */
+  readonly home?: Home | undefined;
   /** If present, the claim is released once all `voters` have ended. `id` is the round that has set them. */
   readonly closing?: { readonly id: number; readonly voters: readonly NodeId[] } | undefined;
   /** Whether a member may be of an earlier version, which leaves the record out of its snapshots. */
   readonly isMixed: boolean;
   /** The terms of which the target may have a claim, the latest last. */
   readonly terms: readonly RecordedTerm[];
+}
+
+/** How a leader recognizes the target in which the needed members were named. */
+export interface Home {
+  /** The target has had a claim of this round. */
+  readonly round: number;
+  /** The checksums of the settings with which members have reached that target. */
+  readonly settings: readonly number[];
 }
 
 /** A voter that may take a claim over, provided that it still has this address. A copy of it would not. */
@@ -78,6 +88,14 @@ export interface LeaderFacts {
   readonly hasLease: boolean;
   /** The round of the last claim that this leader has written. */
   readonly writtenRound: number;
+  /** The round of the last such claim at whose time no target was known to differ. */
+  readonly sharedRound: number;
+  /** The checksums of the settings with which this leader has written, and members have found its claims. */
+  readonly settings: readonly number[];
+  /** Whether every voter that answers has found a claim of this leader in its own target. */
+  readonly isShared: boolean;
+  /** The members that have not found such a claim. The target then counts as `failing`. */
+  readonly differing: readonly SeenMember[];
   /** For each member that has waived its right, up to which round. */
   readonly waived: ReadonlyMap<NodeId, number>;
   /** Whether the leader has been ready, is leaving, and has yet to end. */
@@ -101,18 +119,21 @@ export const emptyRecord: LeaseRecord = {
  */
 const usualTermCount = 16;
 const moreTermCount = 16;
+/** How many settings for one target a record keeps. */
+const settingCountMax = 32;
 
 /** Returns the record that the leader should commit next, or undefined if `record` can stay. */
 export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord | undefined {
   const named = namedAfter(record, facts);
   const mayTakeOver = (id: NodeId): boolean =>
     record.named.includes(id) ||
-    Math.max(facts.writtenRound, facts.waived.get(id) ?? none) < record.round;
+    Math.max(facts.sharedRound, facts.waived.get(id) ?? none) < record.round;
   const needed = ascending([
     ...named,
     ...(facts.isOrdered ? [] : record.needed.filter(mayTakeOver)),
   ]);
   const [closing, terms] = [closingAfter(record, facts), termsAfter(record, facts)];
+  const home = needed.length === 0 ? undefined : homeAfter(record, facts);
   // The entry that ends this gives the record to the members that have dropped it before their upgrade.
   const isMixed = facts.members.some(({ hasReported, policy }) =>
     hasReported ? policy === undefined : record.isMixed,
@@ -121,15 +142,17 @@ export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord
     isMixed === record.isMixed &&
     named.join() === record.named.join() &&
     needed.join() === record.needed.join() &&
+    home === record.home &&
     closing === record.closing &&
     terms === record.terms;
-  return isSame ? undefined : { round: facts.round, named, needed, closing, isMixed, terms };
+  return isSame ? undefined : { round: facts.round, named, needed, home, closing, isMixed, terms };
 }
 
 /** Completes the sentence "the group has no arbiter, because …", or returns undefined if it can have one. */
 export function noArbiterIn(facts: LeaderFacts): string | undefined {
   const { policy, target, members, awaitsFirstClaim = false } = facts;
   if (policy.kind !== "target") return policy.noArbiter;
+  if (facts.differing.length > 0) return differenceIn(facts);
   if (target === "failing") {
     return awaitsFirstClaim
       ? "its new leader is still waiting for the backup target"
@@ -139,6 +162,18 @@ export function noArbiterIn(facts: LeaderFacts): string | undefined {
   const other = members.find((one) => isPresent(one) && one.policy !== "target");
   if (other === undefined) return undefined;
   return `node ${other.id} has ${other.policy === undefined ? "an earlier version" : "other settings"}`;
+}
+
+/** Says which instances have another backup target than the leader, or returns undefined if none has. */
+export function differenceIn({ members, differing }: LeaderFacts): string | undefined {
+  if (differing.length === 0) return undefined;
+  const leader = namesOf(members.filter(({ isLeader }) => isLeader));
+  return `the backup target of ${namesOf(differing)} lacks what ${leader} has written to its own`;
+}
+
+/** Returns the names by which people know these instances. */
+export function namesOf(members: readonly SeenMember[]): string {
+  return members.map(({ id, name, address }) => name ?? address ?? `node ${id}`).join(" and ");
 }
 
 /** Whether `mark` is a place in the history of the log that has `record`. */
@@ -161,6 +196,7 @@ function namedAfter({ named }: LeaseRecord, facts: LeaderFacts): readonly NodeId
   if (policy.kind !== "target" || isOrdered || noArbiterIn(facts) !== undefined) return [];
   const mayAdd =
     target === "working" &&
+    facts.isShared &&
     members.every(({ isResponsive, hasReported }) => hasReported || !isResponsive);
   const fit = members.filter(
     ({ isVoter, isLeaving, hasEnded, silentMs }) =>
@@ -168,6 +204,16 @@ function namedAfter({ named }: LeaseRecord, facts: LeaderFacts): readonly NodeId
   );
   const chosen = fit.filter((one) => named.includes(one.id) || (mayAdd && isPresent(one)));
   return ascending(chosen.map(({ id }) => id));
+}
+
+function homeAfter(
+  { home }: LeaseRecord,
+  { settings, writtenRound }: LeaderFacts,
+): Home | undefined {
+  const known = home?.settings ?? [];
+  const all = [...new Set([...known, ...settings])];
+  if (all.length === known.length) return home;
+  return { round: home?.round ?? writtenRound, settings: all.slice(-settingCountMax) };
 }
 
 function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["closing"] {

@@ -12,8 +12,9 @@ import {
   type WatchedClaim,
 } from "./claim.ts";
 import { times } from "./limits.ts";
-import { isOlder, isSuccessorOf } from "./origin.ts";
+import { isOlder } from "./origin.ts";
 import type { Policy } from "./policy.ts";
+import { areStrangers, lastClaimIn, mayGiveUpFor } from "./standing.ts";
 import {
   failureAt,
   type Announcement,
@@ -27,6 +28,7 @@ import {
   type MemberAnnouncement,
   membersIn,
   otherIn,
+  pausedGroup,
   refusalIn,
   silentIn,
   strangerIn,
@@ -113,7 +115,7 @@ export interface Newest {
   readonly log: MemberAnnouncement | undefined;
   /** The newest backup, if it is newer than that log. */
   readonly backup: NewestBackup | undefined;
-  /** The newest claim, unless a log in sight is of a group that has never had the target. */
+  /** The newest claim, unless a log in sight is of a group whose last claim the target has never had. */
   readonly claim: WatchedClaim | undefined;
 }
 
@@ -124,11 +126,9 @@ type Data = Pick<NewestBackup, "origin" | "last">;
 export function newestIn(own: Announcement, target: TargetView, view: View): Newest {
   const logs = logsIn(own, view);
   const { claim: found, backup } = target.kind === "read" ? target : {};
-  const holders = found === undefined ? [] : [...found.replaced, found.origin];
-  const isRelated = logs.every(
-    ({ member: { origin } }) =>
-      holders.includes(origin) || isSuccessorOf(found?.origin ?? "", origin),
-  );
+  const chain = found?.chain ?? [];
+  const holders = chain.map(({ origin }) => origin);
+  const isRelated = logs.every(({ member }) => lastClaimIn(chain, member) !== undefined);
   const claim = isRelated ? found : undefined;
   const aheadOf = (
     { origin: one = "", last }: Data,
@@ -161,8 +161,11 @@ export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossSt
   const right = rightAfterLoss(own, loss, { claim, isOrdered }, view);
   if (right.kind === "wait") return refusalIn(view) ?? explained(right, own, log, view);
 
-  const running = joinsIn(view).find((join) => !isOneGroup(join.origin, origin));
-  if (running !== undefined) return running;
+  const running = joinsIn(view).find(
+    (join) => !isOneGroup(join.origin, origin) && !areStrangers(log.member, join),
+  );
+  if (running !== undefined)
+    return mayGiveUpFor(log.member, running) ? running : pausedGroup(running);
   const opening = membersIn(view).find(({ member }) => member.confState === undefined);
   if (opening !== undefined || log.token !== own.token) return deferralTo(opening ?? log);
   // Members that were stopped together may be starting again, and then need no new group.
@@ -277,7 +280,7 @@ function explained(wait: Wait, own: Announcement, log: MemberAnnouncement, view:
     ? `${group} has been replaced by another, which this instance does not reach`
     : `${group} has no leader: a majority of its voters is gone or cut off`;
   const other = own.member && otherIn(view, origin);
-  if (other?.member.leader !== undefined) {
+  if (other?.member.leader !== undefined && other.member.isServing !== false) {
     return waitFor(
       "beside",
       5000,

@@ -1,7 +1,7 @@
 import { none } from "@quorate/core";
 import { times } from "./limits.ts";
 import { type Loss, type LossStep, stepAfterLoss } from "./loss.ts";
-import { isContinuationOf, prevails } from "./origin.ts";
+import { givesWay, hasContinued, mayGiveUpFor } from "./standing.ts";
 import {
   awaitsFounder,
   foundingOf,
@@ -30,9 +30,10 @@ export type MemberStep =
 export function stepOfMember(own: MemberAnnouncement, loss: Loss, view: View): MemberStep {
   const { origin, leader, leaderlessMs, last, isReplaced = false } = own.member;
   const joins = joinsIn(view);
-  const prevailing = joins.find(
-    (join) => !isOneGroup(join.origin, origin) && (isReplaced || prevails(join.origin, origin)),
+  const others = joins.filter(
+    (join) => !isOneGroup(join.origin, origin) && mayGiveUpFor(own.member, join),
   );
+  const prevailing = others.find((join) => isReplaced || givesWay(own.member, join));
   if (prevailing !== undefined) return prevailing;
   const twins = twinsIn(view, own).filter(({ member }) => member.confState !== undefined);
   if (twins.some((twin) => outranks(twin, own))) return { kind: "resign" };
@@ -45,7 +46,7 @@ export function stepOfMember(own: MemberAnnouncement, loss: Loss, view: View): M
   // By asking a leader of its own group, the instance learns whether it is still a member.
   const same = joins.find((join) => isOneGroup(join.origin, origin));
   if (same !== undefined && !isReplaced) return same;
-  const successor = joins.find((join) => isContinuationOf(join.origin, origin));
+  const successor = others.find((join) => hasContinued(join, own.member));
   if (successor !== undefined && leaderlessMs >= times.leaderless) return successor;
   if (last.index === none) {
     return isDeserted(own.member, view) ? { kind: "discard" } : foundingOf(origin);

@@ -63,23 +63,23 @@ function headAfter(origin: string): string {
   return ((Number.parseInt(origin.slice(0, 8), 16) + 1) >>> 0).toString(16).padStart(8, "0");
 }
 
-/** Returns the origin for a group that takes the claim of `holder`, and so prevails over that group. */
+/** Returns the origin for a group that takes the claim of `holder`. */
 export function claimedOriginId(random: Random, wallMs: number, holder: string): string {
   return childOf(random, wallMs, holder) + marks.claimed;
 }
 
 /**
- * Whether the group `other` must give way to `one` if the two meet. All instances agree on this, whatever
- * their clocks say. The group that has won the later claim prevails, and without claims the older one. A
- * group that began with fixed members is older than any that formed itself.
+ * Ranks two groups by their origins alone, for `givesWay` and for newcomers. All instances agree on this,
+ * whatever their clocks say. A group that has taken a claim over prevails, and without such claims the
+ * older one. A group that began with fixed members is older than any that formed itself.
  */
 export function prevails(one: string, other: string): boolean {
   if (isClaimed(one) !== isClaimed(other)) return isClaimed(one);
   return isClaimed(one) ? isOlder(other, one) : isOlder(one, other);
 }
 
-/** Whether `later` has won a claim that `earlier`, or a group after it, has had. */
-export function isSuccessorOf(later: string, earlier: string): boolean {
+/** Whether `claimedOriginId` may have made `later` for `earlier`. That is no proof of a takeover. */
+export function isClaimedAfter(later: string, earlier: string): boolean {
   return isClaimed(later) && isContinuationOf(later, earlier);
 }
 
@@ -97,7 +97,8 @@ function childOf(random: Random, wallMs: number, parent: string): string {
   return randomHex(random, 4) + lineageOf(parent) + digitsOf(Math.max(wallMs, timeOf(parent) + 1));
 }
 
-function isClaimed(origin: string): boolean {
+/** Whether the group has begun by taking a claim over. */
+export function isClaimed(origin: string): boolean {
   return origin.endsWith(marks.claimed);
 }
 

@@ -15,11 +15,11 @@ export const denials = [
   "released",
   /** The target has a claim of its origin that its log does not know. */
   "outdated",
-  /** Another group has taken its place. This is final. */
+  /** Another group has taken its place. */
   "replaced",
 ] as const;
 
-/** What lets a member acknowledge. All times are of the member's own monotonic clock. */
+/** What lets a member acknowledge. All times are of the member's `LeaseClock`. */
 export type Permit =
   /** No target has a say, so the group is plain Raft. */
   | { readonly kind: "free" }

@@ -3,7 +3,7 @@
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { isOrderedIn, withCommand } from "./loss.ts";
-import { isContinuationOf, prevails } from "./origin.ts";
+import { givesWay, hasContinued, mayGiveUpFor } from "./standing.ts";
 import {
   isOneGroup,
   type Join,
@@ -11,6 +11,7 @@ import {
   type MemberAnnouncement,
   membersIn,
   outranks,
+  pausedGroup,
   twinsIn,
   unseenIn,
   type View,
@@ -56,9 +57,11 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
     return lasts || isConfirmed ? stay : stepOfUnmoved(returner, same, view);
   }
   const successor = joins.find(
-    (join) => isContinuationOf(join.origin, origin) || prevails(join.origin, origin),
+    (join) =>
+      hasContinued(join, own.member) ||
+      (givesWay(own.member, join) && mayGiveUpFor(own.member, join)),
   );
-  if (successor !== undefined) return successor;
+  if (successor !== undefined) return whenServing(own, successor);
   // Beside a running group, a directory that has moved is no witness, since it may be a copy too.
   const vouches = ({
     member,
@@ -95,7 +98,7 @@ function stepOfLoner({ own, waitedMs, lasts }: Returner, view: View): Wait | Joi
   if (waitedMs < times.returning) return asking();
   const [running] = joinsIn(view);
   if (running !== undefined) {
-    if (!lasts) return running;
+    if (!lasts) return whenServing(own, running);
     return waitFor(
       "beside",
       5000,
@@ -109,6 +112,10 @@ function stepOfLoner({ own, waitedMs, lasts }: Returner, view: View): Wait | Joi
   if (unseen !== undefined) return withCommand(unseen);
   // Of two instances that both wait until they are listed, the later one finds the earlier.
   return view.isOwnListed || waitedMs >= times.unlisted ? undefined : asking();
+}
+
+function whenServing({ member }: MemberAnnouncement, join: Join): Wait | Join {
+  return mayGiveUpFor(member, join) ? join : pausedGroup(join);
 }
 
 function asking(): Wait {

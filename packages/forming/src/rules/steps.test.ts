@@ -217,7 +217,7 @@ function lapsed(
   const claim = {
     number: 7,
     origin: ours,
-    replaced: [],
+    chain: [{ origin: ours }],
     holdMs: 30_000,
     forMs: lossWaitMs,
     lease,
@@ -236,7 +236,7 @@ const survivor = member("m");
 const ordered = { ...survivor, isOrdered: true };
 const [promised, released] = [{ promisedMs: 9000 }, { holdMs: 0, forMs: 0 }];
 const successor = claimedOriginId(random, 0, ours);
-const replaced = { origin: successor, replaced: [ours] };
+const replaced = { origin: successor, chain: [{ origin: ours }, { origin: successor }] };
 
 test.each<[string, MemberAnnouncement, Loss, View]>([
   ["wait: no-majority", survivor, lossOf(), viewOf([a, b])],

@@ -9,6 +9,7 @@ import {
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { prevails } from "./origin.ts";
+import type { Group } from "./standing.ts";
 
 /** What an instance says about itself in every question and answer. Only holders of the secret receive it. */
 export interface Announcement {
@@ -61,7 +62,7 @@ export interface Watch {
 }
 
 /** Which group an instance belongs to, and what it knows of that group. */
-export interface InstanceMembership {
+export interface InstanceMembership extends Group {
   /** The unique id of the group. It is empty if the log was written before logs recorded their origin. */
   readonly origin: string;
   readonly id: NodeId;
@@ -122,10 +123,9 @@ export interface Wait {
 }
 
 /** The step of asking the leader at `address` for membership in the group `origin`. */
-export interface Join {
+export interface Join extends Group {
   readonly kind: "join";
   readonly address: string;
-  readonly origin: string;
   /** Whether the instance has a log that may be an old copy, and so prefers a new id. */
   readonly mayBeCopy?: boolean;
   /** Whether the instance only asks if its log is outdated, and opens that unless the leader says so. */
@@ -181,8 +181,10 @@ export function joinsIn(view: View): Join[] {
     Number(member.leader === address);
   return membersIn(view)
     .toSorted((a, b) => leads(b) - leads(a))
-    .flatMap(({ member: { leader: address, origin } }) =>
-      address === undefined ? [] : [{ kind: "join", address, origin } as const],
+    .flatMap(({ member: { leader: address, origin, standing, isServing, hasLease } }) =>
+      address === undefined
+        ? []
+        : [{ kind: "join", address, origin, standing, isServing, hasLease } as const],
     )
     .toSorted(
       (a, b) => Number(prevails(b.origin, a.origin)) - Number(prevails(a.origin, b.origin)),
@@ -275,6 +277,16 @@ export function foundingOf(origin: string): Wait {
     times.unfinished,
     `the group ${shortOrigin(origin)} is starting, and has no leader yet. If this lasts, check ` +
       "whether its instances are short of CPU time: another group is founded only if they are gone",
+  );
+}
+
+/** Returns the wait of an instance that would give up its log for `group`, if that could acknowledge. */
+export function pausedGroup({ origin, address }: Join): Wait {
+  return waitFor(
+    "beside",
+    10_000,
+    `this instance keeps its data until the group ${shortOrigin(origin)} serves. The warnings of ` +
+      `${address} say what that group waits for`,
   );
 }
 

@@ -269,6 +269,7 @@ function newInstance<Query, Answer>(
     ...(home instanceof LocalPool ? localOptions(options, home) : { pool: undefined }),
     host: options.host ?? hostName(),
     processName: processName(),
+    backupSetting: typeof options.backup === "string" ? options.backup : undefined,
     clusterId,
     names: options.clusterId === undefined ? discovery?.names : [],
     expectsReplacements: discovery?.isDynamic,

@@ -1,0 +1,152 @@
+import { expected, type NodeId, RaftError } from "@quorate/core";
+import type { Clock, InnerHost } from "@quorate/runtime";
+import { backupTimes } from "../backup/limits.ts";
+import { times } from "../rules/limits.ts";
+import type { ClaimPlace } from "../rules/standing.ts";
+import type { SeenMember } from "../rules/voters.ts";
+import { decodeConfirmation, encodeLeaseMessage } from "./messages.ts";
+
+/** What the check of a target needs from the leader. */
+export interface SharingDeps extends Pick<InnerHost<never, unknown>, "ask"> {
+  readonly clock: Clock;
+  /** Called when a member has answered. */
+  onAnswer(): void;
+}
+
+/** What a leader knows of one member's target. */
+interface Check {
+  /**
+   * Only a claim that the leader has begun after this many proves anything. A copy may have an earlier one.
+   */
+  staleCount: number;
+  verdict: "shared" | "differs" | "unreadable" | undefined;
+  setting?: number | undefined;
+  /** The latest question. */
+  asked: { readonly claim: ClaimPlace; readonly at: number; hasFailed: boolean } | undefined;
+}
+
+/** The pause before a member that could not read its target is asked again, in milliseconds. */
+const retryMs = 2000;
+
+/** Finds out, for one term of a leader, whether the voters have the same backup target as the leader. */
+export class SharingCheck {
+  readonly #deps: SharingDeps;
+  readonly #checks = new Map<NodeId, Check>();
+  #begunCount = 0;
+  /** The `staleCount` of a member that has not connected since. */
+  #staleCount = 0;
+  #latest: { readonly claim: ClaimPlace; readonly count: number } | undefined;
+  /** The other voters and needed members, as of the last poll. */
+  #concerned: readonly SeenMember[] = [];
+
+  constructor(deps: SharingDeps) {
+    this.#deps = deps;
+  }
+
+  /** Whether every voter that answers has found a claim of this leader. */
+  get isShared(): boolean {
+    return this.#unproven.length === 0;
+  }
+
+  /** Whether that may be so in a moment. */
+  get mayBeShared(): boolean {
+    const now = this.#deps.clock.now();
+    return this.#unproven.every(({ id }) => {
+      const { verdict, asked } = this.#checkOf(id);
+      return verdict === undefined && now - (asked?.at ?? now) < times.target;
+    });
+  }
+
+  /** Whether a member can only be asked after a further claim. */
+  get needsClaim(): boolean {
+    return this.#unproven.some(
+      ({ id }) => this.#checkOf(id).staleCount >= (this.#latest?.count ?? 0),
+    );
+  }
+
+  /** Returns the members whose last answer was `verdict`. */
+  withVerdict(verdict: Check["verdict"]): readonly SeenMember[] {
+    return this.#concerned.filter(({ id }) => this.#checkOf(id).verdict === verdict);
+  }
+
+  /** The settings with which members have found a claim of this leader. */
+  get settings(): readonly number[] {
+    return this.withVerdict("shared").flatMap(({ id }) => this.#checkOf(id).setting ?? []);
+  }
+
+  /** The leader begins a claim. Call the returned function once that is written. */
+  onClaim(): (claim: ClaimPlace) => void {
+    const count = ++this.#begunCount;
+    return (claim) => {
+      this.#latest = { claim, count };
+    };
+  }
+
+  /** The member `id` may have restarted with another target. A known difference counts until it answers. */
+  onConnected(id: NodeId): void {
+    const verdict = this.#checks.get(id)?.verdict === "differs" ? "differs" : undefined;
+    this.#checks.set(id, { staleCount: this.#begunCount, verdict, asked: undefined });
+  }
+
+  /** The leader's own target may have changed, so all must be asked again. */
+  reset(): void {
+    this.#staleCount = this.#begunCount;
+    for (const id of this.#checks.keys()) this.onConnected(id);
+  }
+
+  /** Takes note of the present `members`, and asks those that are due. */
+  poll(members: readonly SeenMember[], needed: readonly NodeId[]): void {
+    for (const id of this.#checks.keys()) {
+      if (!members.some((member) => member.id === id)) this.#checks.delete(id);
+    }
+    this.#concerned = members.filter(
+      ({ id, isLeader, isVoter }) => !isLeader && (isVoter || needed.includes(id)),
+    );
+    const [latest, now] = [this.#latest, this.#deps.clock.now()];
+    if (latest === undefined) return;
+    for (const { id } of this.#unproven) {
+      const check = this.#checkOf(id);
+      const { asked, staleCount } = check;
+      const isDue = asked?.claim !== latest.claim || (asked.hasFailed && now - asked.at >= retryMs);
+      if (isDue && latest.count > staleCount) void this.#ask(id, check, latest.claim);
+    }
+  }
+
+  /**
+   * The members that answer, and have yet to find a claim. Those of 0.4.0 have no policy, and cannot be
+   * asked.
+   */
+  get #unproven(): readonly SeenMember[] {
+    return this.#concerned.filter(
+      ({ id, isResponsive, policy }) =>
+        isResponsive && policy !== undefined && this.#checkOf(id).verdict !== "shared",
+    );
+  }
+
+  #checkOf(id: NodeId): Check {
+    const check = this.#checks.get(id) ?? {
+      staleCount: this.#staleCount,
+      verdict: undefined,
+      asked: undefined,
+    };
+    this.#checks.set(id, check);
+    return check;
+  }
+
+  async #ask(id: NodeId, check: Check, claim: ClaimPlace): Promise<void> {
+    const asked = { claim, at: this.#deps.clock.now(), hasFailed: false };
+    check.asked = asked;
+    const answer = await this.#deps
+      .ask(id, encodeLeaseMessage({ kind: "confirm", reads: claim }), 2 * backupTimes.call)
+      .then(decodeConfirmation)
+      .catch(expected);
+    if (answer instanceof RaftError) {
+      asked.hasFailed = true;
+      check.verdict ??= "unreadable";
+    } else {
+      check.verdict = answer.hasFound === false ? "differs" : "shared";
+      check.setting = answer.setting;
+    }
+    this.#deps.onAnswer();
+  }
+}

@@ -1,0 +1,144 @@
+import { type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
+import { holdMsOf } from "../backup/claims.ts";
+import { type Access, holderOf, type Survey } from "../backup/rights.ts";
+import { driftFactor } from "../rules/limits.ts";
+import type { Policy } from "../rules/policy.ts";
+import {
+  type ClaimId,
+  type Group,
+  isKinOf,
+  isLater,
+  lastClaimIn,
+  merged,
+  noStanding,
+  type Standing,
+} from "../rules/standing.ts";
+import type { Gate } from "./gate.ts";
+
+/** What a member keeps in its state file about its group's place among others. */
+export interface StoredSuccession {
+  readonly standing?: Standing | undefined;
+  /** Whether the member knows that another group has taken the place of its own. */
+  readonly isReplaced?: boolean | undefined;
+  /** The claim that the other group has taken. Version 0.5.0 has not stored it. */
+  readonly lostClaim?: ClaimId | undefined;
+}
+
+/** What `Succession` needs from its member. */
+export interface SuccessionDeps {
+  readonly policy: Policy;
+  readonly gate: Gate;
+  readonly stored: StoredSuccession;
+  readonly store: (change: StoredSuccession) => Promise<boolean>;
+  origin(): string;
+  isDraining(): boolean;
+}
+
+/** Keeps the standing of a member's group, and decides from it whether the group was replaced. */
+export class Succession implements Group {
+  standing: Standing;
+  /** The claim by whose takeover the group was replaced; undefined if it was not. */
+  lostClaim: ClaimId | undefined;
+  /** The members that have reported that they know of the bid. */
+  readonly bidders: Set<NodeId> = new Set();
+  readonly #deps: SuccessionDeps;
+  /** The standing that is known to be on the disk. */
+  #stored: Standing;
+  /** The locks of a pool's folders decide there, and the target does not. */
+  #isActive: boolean;
+
+  constructor(deps: SuccessionDeps) {
+    this.#deps = deps;
+    this.standing = deps.stored.standing ?? noStanding;
+    this.#stored = this.standing;
+    this.lostClaim = deps.stored.lostClaim;
+    this.#isActive = deps.policy.kind !== "folders";
+  }
+
+  get origin(): string {
+    return this.#deps.origin();
+  }
+
+  /** What the member adds to its reports. One that has begun to give way backs no bid. */
+  get report(): {
+    readonly lostClaim: ClaimId | undefined;
+    readonly isBidding: boolean | undefined;
+  } {
+    const hasEnded = this.#deps.gate.permit.kind === "ended";
+    return { lostClaim: this.lostClaim, isBidding: hasEnded ? undefined : this.#stored.isBidding };
+  }
+
+  /**
+   * Takes over what a member of the same group knows. That may show that only a copy of a claim was taken.
+   */
+  learn(told: Standing | undefined): void {
+    const standing = merged(this.standing, told ?? this.standing);
+    if (!this.#isActive || standing === this.#stored) return;
+    this.standing = standing;
+    const { gate, store } = this.#deps;
+    if (this.lostClaim !== undefined && isLater(standing.confirmed, this.lostClaim)) {
+      this.lostClaim = undefined;
+      gate.reinstate();
+      void store({ standing, isReplaced: undefined, lostClaim: undefined });
+    } else {
+      void this.#store(standing);
+    }
+  }
+
+  /**
+   * Some group has taken `claims`. If this group's last is among them, it acknowledges nothing from now on.
+   */
+  onTaken(claims: readonly ClaimId[]): void {
+    const { gate, store } = this.#deps;
+    const lostClaim = lastClaimIn(claims, this);
+    if (
+      !this.#isActive ||
+      lostClaim === undefined ||
+      this.lostClaim !== undefined ||
+      gate.isReplaced
+    )
+      return;
+    this.lostClaim = lostClaim;
+    gate.set({ kind: "denied", cause: "replaced" });
+    void store({ isReplaced: true, lostClaim });
+  }
+
+  /** A member of this group says that it was replaced. One of 0.5.0 names no claim, and is believed. */
+  onReported(lostClaim: ClaimId = { origin: this.origin }): void {
+    this.onTaken([lostClaim]);
+  }
+
+  /** The target has been read. */
+  onSurvey(survey: Survey): void {
+    this.onTaken(holderOf(survey)?.standing?.taken ?? []);
+  }
+
+  /**
+   * Returns whether the group may take a target that another group has. `led` is its configuration if this
+   * member leads it. A leader that finds the claim of a parent begins to bid for it.
+   */
+  accessTo(survey: Survey, led: ConfState | undefined): Access {
+    const { policy } = this.#deps;
+    const holder = holderOf(survey);
+    if (!policy.obeysTarget || holder === undefined) return "by-lineage";
+    if (!isKinOf(this, holder)) return "never";
+    // A last backup cannot wait, so the time of day must do.
+    if (this.#deps.isDraining() && survey.heldMs === 0) return "now";
+    if (led === undefined) return "later";
+    this.learn({ ...this.standing, isBidding: true });
+    const count = led.voters.filter((id) => this.bidders.has(id)).length;
+    const isKnown = !isJoint(led) && count >= quorum(led.voters.length);
+    return isKnown && survey.seenMs >= driftFactor * holdMsOf(survey) ? "now" : "later";
+  }
+
+  /**
+   * Call this when the replica has closed. What the target answers later must not concern the next member.
+   */
+  stop(): void {
+    this.#isActive = false;
+  }
+
+  async #store(standing: Standing): Promise<void> {
+    if (await this.#deps.store({ standing })) this.#stored = standing;
+  }
+}

@@ -1,0 +1,133 @@
+// Who succeeds whom, and which of two groups gives way. See docs/internals/succession.md.
+import { isClaimed, isContinuationOf, prevails } from "./origin.ts";
+
+/** The place of a claim among all claims of its group, in whichever target. */
+export interface ClaimPlace {
+  readonly round: number;
+  readonly number: number;
+}
+
+/**
+ * A claim of the group `origin`, as far as it is known. A damaged claim, and one of 0.4.0, has no round. A
+ * takeover by 0.5.0 has recorded only the origin.
+ */
+export interface ClaimId {
+  readonly origin: string;
+  readonly round?: number | undefined;
+  readonly number?: number | undefined;
+}
+
+/** What a member knows of its group's claims. It may be out of date, but is never wrong. */
+export interface Standing {
+  /** The latest claim that a leader of the group is known to have written. */
+  readonly confirmed?: ClaimPlace | undefined;
+  /** The claims that the group and its predecessors have taken over, the latest last. */
+  readonly taken: readonly ClaimId[];
+  /**
+   * The groups that it has continued by an order, with their confirmed claims, until it has a claim itself.
+   */
+  readonly parents: readonly ClaimId[];
+  /** Whether a leader of such a group has read a claim that it may take. */
+  readonly isBidding?: boolean | undefined;
+}
+
+/** A group, as one of its members describes it. Versions up to 0.5.0 give only the origin. */
+export interface Group {
+  readonly origin: string;
+  readonly standing?: Standing | undefined;
+  /** Whether the member may acknowledge now, and whether the group's claim holds. */
+  readonly isServing?: boolean | undefined;
+  readonly hasLease?: boolean | undefined;
+}
+
+/** The standing of a group that has never used a target. */
+export const noStanding: Standing = { taken: [], parents: [] };
+
+/** How many predecessors a group remembers. It takes any earlier one for a stranger. */
+export const predecessorCountMax = 64;
+
+/** Whether `one` is known to be a later claim of its group than `other`. */
+export function isLater(
+  one: Omit<ClaimId, "origin"> | undefined,
+  other: Omit<ClaimId, "origin">,
+): boolean {
+  if (one?.number === undefined || other.number === undefined) return false;
+  if (one.round === undefined || other.round === undefined || one.round === other.round) {
+    return one.number > other.number;
+  }
+  return one.round > other.round;
+}
+
+/** Finds the claim of `group` among `claims`, unless the group has had a later one confirmed. */
+export function lastClaimIn(
+  claims: readonly ClaimId[],
+  { origin, standing }: Group,
+): ClaimId | undefined {
+  return claims.find((claim) => claim.origin === origin && !isLater(standing?.confirmed, claim));
+}
+
+/** Whether `later` has taken the place of `earlier`. */
+export function hasReplaced(later: Group, earlier: Group): boolean {
+  return lastClaimIn(later.standing?.taken ?? [], earlier) !== undefined;
+}
+
+/** Whether `child` has no claim yet, and has continued `other`, or a group that `other` follows too. */
+export function isKinOf(child: Group, { origin, standing = noStanding }: Group): boolean {
+  return (child.standing?.parents ?? []).some(
+    (parent) =>
+      parent.origin === origin ||
+      standing.parents.some((its) => its.origin === parent.origin) ||
+      standing.taken.some((claim) => claim.origin === parent.origin && !isLater(parent, claim)),
+  );
+}
+
+/** Whether both groups have used a target, and neither follows the other. They never merge. */
+export function areStrangers(one: Group, other: Group): boolean {
+  const follows = (a: Group, b: Group): boolean => hasReplaced(a, b) || isKinOf(a, b);
+  return hasHadClaims(one) && hasHadClaims(other) && !follows(one, other) && !follows(other, one);
+}
+
+/** Whether the members of `own` must join `other` when the two groups meet. */
+export function givesWay(own: Group, other: Group): boolean {
+  if (hasReplaced(other, own)) return true;
+  if (hasReplaced(own, other) || areStrangers(own, other)) return false;
+  const isChild = isKinOf(own, other);
+  return isChild === isKinOf(other, own) ? prevails(other.origin, own.origin) : isChild;
+}
+
+/** Whether `later` has gone on from `earlier`, so that a member of `earlier` without a leader joins it. */
+export function hasContinued(later: Group, earlier: Group): boolean {
+  const isApart = hasReplaced(earlier, later) || areStrangers(later, earlier);
+  return !isApart && isContinuationOf(later.origin, earlier.origin);
+}
+
+/**
+ * Whether a member of `own` may give up its log for `other` now. A bid of its own group may have succeeded
+ * without its knowledge, which only a lease of `other` rules out.
+ */
+export function mayGiveUpFor(own: Group, { isServing = true, hasLease = true }: Group): boolean {
+  return isServing && (hasLease || own.standing?.isBidding !== true);
+}
+
+/**
+ * Returns what a member knows once a fellow has `told` it something. That is `own` itself if nothing is new.
+ */
+export function merged(own: Standing, told: Standing): Standing {
+  if (own.confirmed !== undefined) return isLater(told.confirmed, own.confirmed) ? told : own;
+  const isNews =
+    told.confirmed !== undefined ||
+    told.parents.length > own.parents.length ||
+    (told.isBidding === true && own.isBidding !== true);
+  return isNews ? told : own;
+}
+
+/** Returns the standing of a group that continues `parent` without a claim. */
+export function standingAfterOrder({ origin, standing = noStanding }: Group): Standing {
+  const { confirmed, taken, parents } = standing;
+  return { taken, parents: [...parents, { origin, ...confirmed }].slice(-predecessorCountMax) };
+}
+
+function hasHadClaims({ origin, standing = noStanding }: Group): boolean {
+  const isInherited = standing.parents.some(({ number }) => number !== undefined);
+  return standing.confirmed !== undefined || isInherited || isClaimed(origin);
+}
