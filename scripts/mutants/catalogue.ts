@@ -15,6 +15,7 @@ import { foundingMutants } from "./forming/founding.ts";
 import { leavingMutants } from "./forming/leaving.ts";
 import { lossMutants } from "./forming/loss.ts";
 import { rudenessMutants } from "./forming/rudeness.ts";
+import { successionMutants } from "./forming/succession.ts";
 import { voterMutants } from "./forming/voters.ts";
 import { fullDiskMutants } from "./full-disk-mutants.ts";
 import { hostMutants } from "./hosts/hosts.ts";
@@ -106,5 +107,6 @@ export const catalogue: readonly Mutant[] = [
   ...confusionMutants,
   ...backupMutants,
   ...arbiterMutants,
+  ...successionMutants,
   ...hostMutants,
 ];

@@ -249,6 +249,8 @@ const forming: readonly Row[] = [
   row("F43", "directories from the past pass for current ones"),
   row("F44", "voters keep or use their rights after the target has failed"),
   row("F45", "a group serves although its claim is released"),
+  row("F46", "a stranger is taken for a successor"),
+  row("F47", "a target that is not shared counts as an arbiter"),
 ];
 
 const hosts: readonly Row[] = [

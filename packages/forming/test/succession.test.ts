@@ -1,6 +1,7 @@
 import { at } from "@quorate/core";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { Folder } from "../src/folder.ts";
 import { group, lossWaitMs } from "./arbitrated.ts";
 import { reasonsOf, saved } from "./backed-up.ts";
 import { MemoryTarget } from "./memory-target.ts";
@@ -49,10 +50,9 @@ describe("a target in which a trial has run", () => {
     await world.run(5000);
     world.split([third.address]);
     const back = add({ disk, address: third.address, backupTarget });
-    await world.until(
-      () => back.instance.status().waitsFor?.includes("has been replaced") === true,
-      100,
-    );
+    await world.run(4000);
+    const { state } = await world.done(Folder.open(disk.afterKill()));
+    expect(state).toMatchObject({ isReplaced: true });
     world.split([]);
     await ready([back]);
     await world.write(back, "b");

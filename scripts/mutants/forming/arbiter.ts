@@ -49,7 +49,7 @@ export const arbiterMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       patch("rules/permit", "Math.max(leaseUntil, confirmedUntil)", "confirmedUntil"),
-      patch("rules/lease", "Math.max(facts.writtenRound, ", "Math.max("),
+      patch("rules/lease", "Math.max(facts.sharedRound, ", "Math.max("),
     ],
     why: "A majority that renews its claim stops for a dead voter.",
   },
@@ -78,13 +78,7 @@ export const arbiterMutants: readonly Mutant[] = [
     id: "F40-successor-overlooked",
     property: "LIN",
     ...simulated,
-    patches: [
-      patch(
-        "backup/rights",
-        "claim.replaced.includes(origin) || isSuccessorOf(claim.origin, origin)",
-        "false",
-      ),
-    ],
+    patches: [patch("backup/rights", "taken: takenBefore(claim)", "taken: []")],
     why: "A group goes on acknowledging after it has read the claim of its successor.",
   },
   {

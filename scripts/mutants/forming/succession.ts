@@ -1,0 +1,85 @@
+import type { Mutant } from "../mutant.ts";
+import { patch } from "./parts.ts";
+
+const inMemory = { level: "unit", tests: ["packages/forming/test/succession.test.ts"] } as const;
+
+/** Bugs in how a group tells a successor from a stranger, and its target from another. */
+export const successionMutants: readonly Mutant[] = [
+  {
+    id: "F46-copied-claim-counts",
+    property: "DUR",
+    ...inMemory,
+    patches: [patch("rules/standing", " && !isLater(standing?.confirmed, claim)", "")],
+    why: "A trial in a copy of the target replaces the group that moves there.",
+  },
+  {
+    id: "F46-target-of-stranger-taken",
+    property: "DUR",
+    ...inMemory,
+    patches: [patch("lease/succession", 'return "never";', 'return "now";')],
+    why: "A group replaces a stranger whose target it was given by mistake.",
+  },
+  {
+    id: "F46-replaced-for-good",
+    property: "AVAIL",
+    ...inMemory,
+    patches: [patch("lease/succession", "gate.reinstate();", "")],
+    why: "A member that a copy has misled never serves again.",
+  },
+  {
+    id: "F46-strangers-merge",
+    property: "DUR",
+    ...inMemory,
+    patches: [patch("rules/standing", " || areStrangers(own, other)", "")],
+    why: "A group gives way to one that was seeded from its backup.",
+  },
+  {
+    id: "F46-yields-to-paused-group",
+    property: "DUR",
+    ...inMemory,
+    patches: [patch("rules/standing", "isServing && ", "")],
+    why: "A continued group gives up its writes for a group that cannot serve.",
+  },
+  {
+    id: "F46-no-bid",
+    property: "AVAIL",
+    ...inMemory,
+    patches: [patch("rules/standing", "[...parents, { origin, ...confirmed }]", "parents")],
+    why: "A group that was continued by an order never gets its target back.",
+  },
+  {
+    id: "F47-sharing-trusted",
+    property: "LIN",
+    ...inMemory,
+    patches: [patch("lease/sharing", "answer.hasFound === false", "false")],
+    why: "Voters are named in a directory that only their leader has.",
+  },
+  {
+    id: "F47-lease-from-a-copy",
+    property: "LIN",
+    ...inMemory,
+    patches: [patch("lease/holder", "!isHome || ", "")],
+    why: "A majority serves from a copy of the target, while a voter takes over the original.",
+  },
+  {
+    id: "F47-promise-on-a-copy",
+    property: "LIN",
+    ...inMemory,
+    patches: [patch("lease/member", "if (!this.#hasKeptTarget) return false;", "")],
+    why: "A voter takes over a copy of the target, while its group renews the original.",
+  },
+  {
+    id: "F47-emptied-target-stays-empty",
+    property: "DUR",
+    ...inMemory,
+    patches: [patch("backup/saver", "else if (isMissing)", "else if (false)")],
+    why: "An emptied target has no backup until the next interval.",
+  },
+  {
+    id: "F36-suspension-unnoticed",
+    property: "LIN",
+    ...inMemory,
+    patches: [patch("lease/clock", "now + this.#skippedMs", "now")],
+    why: "Machines that wake acknowledge under a lease that has run out.",
+  },
+];
