@@ -3,7 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { configurations } from "./model/bounds.ts";
 import { guards, histories } from "./model/checks.ts";
-import { compile, hasTools, type Search, stepsOf, verify } from "./model/spin.ts";
+import {
+  type BoundedModel,
+  compile,
+  hasTools,
+  type Search,
+  stepsOf,
+  verify,
+} from "./model/spin.ts";
+import { meetingConfigurations, targetConfigurations } from "./model/succession.ts";
 
 interface Check extends Search {
   readonly name: string;
@@ -11,8 +19,14 @@ interface Check extends Search {
   readonly text: string;
 }
 
+const models = [
+  ...modelsOf("arbiter.pml", configurations),
+  ...modelsOf("targets.pml", targetConfigurations),
+  ...modelsOf("meetings.pml", meetingConfigurations),
+];
+
 const checks: readonly Check[] = [
-  ...Object.keys(configurations).map((name) => {
+  ...models.map(({ name }) => {
     return {
       name,
       where: name,
@@ -29,9 +43,16 @@ const checks: readonly Check[] = [
   }),
 ];
 
-// `npm run model`: checks the model of the arbiter with Spin. Arguments choose configurations, guards or
+// `npm run model`: checks the models of the arbiter with Spin. Arguments choose configurations, guards or
 // histories by name. The exit status is 1 if a check fails, and 2 if none could be run.
 process.exitCode = await main(process.argv.slice(2));
+
+function modelsOf(
+  file: string,
+  named: Readonly<Record<string, object>>,
+): (BoundedModel & { readonly name: string })[] {
+  return Object.entries(named).map(([name, bounds]) => ({ name, file, bounds: { ...bounds } }));
+}
 
 async function main(names: readonly string[]): Promise<number> {
   const known = checks.map(({ name }) => name);
@@ -52,11 +73,11 @@ async function main(names: readonly string[]): Promise<number> {
   let failedCount = 0;
   const folder = mkdtempSync(join(tmpdir(), "quorate-model-"));
   try {
-    for (const [name, bounds] of Object.entries(configurations)) {
+    for (const { name, ...model } of models) {
       const here = chosen.filter(({ where }) => where === name);
       if (here.length === 0) continue;
       console.log(name);
-      await compile(bounds, folder);
+      await compile(model, folder);
       for (const check of here) {
         if (!(await passes(check, folder, names.includes(check.name)))) failedCount++;
       }

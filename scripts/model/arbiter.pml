@@ -14,9 +14,8 @@
 #include "restarts.pml"
 #include "recovery.pml"
 
-/* A counterexample prints each step with its `i`: the instance, the write or the backup that it concerns. */
 #define STEP(condition, action) \
-  :: d_step { present == 0 && (condition) -> printf("STEP %d ", i); printf(#action); printf("\n"); action; skip }
+  :: d_step { present == 0 && (condition) -> PRINT(#action); action; skip }
 
 #define CHANGE(condition, action) \
   STEP(changeCount < CHANGES && leader != NOBODY && LEADS(leader) && (condition), changeCount++; action)

@@ -12,6 +12,12 @@ inline readChoices() {
 #define HAS(guard) (WITHOUT != guard)
 #define GUARD(guard, condition) (WITHOUT == guard || (condition))
 
+#define BIT(i) (1 << (i))
+#define IN(i, set) (((set) & BIT(i)) != 0)
+
+/* A counterexample prints each step with its `i`: the instance, the write, the backup or the target that it concerns. */
+#define PRINT(text) printf("STEP %d ", i); printf(text); printf("\n")
+
 #define WHEN(condition) if :: (condition) ->
 #define END ; :: else fi
 

@@ -1,10 +1,12 @@
 import type { Configuration } from "./bounds.ts";
+import type { MeetingConfiguration, TargetConfiguration } from "./succession.ts";
 
-/** The first three promises of docs/internals/arbiter.md, by their names in the model. */
-export const promises = ["oneGroup", "majorityServes", "dataKept"] as const;
+/** The first three promises of docs/internals/arbiter.md, and that of two relatives only one gives way. */
+export const promises = ["oneGroup", "majorityServes", "dataKept", "oneRemains"] as const;
 
-type Guard = readonly [where: Configuration, broken: (typeof promises)[number], rule: string];
-type History = readonly [where: Configuration, events: string];
+type Where = Configuration | TargetConfiguration | MeetingConfiguration;
+type Guard = readonly [where: Where, broken: (typeof promises)[number], rule: string];
+type History = readonly [where: Where, events: string];
 
 /** The guards, each with a configuration in which its removal must break a promise. */
 export const guards: Readonly<Record<string, Guard>> = {
@@ -119,6 +121,88 @@ export const guards: Readonly<Record<string, Guard>> = {
     "majorityServes",
     "A voter does not promise for a round beyond its log",
   ],
+  homeSetting: [
+    "joiners",
+    "oneGroup",
+    "While voters are needed, a leader with another setting writes no claim",
+  ],
+  homeClaim: ["emptied", "oneGroup", "Nor does a leader whose target has lost claims"],
+  roundOfHome: [
+    "mounts",
+    "oneGroup",
+    "Nor does one whose target has only claims from before the naming",
+  ],
+  nameFinders: [
+    "mounts",
+    "majorityServes",
+    "A voter is named only after it has found the leader's claim",
+  ],
+  freshClaim: ["moves", "oneGroup", "That claim was written after the voter connected"],
+  noPromiseAfterMove: [
+    "moves",
+    "oneGroup",
+    "A voter with a new setting does not promise until it has found one",
+  ],
+  roundAfterLoss: [
+    "emptied",
+    "oneRemains",
+    "A leader begins a new round in a target that has lost claims",
+  ],
+  leaveStranger: ["emptied", "dataKept", "A leader never writes on top of a stranger's claim"],
+  onlyByClaim: ["trials", "dataKept", "A group that has begun from a backup alone replaces nobody"],
+  noLaterClaim: ["trials", "dataKept", "A group with a later confirmed claim is not replaced"],
+  durableStanding: ["trials", "dataKept", "The confirmed claim survives a restart"],
+  tellJoiners: [
+    "joiners",
+    "dataKept",
+    "A joiner learns the confirmed claim before it judges another group",
+  ],
+  strangersStay: ["twoGroups", "dataKept", "Strangers never merge"],
+  lastClaimOfParent: [
+    "threeGroups",
+    "dataKept",
+    "A group that has taken an outdated claim of a parent is a stranger",
+  ],
+  joinServing: [
+    "threeGroups",
+    "dataKept",
+    "A member joins no leader that knows itself to be replaced",
+  ],
+  claimPrevails: ["threeGroups", "oneRemains", "Of two relatives, the one with a claim prevails"],
+  neverToReplaced: [
+    "threeGroups",
+    "oneRemains",
+    "A member never follows a child that its group has replaced",
+  ],
+  bidderStays: ["twoGroups", "oneRemains", "A bidder gives way only to a group with a lease"],
+  bidAfterLapse: ["twoGroups", "oneRemains", "A bid waits for the claim to lapse"],
+  majorityKnowsBid: ["twoGroups", "oneRemains", "A bid waits until a majority knows of it"],
+  noBidIfReplaced: [
+    "threeGroups",
+    "oneRemains",
+    "A group whose own claim was taken does not bid again",
+  ],
+  adoptTaken: [
+    "twoGroups",
+    "oneRemains",
+    "A leader learns from its group's claim what that has taken",
+  ],
+  decideOnAnswer: [
+    "twoGroups",
+    "oneRemains",
+    "A member decides again when the other leader has answered",
+  ],
+  stopWhenAdmitted: [
+    "twoGroups",
+    "oneRemains",
+    "From then on, it does not help its group to serve",
+  ],
+  freshBackers: [
+    "twoGroups",
+    "oneRemains",
+    "Nor does it count for a bid, although it has backed that before",
+  ],
+  replacedChooses: ["threeGroups", "dataKept", "Even a member that was replaced joins no stranger"],
 };
 
 /** What must be possible with all guards: histories that break simpler rules, and the exceptions. */
@@ -145,4 +229,38 @@ export const histories: Readonly<Record<string, History>> = {
   pauseForVoter: ["rounds", "A majority pauses without a needed voter and the target"],
   pauseForPromise: ["rounds", "A majority pauses without the target, since a voter has promised"],
   pauseForClosing: ["closing", "A majority pauses without the target, since it may have released"],
+  trialInCopy: [
+    "trials",
+    "A trial takes over in a copy, and the live group moves there and serves",
+  ],
+  replacedWhileServing: [
+    "trials",
+    "A group that serves by confirmations is replaced, and gives way",
+  ],
+  ownTargets: ["mounts", "The voters have different targets, and each leads and writes a claim"],
+  orderThenClaim: [
+    "twoGroups",
+    "An ordered group wins the claim later, and the old voters join it",
+  ],
+  movedGroup: ["moves", "All voters move to another target, which becomes their arbiter"],
+  refilledTarget: ["emptied", "A target is emptied, and becomes the arbiter again"],
+  copyOfLastClaim: ["trials", "A takeover in a copy of the very last claim replaces the group"],
+  copyOfLastKnown: [
+    "trials",
+    "A member that has missed later claims takes a trial for a successor",
+  ],
+  twoGroupsByHiddenCopy: [
+    "remounts",
+    "Two groups acknowledge after a setting has come to mean a copy",
+  ],
+  twoGroupsByEmptying: [
+    "emptied",
+    "Two groups acknowledge after a target was emptied during a takeover",
+  ],
+  pauseForMove: [
+    "moves",
+    "A group pauses in its new target, since a voter has promised in the old one",
+  ],
+  twoGroupsByOrder: ["twoGroups", "An ordered group acknowledges beside its parent"],
+  undecidedBid: ["twoGroups", "A bidder meets a parent without a lease, and neither gives way"],
 };

@@ -2,8 +2,16 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf, run } from "../child.ts";
 import { root } from "../tree.ts";
-import type { Bounds } from "./bounds.ts";
 import { guards, histories, promises } from "./checks.ts";
+
+/** A number, a switch or a set, which the model gets as a macro. */
+type Bound = number | boolean | readonly Bound[];
+
+/** The main file of a model, and the bounds of one of its configurations. */
+export interface BoundedModel {
+  readonly file: string;
+  readonly bounds: Readonly<Record<string, Bound>>;
+}
 
 /** What a search leaves out and looks for, by the names in the model. */
 export interface Search {
@@ -34,17 +42,17 @@ export async function hasTools(): Promise<boolean> {
 }
 
 /** Builds Spin's verifier for `bounds` in `folder`. It stores whole states, so it can miss none. */
-export async function compile(bounds: Bounds, folder: string): Promise<void> {
+export async function compile({ file, bounds }: BoundedModel, folder: string): Promise<void> {
   cpSync(join(root, "scripts/model"), folder, { recursive: true });
   const macros = [
     ...names.map((name, number) => `#define ${name} ${number}\n`),
-    ...Object.entries({ ...bounds }).map(
+    ...Object.entries(bounds).map(
       ([name, value]) =>
         `#define ${name.replaceAll(/[A-Z]/g, "_$&").toUpperCase()} ${numberOf(value)}\n`,
     ),
   ];
   writeFileSync(join(folder, "defined.pml"), macros.join(""));
-  await outputOf("spin", ["-a", "arbiter.pml"], { folder });
+  await outputOf("spin", ["-a", file], { folder });
   await build(folder, "pan", []);
 }
 
@@ -54,7 +62,7 @@ async function build(folder: string, program: string, more: readonly string[]): 
 }
 
 /** A set has one bit for each of its elements, which may be sets. */
-function numberOf(value: Bounds[keyof Bounds]): number {
+function numberOf(value: Bound): number {
   if (typeof value !== "object") return Number(value);
   return value.map((element) => 1 << numberOf(element)).reduce((set, bit) => set | bit, 0);
 }
@@ -74,7 +82,7 @@ export async function stepsOf(search: Search, folder: string): Promise<readonly 
   await runVerifier("pan-shortest", search, folder, [...searchArgs, "-i"]);
   const output = await runVerifier("pan", search, folder, ["-S"]);
   return [...output.matchAll(/STEP (\d) (.*)/g)].map(([, actor = "", step = ""]) =>
-    step.replaceAll(/\bi\b/g, actor).replace("changeCount++; ", ""),
+    step.replaceAll(/\bi\b/g, actor).replace(/^\w+Count\+\+; /, ""),
   );
 }
 

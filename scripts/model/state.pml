@@ -3,8 +3,6 @@
 #define NEWCOMER 3
 #define NOBODY 4
 #define VOTERS 7
-#define BIT(i) (1 << (i))
-#define IN(i, set) (((set) & BIT(i)) != 0)
 #define SUBSET(a, b) (((a) & ~(b)) == 0)
 #define MAJORITY(set) ((set) == 3 || (set) >= 5)
 
