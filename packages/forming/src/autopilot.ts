@@ -168,6 +168,7 @@ export class Autopilot {
     const { succession } = this.#deps.lease;
     if (report.isReplaced === true) succession.onReported(report.lostClaim);
     if (report.isBidding === true) succession.bidders.add(id);
+    else succession.bidders.delete(id);
     if (report.isOrdered === true) this.#holder.onOrder();
     const asksAgain = this.#released.get(id)?.isNotified === true && !report.mayGo;
     if (!isLeaving || asksAgain) this.#released.delete(id);

@@ -6,7 +6,7 @@ import type { Member } from "./member.ts";
 import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
-import { givesWay, mayGiveUpFor } from "./rules/standing.ts";
+import { givesWay, mayGiveUpFor, staysApart } from "./rules/standing.ts";
 import {
   isOneGroup,
   type Join,
@@ -61,6 +61,7 @@ export async function join<Query, Reply>(
     if (member.origin !== leader.origin) {
       // If the instance's own group has a leader again and prevails, the other group is about to join it.
       if (replicas.member?.isInTouch === true && !givesWay(member, leader)) return undefined;
+      if (member.last.index !== none && staysApart(member, leader)) return undefined;
       if (!mayGiveUpFor(member, leader)) return pausedGroup(step);
     }
     const hasTwin = twinsIn(prober.view(), { ...announcement, member }).length > 0;
@@ -123,6 +124,8 @@ export async function giveUp<Query, Reply>(
 ): Promise<void> {
   if (replicas.member !== undefined && other !== origin) {
     replicas.member.gate.onMoving();
+    // If the member went on voting, its group might still serve, and the other give way to it.
+    replicas.member.end();
     await backups?.putAside(replicas.member);
   }
   notices.emit(

@@ -167,6 +167,15 @@ describe("a group that was continued by an order while its target was down", () 
     return { world, third, wake, way: wayOf(third), ...rest };
   }
 
+  longTest("keeps its state in the target if it ends before it has won the claim", async () => {
+    const { world, target, third, way } = await continued();
+    way.repair();
+    await world.leave([third]);
+    expect(warningsOf([third])).toContain(
+      [...target.files.keys()].find((name) => name.endsWith(".abandoned")),
+    );
+  });
+
   for (const when of ["before", "after"]) {
     longTest(`keeps its writes if the old voters wake ${when} it has won the claim`, async () => {
       const { world, target, ready, third, wake, way } = await continued();

@@ -49,7 +49,7 @@ export const arbiterMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       patch("rules/permit", "Math.max(leaseUntil, confirmedUntil)", "confirmedUntil"),
-      patch("rules/lease", "Math.max(facts.sharedRound, ", "Math.max("),
+      patch("rules/lease", "Math.max(facts.writtenRound, ", "Math.max("),
     ],
     why: "A majority that renews its claim stops for a dead voter.",
   },

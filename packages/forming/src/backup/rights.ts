@@ -90,6 +90,9 @@ export function hasClaim(survey: Survey, origin: string, place: ClaimPlace | und
  */
 export type Access = "now" | "later" | "never" | "by-lineage";
 
+/** The refusal of a target that the group may take later. */
+export class BidPending extends RaftError {}
+
 /** Returns why the running group `origin` may not write to the target, or undefined if it may. */
 export function refusalOf(
   service: Service,
@@ -106,7 +109,8 @@ export function refusalOf(
   const holder = claim?.origin ?? "";
   if (access === "now") return undefined;
   if (access === "never") return ofStranger(holder, origin);
-  if (heldMs > 0 || access === "later") return stillHeld(claim);
+  if (access === "later") return new BidPending("unavailable", stillHeld(claim).reason);
+  if (heldMs > 0) return stillHeld(claim);
   const owner = survey.backups[0]?.origin;
   const isReplaced = claim?.replaced.includes(origin) === true;
   const succeeds = (other: string): boolean => !isReplaced && isContinuationOf(origin, other);

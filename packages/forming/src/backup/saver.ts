@@ -2,6 +2,7 @@ import { expected, type LogIndex, RaftError } from "@quorate/core";
 import { Alerts, backoffMs, type Clock, Scope } from "@quorate/runtime";
 import { toRead } from "./claims.ts";
 import { backupTimes } from "./limits.ts";
+import { BidPending } from "./rights.ts";
 import { isOutage } from "./target.ts";
 import type { BackupWriter, Claimant, SavedGroup } from "./writer.ts";
 
@@ -173,11 +174,11 @@ export class Saver {
     return false;
   }
 
-  /** Warns that the last backup has failed. A state that was only overtaken is put aside in the target. */
+  /** Warns that the last backup has failed. A state that only lacks a claim is put aside in the target. */
   async #giveUp(member: SavingMember, failure: RaftError | undefined): Promise<void> {
     const { scope, writer } = this.#deps;
     const name =
-      failure?.code === "log_lost" &&
+      (failure?.code === "log_lost" || failure instanceof BidPending) &&
       (await scope.within(backupTimes.lastAttempts, writer.putAside(member).catch(expected)));
     const kept =
       typeof name === "string" ? `. The target keeps its state as ${name}. ${toRead}` : "";

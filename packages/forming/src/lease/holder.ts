@@ -87,7 +87,6 @@ export class LeaseHolder {
   #written: (ClaimPlace & { readonly isTested: boolean }) | undefined;
   /** Whether the target, when it was last read, was another than that of the group's latest claims. */
   #isElsewhere = false;
-  #sharedRound: number = none;
   /** From when on this leader owes the next claim. */
   #dueAt: number;
   #orderedUntil = -Infinity;
@@ -199,7 +198,13 @@ export class LeaseHolder {
     const permit = sentPermitOf(this.#permit(isDraining), gate.clock.now());
     const restoredIndex = link.restoredIndex?.() ?? none;
     return (
-      permit && { permit, writtenRound: this.#sharedRound, restoredIndex, standing, lostClaim }
+      permit && {
+        permit,
+        writtenRound: this.#written?.round ?? none,
+        restoredIndex,
+        standing,
+        lostClaim,
+      }
     );
   }
 
@@ -231,7 +236,7 @@ export class LeaseHolder {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
     if (this.#isOutdated) throw outdated();
-    if (this.#awaitsWaivers) throw elsewhere();
+    if (this.#awaitsWaivers || this.#needsRound) throw elsewhere();
     const [closing, before] = [record.closing, claim?.lease?.closing];
     const lease = {
       round: record.round,
@@ -257,10 +262,7 @@ export class LeaseHolder {
     this.#finding = { kind: "known" };
     this.#dueAt = clock.now() + policy.renewalMs;
     this.#isElsewhere = false;
-    if (this.#sharing.withVerdict("differs").length === 0) {
-      this.#sharedRound = standing.confirmed.round;
-      this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
-    }
+    this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
     this.#deps.onWritten();
     this.wake();
   }
@@ -283,14 +285,14 @@ export class LeaseHolder {
     if (!this.#isElsewhere) return;
     this.#written = undefined;
     this.#sharing.reset();
-    if (this.#awaitsWaivers) this.wake();
+    this.wake();
   }
 
-  /** Whether the target has lost claims, so that it gives out the numbers of this round a second time. */
-  #repeatsNumbers({ round }: LeaseRecord): boolean {
-    const [written, { confirmed }] = [this.#written, this.#deps.succession.standing];
+  /** Whether the target has lost claims, and would give out the numbers of this round a second time. */
+  get #needsRound(): boolean {
     return (
-      written?.round === round && confirmed?.round === round && confirmed.number > written.number
+      this.#isElsewhere &&
+      this.#deps.succession.standing.confirmed?.round === this.#deps.record().round
     );
   }
 
@@ -334,8 +336,7 @@ export class LeaseHolder {
       deps.onClaimDue();
     }
     const restores = finding.kind === "unknown" && finding.hasRunOut;
-    const next =
-      restores || this.#repeatsNumbers(record) ? { ...record, round } : nextRecord(record, facts);
+    const next = restores || this.#needsRound ? { ...record, round } : nextRecord(record, facts);
     if (next === undefined) return finding.kind === "restored" && this.#isOutdated;
     if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined)) {
       return true;
@@ -367,7 +368,6 @@ export class LeaseHolder {
       awaitsFirstClaim: usual === "untried" && now - this.#startedAt < times.firstClaim,
       hasLease: leaseMs > 0,
       writtenRound: this.#written?.round ?? none,
-      sharedRound: this.#sharedRound,
       isShared: this.#sharing.isShared,
       settings:
         this.#written && deps.target ? [deps.target.setting, ...this.#sharing.settings] : [],

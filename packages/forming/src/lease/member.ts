@@ -3,6 +3,7 @@ import type { Wish } from "../backup/claims.ts";
 import { type Access, hasClaim, type Survey } from "../backup/rights.ts";
 import type { Claimant } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
+import type { Standing } from "../rules/standing.ts";
 import type { SeenMember } from "../rules/voters.ts";
 import { type HolderDeps, LeaseHolder, outdated } from "./holder.ts";
 import {
@@ -146,6 +147,17 @@ export class MemberLease implements Claimant {
     if (gate.permit.kind === "timed") gate.set({ ...gate.permit, term: none });
   }
 
+  /**
+   * Takes over the standing that a fellow announces, unless that may be of a history which the group has
+   * given up.
+   */
+  onFellow(standing: Standing | undefined): void {
+    const { gate, link } = this.#deps;
+    if (gate.isReplaced || (standing?.confirmed?.round ?? none) <= link.node.lastIndex) {
+      this.succession.learn(standing);
+    }
+  }
+
   /** Answers a leader's request. Rejects if the member has a promise, or cannot read its target. */
   async answer(request: ConfirmRequest): Promise<Confirmation> {
     if (request.reads === undefined) return this.right.confirm(request);
@@ -209,12 +221,16 @@ export class MemberLease implements Claimant {
   }
 
   /** Returns what the newest claim says, for a member that is not the leader. Only the mark may advance. */
-  #copyOf({ claim }: Survey): Pick<Wish, "lease" | "isReleased"> {
+  #copyOf(survey: Survey): Pick<Wish, "lease" | "isReleased"> {
     const { record } = this;
     const { policy, link } = this.#deps;
-    if (claim?.origin !== this.origin || claim.lease === undefined) {
+    const [{ claim }, { confirmed }] = [survey, this.succession.standing];
+    // A claim in another target than the group's must not pass for one of the leader's, nor invite a
+    // takeover.
+    const isElsewhere = confirmed !== undefined && !hasClaim(survey, this.origin, confirmed);
+    if (isElsewhere || claim?.origin !== this.origin || claim.lease === undefined) {
       const voterCount = link.node.confState.voters.length;
-      return { lease: { round: none, voters: [], voterCount, waits: policy.waits } };
+      return { lease: { round: none, voters: [], voterCount, waits: policy.waits || isElsewhere } };
     }
     const { lease, holdMs } = claim;
     const [before, own] = [lease.mark, markOf(record, link.node)];

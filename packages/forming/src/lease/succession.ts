@@ -1,5 +1,7 @@
 import { type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
+import type { Clock } from "@quorate/runtime";
 import { holdMsOf } from "../backup/claims.ts";
+import { lastNumberIn } from "../backup/layout.ts";
 import { type Access, holderOf, type Survey } from "../backup/rights.ts";
 import { driftFactor } from "../rules/limits.ts";
 import type { Policy } from "../rules/policy.ts";
@@ -26,12 +28,12 @@ export interface StoredSuccession {
 
 /** What `Succession` needs from its member. */
 export interface SuccessionDeps {
+  readonly clock: Clock;
   readonly policy: Policy;
   readonly gate: Gate;
   readonly stored: StoredSuccession;
   readonly store: (change: StoredSuccession) => Promise<boolean>;
   origin(): string;
-  isDraining(): boolean;
 }
 
 /** Keeps the standing of a member's group, and decides from it whether the group was replaced. */
@@ -39,11 +41,13 @@ export class Succession implements Group {
   standing: Standing;
   /** The claim by whose takeover the group was replaced; undefined if it was not. */
   lostClaim: ClaimId | undefined;
-  /** The members that have reported that they know of the bid. */
+  /** The members whose latest report backs the bid. */
   readonly bidders: Set<NodeId> = new Set();
   readonly #deps: SuccessionDeps;
   /** The standing that is known to be on the disk. */
   #stored: Standing;
+  /** The claim for which this leader bids, when it last read that, and for how long it has watched it. */
+  #watched = { number: 0, at: 0, forMs: 0 };
   /** The locks of a pool's folders decide there, and the target does not. */
   #isActive: boolean;
 
@@ -96,8 +100,9 @@ export class Succession implements Group {
       lostClaim === undefined ||
       this.lostClaim !== undefined ||
       gate.isReplaced
-    )
+    ) {
       return;
+    }
     this.lostClaim = lostClaim;
     gate.set({ kind: "denied", cause: "replaced" });
     void store({ isReplaced: true, lostClaim });
@@ -122,13 +127,14 @@ export class Succession implements Group {
     const holder = holderOf(survey);
     if (!policy.obeysTarget || holder === undefined) return "by-lineage";
     if (!isKinOf(this, holder)) return "never";
-    // A last backup cannot wait, so the time of day must do.
-    if (this.#deps.isDraining() && survey.heldMs === 0) return "now";
     if (led === undefined) return "later";
     this.learn({ ...this.standing, isBidding: true });
+    const [watchedMs, holdMs] = [this.#watch(lastNumberIn(survey)), holdMsOf(survey)];
+    // While the lease may hold, a member that has backed the bid can still give way.
+    if (watchedMs <= holdMs) this.bidders.clear();
     const count = led.voters.filter((id) => this.bidders.has(id)).length;
     const isKnown = !isJoint(led) && count >= quorum(led.voters.length);
-    return isKnown && survey.seenMs >= driftFactor * holdMsOf(survey) ? "now" : "later";
+    return isKnown && watchedMs >= driftFactor * holdMs ? "now" : "later";
   }
 
   /**
@@ -136,6 +142,18 @@ export class Succession implements Group {
    */
   stop(): void {
     this.#isActive = false;
+  }
+
+  /**
+   * Returns for how long the claim `number` has stayed the newest. An outage of the target does not count.
+   */
+  #watch(number: number): number {
+    const { clock, policy } = this.#deps;
+    const [before, at] = [this.#watched, clock.now()];
+    const forMs =
+      before.number === number ? before.forMs + Math.min(at - before.at, policy.renewalMs) : 0;
+    this.#watched = { number, at, forMs };
+    return forMs;
   }
 
   async #store(standing: Standing): Promise<void> {

@@ -36,7 +36,7 @@ const facts: LeaderFacts = {
     isShared: true,
     differing: [],
     settings: [],
-    sharedRound: 10,
+
     writtenRound: 10,
     waived: new Map(),
     isDraining: false,
@@ -52,14 +52,14 @@ const reopening = { closing: { id: 10, voters: [] } };
 test.each<[string, Partial<LeaseRecord>, Partial<LeaderFacts>, Partial<LeaseRecord> | undefined]>([
   ["a healthy group changes nothing", {}, {}, undefined],
   ["a lost voter is unnamed, and still needed", {}, lost, unnamed],
-  ["it is needed while the last claim names it", unnamed, { ...lost, sharedRound: 9 }, undefined],
+  ["it is needed while the last claim names it", unnamed, { ...lost, writtenRound: 9 }, undefined],
   ["a later claim ends that", unnamed, lost, { needed: [1, 2] }],
   [
     "so does a waiver of this round",
     { named: [] },
     {
       target: "failing",
-      sharedRound: 9,
+      writtenRound: 9,
       waived: new Map([
         [1, 10],
         [2, 9],

@@ -88,8 +88,6 @@ export interface LeaderFacts {
   readonly hasLease: boolean;
   /** The round of the last claim that this leader has written. */
   readonly writtenRound: number;
-  /** The round of the last such claim at whose time no target was known to differ. */
-  readonly sharedRound: number;
   /** The checksums of the settings with which this leader has written, and members have found its claims. */
   readonly settings: readonly number[];
   /** Whether every voter that answers has found a claim of this leader in its own target. */
@@ -127,7 +125,7 @@ export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord
   const named = namedAfter(record, facts);
   const mayTakeOver = (id: NodeId): boolean =>
     record.named.includes(id) ||
-    Math.max(facts.sharedRound, facts.waived.get(id) ?? none) < record.round;
+    Math.max(facts.writtenRound, facts.waived.get(id) ?? none) < record.round;
   const needed = ascending([
     ...named,
     ...(facts.isOrdered ? [] : record.needed.filter(mayTakeOver)),

@@ -14,7 +14,7 @@ import {
 import { times } from "./limits.ts";
 import { isOlder } from "./origin.ts";
 import type { Policy } from "./policy.ts";
-import { areStrangers, lastClaimIn, mayGiveUpFor } from "./standing.ts";
+import { lastClaimIn, mayGiveUpFor, staysApart } from "./standing.ts";
 import {
   failureAt,
   type Announcement,
@@ -162,10 +162,11 @@ export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossSt
   if (right.kind === "wait") return refusalIn(view) ?? explained(right, own, log, view);
 
   const running = joinsIn(view).find(
-    (join) => !isOneGroup(join.origin, origin) && !areStrangers(log.member, join),
+    (join) => !isOneGroup(join.origin, origin) && !staysApart(log.member, join),
   );
-  if (running !== undefined)
+  if (running !== undefined) {
     return mayGiveUpFor(log.member, running) ? running : pausedGroup(running);
+  }
   const opening = membersIn(view).find(({ member }) => member.confState === undefined);
   if (opening !== undefined || log.token !== own.token) return deferralTo(opening ?? log);
   // Members that were stopped together may be starting again, and then need no new group.

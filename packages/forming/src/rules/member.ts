@@ -1,7 +1,7 @@
 import { none } from "@quorate/core";
 import { times } from "./limits.ts";
 import { type Loss, type LossStep, stepAfterLoss } from "./loss.ts";
-import { givesWay, hasContinued, mayGiveUpFor } from "./standing.ts";
+import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./standing.ts";
 import {
   awaitsFounder,
   foundingOf,
@@ -33,7 +33,9 @@ export function stepOfMember(own: MemberAnnouncement, loss: Loss, view: View): M
   const others = joins.filter(
     (join) => !isOneGroup(join.origin, origin) && mayGiveUpFor(own.member, join),
   );
-  const prevailing = others.find((join) => isReplaced || givesWay(own.member, join));
+  const prevailing = others.find(
+    (join) => (isReplaced && !staysApart(own.member, join)) || givesWay(own.member, join),
+  );
   if (prevailing !== undefined) return prevailing;
   const twins = twinsIn(view, own).filter(({ member }) => member.confState !== undefined);
   if (twins.some((twin) => outranks(twin, own))) return { kind: "resign" };

@@ -3,7 +3,7 @@
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { isOrderedIn, withCommand } from "./loss.ts";
-import { givesWay, hasContinued, mayGiveUpFor } from "./standing.ts";
+import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./standing.ts";
 import {
   isOneGroup,
   type Join,
@@ -98,7 +98,7 @@ function stepOfLoner({ own, waitedMs, lasts }: Returner, view: View): Wait | Joi
   if (waitedMs < times.returning) return asking();
   const [running] = joinsIn(view);
   if (running !== undefined) {
-    if (!lasts) return whenServing(own, running);
+    if (!lasts && !staysApart(own.member, running)) return whenServing(own, running);
     return waitFor(
       "beside",
       5000,

@@ -87,6 +87,16 @@ export function areStrangers(one: Group, other: Group): boolean {
   return hasHadClaims(one) && hasHadClaims(other) && !follows(one, other) && !follows(other, one);
 }
 
+/**
+ * Whether a member of `own` keeps its log from `other` even if its own group cannot go on. A group that 0.5.0
+ * leads has no confirmed claim, and may be a successor that cannot show it.
+ */
+export function staysApart(own: Group, other: Group): boolean {
+  return (
+    hasReplaced(own, other) || (other.standing?.confirmed !== undefined && areStrangers(own, other))
+  );
+}
+
 /** Whether the members of `own` must join `other` when the two groups meet. */
 export function givesWay(own: Group, other: Group): boolean {
   if (hasReplaced(other, own)) return true;

@@ -25,6 +25,13 @@ export function backupTargetOf(
   return new S3Target(parseS3Place(backup), loadS3Library(programPath));
 }
 
+/** Returns all that is known to decide where the option `backup` leads. Nothing is known of an object. */
+export function backupSettingOf(backup: unknown): string | undefined {
+  if (typeof backup !== "string") return undefined;
+  if (!/^s3:/i.test(backup)) return backup;
+  return `${backup} ${process.env["AWS_ENDPOINT_URL_S3"] ?? process.env["AWS_ENDPOINT_URL"] ?? ""}`;
+}
+
 function refusal(rest: string): RaftError {
   return new RaftError(
     "invalid_options",

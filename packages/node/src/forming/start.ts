@@ -8,7 +8,7 @@ import {
   registryOf,
 } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
-import { backupTargetOf } from "../backup/target-of.ts";
+import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { checkNotOfHost } from "../disk/host-directory.ts";
@@ -269,7 +269,7 @@ function newInstance<Query, Answer>(
     ...(home instanceof LocalPool ? localOptions(options, home) : { pool: undefined }),
     host: options.host ?? hostName(),
     processName: processName(),
-    backupSetting: typeof options.backup === "string" ? options.backup : undefined,
+    backupSetting: backupSettingOf(options.backup),
     clusterId,
     names: options.clusterId === undefined ? discovery?.names : [],
     expectsReplacements: discovery?.isDynamic,
