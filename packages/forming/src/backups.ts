@@ -8,6 +8,7 @@ import { Restorer } from "./backup/restorer.ts";
 import type { Service, Survey } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
 import { type BackupTarget, GuardedTarget, isOutage } from "./backup/target.ts";
+import { WatchFile } from "./backup/watch-file.ts";
 import { Watcher } from "./backup/watcher.ts";
 import { BackupWriter } from "./backup/writer.ts";
 import type { Member } from "./member.ts";
@@ -45,6 +46,7 @@ const snapshotMs = 300_000;
 export class Backups<Query, Answer> {
   readonly restorer: Restorer;
   readonly watcher: Watcher;
+  readonly watchFile: WatchFile;
   /** The checksum of the instance's setting for the target. */
   readonly setting: number;
   /** Reads the target. */
@@ -86,8 +88,9 @@ export class Backups<Query, Answer> {
     const formatNewest = (): number => formatsOf(options).newest;
     const formatUsed = (): number => formatsOf(options).used;
     this.restorer = new Restorer({ claims, formatNewest, ...common });
-    this.watcher = new Watcher({ clock, claims, restorer: this.restorer });
     this.setting = crc32c(encodeUtf8(options.backupSetting ?? "", Infinity));
+    const file = (this.watchFile = new WatchFile(disk, this.setting, deps.signal));
+    this.watcher = new Watcher({ clock, claims, restorer: this.restorer, policy, file });
     this.survey = () => claims.survey();
     this.#options = options;
     this.#deps = deps;

@@ -6,6 +6,7 @@ export {
   filesIn as backupFilesIn,
 } from "./backup/layout.ts";
 export { type BackupTarget, isBackupTarget } from "./backup/target.ts";
+export { watchFileName } from "./backup/watch-file.ts";
 export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
 export { departureMsMax } from "./departure.ts";
 export { Instance } from "./instance.ts";

@@ -339,6 +339,7 @@ export class Instance<Query, Answer> {
     await working?.reconciler.idle();
     await this.#replicas.close();
     await working?.parts.folder.idle();
+    await this.#backups?.watchFile.idle();
     this.#facade.gate.stop();
     await this.#options.endpoint.close();
     await this.#options.onEnded?.();

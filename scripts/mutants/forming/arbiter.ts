@@ -3,6 +3,7 @@ import { patch, scenarios } from "./parts.ts";
 
 const simulated = scenarios("arbiter");
 const inMemory = { level: "unit", tests: ["packages/forming/test/arbiter.test.ts"] } as const;
+const restarted = { level: "unit", tests: ["packages/forming/test/restarts.test.ts"] } as const;
 
 /** Bugs in the rules by which the backup target decides who may carry on. */
 export const arbiterMutants: readonly Mutant[] = [
@@ -42,6 +43,34 @@ export const arbiterMutants: readonly Mutant[] = [
     ...inMemory,
     patches: [patch("lease/right", "this.#promisedRound = stored.promisedRound;", "")],
     why: "A voter that restarts confirms its old leader, although it has promised not to.",
+  },
+  {
+    id: "F36-restart-gives-no-time",
+    property: "AVAIL",
+    ...restarted,
+    patches: [patch("rules/claim", " - (driftFactor * holdMs) / renewalCount", "")],
+    why: "An instance that restarts replaces a group which has had no time to renew its claim.",
+  },
+  {
+    id: "F36-restart-tests-no-write",
+    property: "AVAIL",
+    ...restarted,
+    patches: [patch("backup/watcher", " || carriedMs > 0", "")],
+    why: "A claim lapses after a restart although the target can only be read.",
+  },
+  {
+    id: "F36-failure-keeps-watch",
+    property: "AVAIL",
+    ...restarted,
+    patches: [patch("backup/watcher", "this.#deps.file.clear();\n      return", "return")],
+    why: "A restart brings back a wait that a failure of the target has ended.",
+  },
+  {
+    id: "F36-watch-of-any-claim",
+    property: "LIN",
+    ...restarted,
+    patches: [patch("backup/watch-file", " && line === this.#lineOf(survey, forMs)", "")],
+    why: "The wait for one claim counts for another, whose lease still holds.",
   },
   {
     id: "F37-lease-ignored",

@@ -1,19 +1,23 @@
 import { expected, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";
-import type { TargetView, WatchedClaim } from "../rules/claim.ts";
+import { carriedMsMax, type TargetView, type WatchedClaim } from "../rules/claim.ts";
+import type { Policy } from "../rules/policy.ts";
 import type { Watch } from "../rules/view.ts";
 import { type Claims, holdMsOf } from "./claims.ts";
 import { lastNumberIn } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
 import type { Beginning, Restorer } from "./restorer.ts";
-import { chainOf } from "./rights.ts";
+import { chainOf, type Survey } from "./rights.ts";
+import type { WatchFile } from "./watch-file.ts";
 
 /** What a watcher needs. */
 export interface WatcherDeps {
   readonly clock: Clock;
   readonly claims: Claims;
   readonly restorer: Restorer;
+  readonly policy: Policy;
+  readonly file: WatchFile;
 }
 
 /** A claim, and what this instance has learned about it. */
@@ -26,7 +30,7 @@ interface Watched extends Pick<Watch, "number" | "origin"> {
   isUnused: boolean;
 }
 
-/** Watches the newest claim of the target, for an instance that has no leader. */
+/** Watches the newest claim of the target, for an instance that has no leader. A watch outlasts restarts. */
 export class Watcher {
   readonly #deps: WatcherDeps;
   readonly #turns = new SerialQueue();
@@ -87,6 +91,7 @@ export class Watcher {
         result instanceof RaftError ? result : await this.#count(result).catch(expected);
       if (failure === undefined) return result;
       if (this.#watched !== undefined) this.#watched.forMs = 0;
+      this.#deps.file.clear();
       return (this.#result = failure);
     });
   }
@@ -105,13 +110,15 @@ export class Watcher {
   /** Forgets what the target has shown, since the instance has a leader. */
   forget(): void {
     this.#result = this.#watched = undefined;
+    this.#deps.file.clear();
   }
 
   /** Takes over `result`. Rejects if the target turns out not to accept writes. */
   async #count(result: Beginning): Promise<undefined> {
-    const { clock } = this.#deps;
+    const { clock, file } = this.#deps;
     const { survey } = result;
-    if (this.#isReadOnly) await this.#probe(lastNumberIn(survey));
+    const carriedMs = this.#carried(survey, await file.read(survey));
+    if (this.#isReadOnly || carriedMs > 0) await this.#probe(lastNumberIn(survey));
     const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];
     const [watched, hasWorked] = [this.#watched, this.beginning !== undefined];
     this.#result = result;
@@ -119,12 +126,13 @@ export class Watcher {
       const fresh = {
         number,
         origin,
-        forMs: 0,
+        forMs: carriedMs,
         countedAt: now,
         promisedSince: undefined,
         isUnused: false,
       };
       this.#watched = survey.claims.length === 0 ? undefined : fresh;
+      file.write(survey, carriedMs);
       return undefined;
     }
     // In a longer step, this process was paused, and does not know whether the target has worked.
@@ -134,7 +142,14 @@ export class Watcher {
     const holdMs = holdMsOf(survey);
     if (watched.forMs < holdMs && forMs >= holdMs) await this.#probe(number);
     watched.forMs = Math.max(watched.forMs, forMs);
+    file.write(survey, this.#carried(survey, watched.forMs));
     return undefined;
+  }
+
+  /** Returns how much of `forMs` counts after a restart. Nothing does if no claim can be read. */
+  #carried(survey: Survey, forMs: number): number {
+    if (survey.claim === undefined) return 0;
+    return Math.min(forMs, carriedMsMax(holdMsOf(survey), this.#deps.policy));
   }
 
   async #probe(number: number): Promise<void> {

@@ -2,7 +2,7 @@
 import type { EntryId, RaftError } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import type { Lease } from "./lease.ts";
-import { driftFactor, times } from "./limits.ts";
+import { driftFactor, renewalCount, times } from "./limits.ts";
 import type { Policy } from "./policy.ts";
 import type { ClaimId } from "./standing.ts";
 import {
@@ -60,8 +60,21 @@ export interface Contender {
 }
 
 /** Returns for how much longer `claim` must stay the newest until it has lapsed, in milliseconds. */
-export function lapsesInMs({ holdMs, forMs }: WatchedClaim, { lossWaitMs }: Policy): number {
+export function lapsesInMs(
+  { holdMs, forMs }: Pick<WatchedClaim, "holdMs" | "forMs">,
+  { lossWaitMs }: Policy,
+): number {
   return Math.max(0, Math.max(lossWaitMs, driftFactor * holdMs) - forMs);
+}
+
+/**
+ * Returns how much of its watch an instance may carry over a restart, in milliseconds. The target may have
+ * failed in the gap, so the group gets time for one more renewal. For a released claim, an instance waits
+ * only in order to find the others, which each process must do anew.
+ */
+export function carriedMsMax(holdMs: number, policy: Policy): number {
+  if (holdMs === 0) return 0;
+  return lapsesInMs({ holdMs, forMs: 0 }, policy) - (driftFactor * holdMs) / renewalCount;
 }
 
 /** Whether `claim` names the instance that announces itself so. */

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { readdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { RaftError } from "@quorate/core";
+import { watchFileName } from "@quorate/forming";
 import { despiteReaders } from "./busy-files.ts";
 import { openNodeDisk } from "./disk.ts";
 import { gitIgnoreName } from "./git-ignore.ts";
@@ -12,7 +13,7 @@ import { systemCode } from "../system/system-code.ts";
 /** The temporary name under which `makeInPlace` creates a directory; a crash leaves it behind. */
 const unfinished = /^\.making-[0-9a-f]{8}$/;
 /** What the root of a volume has from the start, and what a process leaves that never had a log. */
-const harmless = ["lost+found", gitIgnoreName, socketsFolderName];
+const harmless = ["lost+found", gitIgnoreName, socketsFolderName, watchFileName];
 
 /**
  * Whether `dataDir` exists and is empty. Throws `invalid_options` if it has any contents, apart from what
