@@ -38,6 +38,11 @@ async function running() {
   return { group, runs, start, add };
 }
 
+longTest("a time in microseconds is refused, since its task would run at once", async () => {
+  const { group, add } = await running();
+  await expect(add("far", group.now)).rejects.toThrow("milliseconds");
+});
+
 longTest("a task that was added twice runs once and on time, after a deploy", async () => {
   const { group, runs, start, add } = await running();
   await Promise.all([add("late", 61), add("late", 61), add("early", 60)]);

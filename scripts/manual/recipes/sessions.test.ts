@@ -21,6 +21,13 @@ function application(store: session.Store, meanwhile: () => Promise<unknown>) {
     .get("/login/:user", (request, _, next) => {
       Object.assign(request.session, request.params).save(next);
     })
+    .get("/expires/:json", (request, _, next) => {
+      const expires: unknown = JSON.parse(request.params.json);
+      Object.assign(request.session.cookie, {
+        expires: typeof expires === "number" ? new Date(Date.now() + expires) : expires,
+      });
+      request.session.save(next);
+    })
     .get("/logout", (request, response) => {
       request.session.destroy(() => response.end());
     })
@@ -69,6 +76,19 @@ test("a session outlasts its instance, and ends a minute after its last request"
   await group.advance("62s");
   expect(await visit("/2")).toBe("nobody");
   expect(await group.stores[1].count("sessions/")).toBe(0);
+});
+
+longTest("a session follows each kind of value in cookie.expires", async () => {
+  const { group, visit } = await loggedIn();
+  const centuryMs = 100 * 365 * 24 * 3_600_000;
+  for (const expires of [false, null, centuryMs]) {
+    expect(await visit(`/0/expires/${expires}`)).toBe("ann");
+    await group.advance("62s");
+    expect(await visit("/1")).toBe("ann");
+  }
+  await visit("/0/expires/-1000");
+  await group.advance("2s");
+  expect(await visit("/1")).toBe("nobody");
 });
 
 longTest("a slow request that only reads undoes neither a change nor a logout", async () => {
