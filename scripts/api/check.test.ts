@@ -60,7 +60,15 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
   const cases = [
     ["type Gone = 1;", "type Other = 1;", "quorate no longer exports Gone"],
     ["declare class Made {}", "interface Made {}", "quorate no longer exports Made"],
-    ["declare function f(): 1;", "declare function f(): 2;", "use f"],
+    ["declare function f(): 1;", "declare function f(): 1 | 2;", "use f"],
+    [
+      "declare function open(): Promise<{ a: 1 }>;",
+      "declare function open(): Promise<{ a: 1; b: 1 }>;",
+      "mock open",
+    ],
+    ["declare class Pool { get(): 1 | 2; }", "declare class Pool { get(): 1; }", "mock Pool"],
+    ["declare function known(): 1 | 2;", "declare function known(): 1;"],
+    ["declare function more(): { a: 1 };", "declare function more(): { a: 1; b?: 1 };"],
     ["declare function g(a: 1 | 2): void;", "declare function g(a: 1): void;", "use g"],
     ["declare function h(a: 1): Port;", "declare function h(a: 1 | 2, b?: 1): Port;"],
     [
@@ -90,6 +98,7 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
   const found = await breaksOf(new Map([["1.0.0", report(0)]]), report(1), {
     growing: ["Code", "list"],
     grown: { "0.9.0": ["Fake"], "1.0.0": ["Result"] },
+    narrowed: { "1.0.0": ["known"] },
     breaks: { "1.0.0": ["Known.a"] },
   });
   const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);
@@ -99,6 +108,10 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
 test("no break is excused for the programs of 0.3.0, or of any later release", () => {
   const versions = new Set([exceptions.grown, exceptions.breaks].flatMap((of) => Object.keys(of)));
   expect([...versions]).toEqual(["0.1.0", "0.2.0"]);
+});
+
+test("no narrower result is excused for the programs of 0.5.0, or of any later release", () => {
+  expect(Object.keys(exceptions.narrowed).toSorted().at(-1)).toBe("0.4.0");
 });
 
 test("wronglyDeprecated names what is new, and what a current declaration needs", () => {

@@ -9,10 +9,11 @@ import { childrenOf, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
 
 // A program of a release names types, and gets today's. So each released declaration is compared with
 // today's after the published names in it have been led to today's as well. A change then shows once, at the
-// declaration that has changed. The compiler checks three things:
+// declaration that has changed. The compiler checks four things:
 // - read: a value of today's type fits where the released type was expected;
 // - write: what fitted the released type, an implementation or options, fits today's;
-// - use: today's function, class or constant fits where the released one was used.
+// - use: today's function, class or constant fits where the released one was used;
+// - mock: what a released function, or a method of a class, returned fits what it returns today.
 
 /** How declarations may differ from those of a release. Names are those in the report of that release. */
 export interface Exceptions {
@@ -20,6 +21,8 @@ export interface Exceptions {
   readonly growing: readonly string[];
   /** By version, the types that have gained required members since: a fake of one no longer compiles. */
   readonly grown: Readonly<Record<string, readonly string[]>>;
+  /** By version, the functions and classes whose results have become narrower since. */
+  readonly narrowed: Readonly<Record<string, readonly string[]>>;
   /** By version, what does not fit: `Name`, or `Name.member`. */
   readonly breaks: Readonly<Record<string, readonly string[]>>;
 }
@@ -92,6 +95,7 @@ function compare(
   const rules = {
     growing: exceptions.growing,
     grown: exceptions.grown[version] ?? [],
+    narrowed: exceptions.narrowed[version] ?? [],
     breaks: exceptions.breaks[version] ?? [],
   };
   const checks = [...pairs.values()].flatMap((pair) => {
@@ -103,6 +107,8 @@ function compare(
     'import * as today from "./today";',
     "type Members<List> = List extends readonly (infer Member)[] ? Member : List;",
     "type Lost<Old, Now> = Old extends unknown ? [Extract<Now, Old>] extends [never] ? Old : never : never;",
+    "type MockedResult<Value> = Value extends (...args: any) => infer Result ? Result : unknown;",
+    "type MockedResults<Owner> = { [Name in keyof Owner]?: MockedResult<Owner[Name]> };",
     edited(text, { start: 0, end: text.length }, edits),
     ...checks,
   ];
@@ -131,9 +137,14 @@ function checksOf(
     rules.growing.includes(old)
       ? fits(what, `Lost<Members<${then}>, Members<${today}>>`, "never", generic)
       : fits(what, part(today), part(then), generic);
+  const mock = (results: string, then: string, today: string, generic = ""): readonly string[] =>
+    rules.narrowed.includes(old)
+      ? []
+      : [fits("mock", `${results}<${part(then)}>`, `${results}<${part(today)}>`, generic)];
 
   if (statement.type === "VariableDeclaration" || statement.type === "TSDeclareFunction") {
-    return [read("use", `typeof ${old}`, `typeof ${now}`)];
+    const types = [`typeof ${old}`, `typeof ${now}`] as const;
+    return [read("use", ...types), ...mock("MockedResult", ...types)];
   }
   const isClass = statement.type === "ClassDeclaration";
   const all = ("typeParameters" in statement && statement.typeParameters?.params) || [];
@@ -146,7 +157,9 @@ function checksOf(
     // A value without an optional field fits a type that has it, so the keys are compared too.
     const keys = fits("read", `keyof ${part(old + given)}`, `keyof ${now + given}`, generic);
     const writing = fits("write", part(old + given), part(now + given), generic);
-    return isClass || rules.grown.includes(old) ? [reading, keys] : [reading, keys, writing];
+    if (isClass)
+      return [reading, keys, ...mock("MockedResults", old + given, now + given, generic)];
+    return rules.grown.includes(old) ? [reading, keys] : [reading, keys, writing];
   });
   if (!isClass || !isValue) return checks;
   const maker = `new (...args: ConstructorParameters<typeof ${old}>) => unknown`;

@@ -1,8 +1,11 @@
 import type { Exceptions } from "./compatibility.ts";
 
+/** The functions that have returned a store since 0.2.0. */
+const storeMakers = ["connectStore", "defaultStore", "openStore", "storeOver"];
+
 /**
  * How today's declarations may differ from those of the releases. Anything else fails `npm run check`.
- * `grown` and `breaks` record where two releases contradict each other, and nothing new joins them.
+ * All lists but `growing` record where two releases contradict each other, and nothing new joins them.
  */
 export const exceptions: Exceptions = {
   // Programs are to expect codes and kinds that they do not know.
@@ -28,6 +31,14 @@ export const exceptions: Exceptions = {
       "ReplicaStatus",
     ],
     "0.2.0": ["CompleteReplicaOptions", "JobStatus", "MemberStore", "Store"],
+  },
+  // Programs of 0.5.0 call `expire` on the stores that these return, and a fake of 0.3.0 is a `Store` without
+  // it. So a `Store` cannot fit their results: docs/guides/upgrade.md has the remedy. The plan of a scenario
+  // has gained fields, and parameters of the limiters' methods have become optional.
+  narrowed: {
+    "0.2.0": [...storeMakers, "parseWholeScenario"],
+    "0.3.0": [...storeMakers, "parseWholeScenario", "testGroup"],
+    "0.4.0": [...storeMakers, "fakeStore", "fastifyLimitStore", "nestLimitStore", "testGroup"],
   },
   // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
   breaks: {

@@ -197,8 +197,7 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
 }
 
 /**
- * A store as Quorate creates it. Programs implement `Store` in their tests, so that type stays as it is,
- * and this one gains the new methods. To fake it, use `fakeStore`.
+ * A store as Quorate creates it, which is a `Store` with the method `expire`. To fake it, use `fakeStore`.
  */
 export interface QuorateStore<Value = Untyped> extends Store<Value> {
   /**
