@@ -25,9 +25,9 @@ export interface Facts {
   readonly rules: readonly string[];
 }
 
-type Claims = readonly (readonly [words: string, facts: Partial<Facts>])[];
+type StoryClaims = readonly (readonly [words: string, facts: Partial<Facts>])[];
 
-const election: Claims = [
+const election: StoryClaims = [
   ["Nobody leads yet", { roles: "f f f f f", timers: "9/10 9/17 9/19 9/15 9/11" }],
   ["two rivals in term 1", { roles: "c f f f c", terms: "1 0 0 0 1", votes: "1 0 0 0 5" }],
   ["each rival has two votes", { votes: "1 1 0 5 5", counts: "2 0 0 0 2" }],
@@ -47,7 +47,7 @@ const election: Claims = [
   ["restarts the timer", { timers: "3/17 0/17 0/13 0/11 0/13", rules: ["1: Heartbeats"] }],
 ];
 
-const splitVote: Claims = [
+const splitVote: StoryClaims = [
   ["until it crashes", { roles: "f f f f -", terms: "1 1 1 1 1", leaders: "5 5 5 5 5" }],
   ["the same time", { roles: "c f f c -", terms: "2 1 1 2 1", lost: "1>5 4>5" }],
   ["Each rival has two votes", { votes: "1 1 4 4 5", counts: "2 0 0 2 0" }],
@@ -58,7 +58,7 @@ const splitVote: Claims = [
 ];
 
 const repaired = "11144556668";
-const logRepair: Claims = [
+const logRepair: StoryClaims = [
   ["asks for votes in term 8", { roles: "c f f f f f f", terms: "8 8 8 8 8 8 8" }],
   ["nodes 4 and 5 say no", { votes: "1 1 1 0 0 1 1", roles: "l f f f f f f" }],
   [
@@ -75,7 +75,7 @@ const logRepair: Claims = [
   ["what is committed", { applied: "11 11 11 11 11 11 11" }],
 ];
 
-const figure8: Claims = [
+const figure8: StoryClaims = [
   ["only node 2", { logs: "12 12 1 1 1", roles: "f f f f f", commits: "1 1 1 1 1" }],
   ["nodes 3 and 4", { votes: "0 0 5 5 5", logs: "12 12 1 1 13", lost: "5>1 5>2 5>3 5>4" }],
   ["Node 1 wins term 4", { roles: "l f f f f", logs: "124 12 1 1 13", lost: "1>4 1>5" }],
@@ -93,7 +93,7 @@ const figure8: Claims = [
   ["loses the last copy", { logs: "135 135 135 135 135" }],
 ];
 
-const preVote: Claims = [
+const preVote: StoryClaims = [
   ["node 3 is cut off", { roles: "l f f", lost: "1>3" }],
   ["it changes no term", { roles: "l f p", terms: "1 1 1", lost: "3>1 3>2" }],
   ["still in term 1", { roles: "l f p", terms: "1 1 1", lost: "1>3" }],
@@ -105,7 +105,7 @@ const preVote: Claims = [
 ];
 
 const oldVoters = "(1 2 3) learn(4 5)";
-const jointConsensus: Claims = [
+const jointConsensus: StoryClaims = [
   ["learners", { members: [oldVoters], logs: "1111 1111 1111 1111 1111" }],
   ["first adds an entry", { members: [oldVoters], logs: "11111 11111 11111 11111 11111" }],
   ["tell everybody", { members: ["(1 4 5)&&(1 2 3)"], applied: "5 5 5 5 5" }],
@@ -115,7 +115,7 @@ const jointConsensus: Claims = [
   ["the new voters alone", { roles: "l - - f f", commits: "8 7 7 7 7" }],
 ];
 
-const lease: Claims = [
+const lease: StoryClaims = [
   ["round of heartbeats", { rules: ["1: A read waits", "1: A read is confirmed"] }],
   ["keeps renewing", { promises: "0 10 1", lost: "1>3" }],
   [
@@ -131,7 +131,7 @@ const lease: Claims = [
   ["node 1 follows node 3", { leaders: "3 3 3", terms: "2 2 2" }],
 ];
 
-const snapshot: Claims = [
+const snapshot: StoryClaims = [
   ["commit four more", { roles: "l f -", logs: "111111 111111 11", commits: "6 6 2", lost: "1>3" }],
   ["throw those entries away", { snapshots: "6 6 0", logs: "- - 11" }],
   ["with entry 7", { logs: "1 1 11", commits: "7 6 2", lost: "1>3" }],
@@ -141,7 +141,7 @@ const snapshot: Claims = [
 ];
 
 /** For each chapter of each story, some of its words and what they claim. The conclusions have no steps. */
-export const claims: Readonly<Record<string, Claims>> = {
+export const claims: Readonly<Record<string, StoryClaims>> = {
   election,
   "split-vote": splitVote,
   "log-repair": logRepair,

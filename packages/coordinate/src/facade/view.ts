@@ -31,7 +31,7 @@ import type { JobDefinition } from "../jobs/settings.ts";
 import { Counters, type IncrementOptions, type RateWindows } from "../limits/counters.ts";
 import type { RateLimit, RateLimitOptions } from "../limits/rate-limit.ts";
 import { Tolerance } from "../limits/tolerance.ts";
-import { Claims } from "../locks/claims.ts";
+import { KeyClaims } from "../locks/claims.ts";
 import type { Coordination } from "../locks/coordination.ts";
 import { Leaders } from "../locks/leaders.ts";
 import { Locks } from "../locks/locks.ts";
@@ -220,7 +220,7 @@ class StoreView {
 
 /** Returns the methods for locks, leaders and presence, which all views of a store share. */
 function coordinationOn(connection: Connection): Coordination {
-  const claims = new Claims(connection);
+  const claims = new KeyClaims(connection);
   const locks = new Locks(claims);
   const leaders = new Leaders(claims);
   const presences = new Presences(claims);

@@ -32,7 +32,7 @@ interface Claimant {
  */
 export class ClaimLease {
   readonly lease: Lease;
-  /** The key of this lease's gate, which `Claim` explains. */
+  /** The key of this lease's gate, which `KeyClaim` explains. */
   readonly gate: ByteString;
   /** The latest revision at which the gate may have been written, as far as this process knows. */
   gateRevision: Revision = 0;

@@ -41,7 +41,7 @@ const unwatchedMs = 100;
  * In every state, `signal` aborts before this process deletes the key and before the lease can
  * expire.
  */
-export class Claim {
+export class KeyClaim {
   readonly key: ByteString;
   /** The keys that `release` deletes: the claim's own, and its annotation if it has one. */
   readonly keys: ByteString[];

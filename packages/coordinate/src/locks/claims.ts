@@ -21,7 +21,7 @@ import { LazySignal } from "../front/lazy-signal.ts";
 import type { PlatformSignal } from "../front/platform.ts";
 import { Roster } from "../front/roster.ts";
 import { ClaimLease } from "./claim-lease.ts";
-import { Claim } from "./claim.ts";
+import { KeyClaim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
 import { backoff, checkSignal, onAbort } from "./waits.ts";
 import { type ClaimProgress, type Subject, Warnings } from "./warnings.ts";
@@ -43,7 +43,7 @@ const windDownMs = 5000;
 const lookUpMsMin = 50;
 const lookUpMsMax = 500;
 
-/** Describes a claim to `Claims.make`. */
+/** Describes a claim to `KeyClaims.make`. */
 export interface ClaimRequest {
   readonly subject: Subject;
   readonly ttlMs: number;
@@ -53,7 +53,7 @@ export interface ClaimRequest {
   readonly activity: Activity;
   keyFor(lease: LeaseId): ByteString;
   /** Puts the key, and waits until the claim is held. If it returns false, the claim is released. */
-  establish(claim: Claim): Promise<boolean>;
+  establish(claim: KeyClaim): Promise<boolean>;
   /** Explains why the claim is not held. It is called when the caller times out or aborts. */
   obstacle(): Obstacle;
 }
@@ -69,7 +69,7 @@ export interface Obstacle {
  * Makes the claims for the locks, leaders and presences of one store. When the store closes, it
  * aborts them, waits for the user's work to end, and only then revokes their leases.
  */
-export class Claims {
+export class KeyClaims {
   readonly connection: Connection;
   /** Aborts when the store begins to close. */
   readonly closing: PlatformSignal;
@@ -117,7 +117,7 @@ export class Claims {
    * Runs `work`, which should end once its claim aborts, and lets a closing store wait for it. No error says
    * "not-applied", not even that of a call which `work` has made, since `work` may have done more than that.
    */
-  async run<T>(claim: Claim, work: () => T | PromiseLike<T>): Promise<T> {
+  async run<T>(claim: KeyClaim, work: () => T | PromiseLike<T>): Promise<T> {
     const { subject, signal } = claim;
     const { platform } = this.connection;
     claim.hasRun = true;
@@ -150,7 +150,7 @@ export class Claims {
   async make(
     request: ClaimRequest,
     { signal, timeoutMs }: CallOptions,
-  ): Promise<Claim | undefined> {
+  ): Promise<KeyClaim | undefined> {
     const { platform } = this.connection;
     const limitMs = timeoutMs === Infinity ? undefined : timeoutMs;
     const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
@@ -191,7 +191,7 @@ export class Claims {
     try {
       return await first.catch(() => {
         const shouldRetry = (error: unknown): boolean => isTransient((progress.failure = error));
-        const again = (): Promise<Claim | undefined> => this.#try(request, wait, progress);
+        const again = (): Promise<KeyClaim | undefined> => this.#try(request, wait, progress);
         return this.connection.scope(wait).retry(again, { shouldRetry, ...backoff }, first);
       });
     } catch (error) {
@@ -218,11 +218,11 @@ export class Claims {
     request: ClaimRequest,
     signal: AbortSignalLike,
     progress: ClaimProgress,
-  ): Promise<Claim | undefined> {
+  ): Promise<KeyClaim | undefined> {
     checkSignal(this.closing);
     const scope = this.connection.scope(signal);
     const shared = await scope.wait("a lease", this.#leases.get(request.ttlMs, this.closing));
-    const claim = new Claim(
+    const claim = new KeyClaim(
       this.connection,
       shared,
       request.keyFor(shared.lease.id),

@@ -2,8 +2,8 @@ import { assert, RaftError, shown, withUnknownOutcome } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
 import { byteStringOf, type KeyValue, prefixRange, type Revision } from "@quorate/store";
 import { checkFields, type Fields, invalid } from "../front/checks.ts";
-import type { Claim } from "./claim.ts";
-import type { Claims } from "./claims.ts";
+import type { KeyClaim } from "./claim.ts";
+import type { KeyClaims } from "./claims.ts";
 import type { LeadOptions, Work } from "./coordination.ts";
 import { OwnNote } from "./places.ts";
 import { type QueueRequest, Queues } from "./queues.ts";
@@ -22,10 +22,10 @@ const crashLoopCount = 3;
  * back of the queue.
  */
 export class Leaders {
-  readonly #claims: Claims;
+  readonly #claims: KeyClaims;
   readonly #queues: Queues;
 
-  constructor(claims: Claims) {
+  constructor(claims: KeyClaims) {
     this.#claims = claims;
     this.#queues = new Queues(claims);
   }
@@ -53,7 +53,7 @@ export class Leaders {
     };
     const challengers = new Challengers(priority);
     for (let hasRun = false; ;) {
-      let claim: Claim | undefined;
+      let claim: KeyClaim | undefined;
       try {
         claim = await this.#queues.take(request, { signal });
       } catch (error) {
@@ -83,7 +83,7 @@ export class Leaders {
    * Aborts `claim` when it must yield to a challenger. Resolves after the first read of the queue,
    * and keeps watching in the background.
    */
-  async #giveWay(claim: Claim, request: QueueRequest, challengers: Challengers): Promise<void> {
+  async #giveWay(claim: KeyClaim, request: QueueRequest, challengers: Challengers): Promise<void> {
     const { connection, reaper, warnings } = this.#claims;
     const { clock } = connection.platform;
     const { signal, scope } = claim;

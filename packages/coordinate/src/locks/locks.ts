@@ -2,8 +2,8 @@ import { assert, inSection, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import { disposable, type Flow } from "../front/platform.ts";
-import type { Claim } from "./claim.ts";
-import type { Claims } from "./claims.ts";
+import type { KeyClaim } from "./claim.ts";
+import type { KeyClaims } from "./claims.ts";
 import type { Lock, LockOptions, Work } from "./coordination.ts";
 import { OwnNote } from "./places.ts";
 import { type QueueRequest, Queues } from "./queues.ts";
@@ -21,7 +21,7 @@ type Call = "lock" | "tryLock" | "withLock";
 
 /** The locks and semaphores of one store. */
 export class Locks {
-  readonly #claims: Claims;
+  readonly #claims: KeyClaims;
   readonly #queues: Queues;
   /** The calls of `withLock` from whose work the running code descends. */
   readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
@@ -29,7 +29,7 @@ export class Locks {
   /** The notes so far, by their number of holders, which is negative for locks with a `ttlMs`. */
   readonly #notes = new Map<number, OwnNote>();
 
-  constructor(claims: Claims) {
+  constructor(claims: KeyClaims) {
     this.#claims = claims;
     this.#queues = new Queues(claims);
     this.#flow = claims.connection.platform.newFlow?.();
@@ -66,7 +66,7 @@ export class Locks {
     }
   }
 
-  #take(name: string, options: LockOptions, call: Call): Promise<Claim | undefined> {
+  #take(name: string, options: LockOptions, call: Call): Promise<KeyClaim | undefined> {
     const waits = call !== "tryLock";
     const prefix = this.#claims.prefixOf("locks", name);
     if (typeof options === "function") throw invalid("to run a function, use withLock(name, work)");
@@ -110,7 +110,7 @@ export class Locks {
     return note;
   }
 
-  #lockOf(claim: Claim): Lock {
+  #lockOf(claim: KeyClaim): Lock {
     const release = (): Promise<void> => claim.release();
     const tenure = tenureOf(this.#claims.connection.platform, claim);
     return disposable(Object.assign(tenure, { release }), release);

@@ -12,8 +12,8 @@ import { onlyJsonCodec } from "../front/codec.ts";
 import { CallScope } from "../front/connection.ts";
 import { Entries, withError } from "../front/entries.ts";
 import { disposable } from "../front/platform.ts";
-import type { Claim } from "./claim.ts";
-import type { ClaimRequest, Claims } from "./claims.ts";
+import type { KeyClaim } from "./claim.ts";
+import type { ClaimRequest, KeyClaims } from "./claims.ts";
 import type { JoinOptions, Participant, Participants, Presence } from "./coordination.ts";
 import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
@@ -24,10 +24,10 @@ import { backoff, changed, onAbort } from "./waits.ts";
  * lost.
  */
 export class Presences {
-  readonly #claims: Claims;
+  readonly #claims: KeyClaims;
   readonly #entries: Entries;
 
-  constructor(claims: Claims) {
+  constructor(claims: KeyClaims) {
     const { platform } = claims.connection;
     this.#claims = claims;
     this.#entries = new Entries(platform, onlyJsonCodec(platform));
@@ -67,7 +67,7 @@ export class Presences {
       obstacle: () => ({ text: ": is a majority of the group running?" }),
     };
     const leaving = platform.newAbortController();
-    const stay = async (first: Claim | undefined): Promise<never> => {
+    const stay = async (first: KeyClaim | undefined): Promise<never> => {
       for (let claim = first; ; claim = await claims.make(request, { signal: leaving.signal })) {
         assert(claim !== undefined, "nobody is turned away");
         const lost = claim.signal;

@@ -10,8 +10,8 @@ import {
   type Revision,
 } from "@quorate/store";
 import { partingMs } from "../front/lease.ts";
-import { type Claim, deletedError } from "./claim.ts";
-import type { ClaimRequest, Claims, Obstacle } from "./claims.ts";
+import { type KeyClaim, deletedError } from "./claim.ts";
+import type { ClaimRequest, KeyClaims, Obstacle } from "./claims.ts";
 import { holdersText, type OwnNote, placeOf } from "./places.ts";
 import { backoff, changed } from "./waits.ts";
 
@@ -35,7 +35,7 @@ export interface QueueRequest extends Pick<
 }
 
 interface QueuePosition {
-  readonly claim: Claim;
+  readonly claim: KeyClaim;
   isHeld: boolean;
   wake?: () => void;
 }
@@ -55,7 +55,7 @@ interface QueuePosition {
  * makes that read longer, but never changes the order.
  */
 export class Queues {
-  readonly #claims: Claims;
+  readonly #claims: KeyClaims;
   /**
    * The requests of this store in each queue, in order. Only the first `holders` of them read and
    * watch.
@@ -65,7 +65,7 @@ export class Queues {
   readonly #lookups = new Map<string, Promise<string | undefined>>();
   #serial = 0;
 
-  constructor(claims: Claims) {
+  constructor(claims: KeyClaims) {
     this.#claims = claims;
   }
 
@@ -73,11 +73,11 @@ export class Queues {
    * Returns the claim once it is held, or undefined if the lock is taken and the request does not
    * wait.
    */
-  take(request: QueueRequest, options: CallOptions): Promise<Claim | undefined> {
+  take(request: QueueRequest, options: CallOptions): Promise<KeyClaim | undefined> {
     const { clock } = this.#claims.connection.platform;
     const keyFor = (lease: LeaseId): ByteString =>
       `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
-    const establish = (claim: Claim): Promise<boolean> => this.#enter(request, claim);
+    const establish = (claim: KeyClaim): Promise<boolean> => this.#enter(request, claim);
     const obstacle = (): Obstacle => this.#obstacle(request);
     const { subject, ttlMs, outlastsExit, activity } = request;
     return this.#claims.make(
@@ -125,7 +125,7 @@ export class Queues {
     return places.length === 0 ? undefined : holdersText(places, places.length);
   }
 
-  async #enter(request: QueueRequest, claim: Claim): Promise<boolean> {
+  async #enter(request: QueueRequest, claim: KeyClaim): Promise<boolean> {
     const { prefix, holders, note, waits } = request;
     const { key, end } = prefixRange(prefix);
     const { clock } = this.#claims.connection.platform;
@@ -161,7 +161,7 @@ export class Queues {
    * Declines a request that does not wait. But if keys of ended processes were in its way, this
    * deletes them and throws a transient error, so that the request is tried again.
    */
-  async #retry(request: QueueRequest, { signal }: Claim): Promise<false> {
+  async #retry(request: QueueRequest, { signal }: KeyClaim): Promise<false> {
     const { reaper } = this.#claims;
     if (!reaper.isAble) return false;
     const gone = await reaper.reap(await this.#headOf(request, signal), signal);
@@ -203,7 +203,7 @@ export class Queues {
    * Waits until fewer than `holders` keys are older than the key of `claim`. Neither that key nor an
    * older one sorts after `last`.
    */
-  async #advance(queue: QueueRequest, claim: Claim, last: ByteString): Promise<void> {
+  async #advance(queue: QueueRequest, claim: KeyClaim, last: ByteString): Promise<void> {
     const { connection, reaper } = this.#claims;
     const { prefix, holders } = queue;
     const { signal } = claim;

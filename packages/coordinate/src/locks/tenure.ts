@@ -1,6 +1,6 @@
 import type { PlatformSignal, StorePlatform } from "../front/platform.ts";
 import { textOf } from "../front/text.ts";
-import type { Claim } from "./claim.ts";
+import type { KeyClaim } from "./claim.ts";
 import type { Tenure } from "./coordination.ts";
 
 /** The hidden property of a tenure that returns its signal. Unlike a private field, it passes a proxy. */
@@ -23,7 +23,7 @@ const signalProperty: PropertyDescriptor = {
 };
 
 /** Returns what the user's code sees of a claim that is held. */
-export function tenureOf(platform: StorePlatform, { signal, revision, key }: Claim): Tenure {
+export function tenureOf(platform: StorePlatform, { signal, revision, key }: KeyClaim): Tenure {
   const tenure = { fence: revision, key: textOf(platform, key) ?? platform.decodeText(key) };
   Object.defineProperty(tenure, source, { value: () => signal.onPlatform(platform) });
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this adds the signal

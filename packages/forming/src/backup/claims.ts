@@ -1,6 +1,6 @@
 import { expected, hasCode, type LogIndex, none, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
-import type { Lease } from "../rules/lease.ts";
+import type { TakeoverRights } from "../rules/lease.ts";
 import { renewalCount, times } from "../rules/limits.ts";
 import type { Policy } from "../rules/policy.ts";
 import {
@@ -39,7 +39,7 @@ export interface Wish {
   readonly origin: string;
   /** The index of the backup that is about to be saved. */
   readonly index?: LogIndex;
-  readonly lease: Omit<Lease, "isTested">;
+  readonly lease: Omit<TakeoverRights, "isTested">;
   /** Whether the group has ended, so that the next one need not wait. */
   readonly isReleased?: boolean;
   /** Whether the group goes on from an earlier state than the target has of it. */

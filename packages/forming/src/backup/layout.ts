@@ -14,7 +14,7 @@ import {
   textMatching,
   whole,
 } from "@quorate/wire";
-import type { Lease } from "../rules/lease.ts";
+import type { TakeoverRights } from "../rules/lease.ts";
 import type { ClaimId } from "../rules/standing.ts";
 import type { ListedFile } from "./target.ts";
 
@@ -37,7 +37,7 @@ export interface Claim {
   /** Whether the target has had a backup. It is then not taken for a new one if it has none. */
   readonly hasBackups: boolean;
   /** Who may take the claim over. Version 0.4.0 writes neither this field nor the following. */
-  readonly lease?: Lease | undefined;
+  readonly lease?: TakeoverRights | undefined;
   /** The state of an earlier group from which this one has begun. */
   readonly source?: SavedState | undefined;
   /** For each of these numbers, the newest backup up to it is never pruned. */
@@ -154,7 +154,7 @@ const claimFields = objectOf<Claim>({
   holdMs: whole,
   hasBackups: flag,
   lease: optional(
-    objectOf<Lease>({
+    objectOf<TakeoverRights>({
       round: whole,
       voters: listOf(objectOf({ id: whole, address: text })),
       voterCount: whole,

@@ -1,7 +1,7 @@
 // Who may take the newest claim of a backup target. See the table in docs/internals/arbiter.md.
 import type { EntryId, RaftError } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
-import type { Lease } from "./lease.ts";
+import type { TakeoverRights } from "./lease.ts";
 import { driftFactor, renewalCount, times } from "./limits.ts";
 import type { Policy } from "./policy.ts";
 import type { ClaimId } from "./standing.ts";
@@ -23,7 +23,7 @@ export interface WatchedClaim extends Watch {
   /** How long the claim holds, in milliseconds. It is 0 if the claim was released. */
   readonly holdMs: number;
   /** Undefined if 0.4.0 has written the claim. A damaged one has the lease before it, without the names. */
-  readonly lease: Lease | undefined;
+  readonly lease: TakeoverRights | undefined;
 }
 
 /** The newest backup that is not known to be damaged. A person's snapshot has no origin and no age. */
@@ -79,7 +79,7 @@ export function carriedMsMax(holdMs: number, policy: Policy): number {
 
 /** Whether `claim` names the instance that announces itself so. */
 export function names({ origin, lease }: WatchedClaim, { address, member }: Announcement): boolean {
-  const isIt = (voter: Lease["voters"][number]): boolean =>
+  const isIt = (voter: TakeoverRights["voters"][number]): boolean =>
     voter.id === member?.id && voter.address === address;
   return member?.origin === origin && lease?.voters.some(isIt) === true;
 }

@@ -57,7 +57,7 @@ export interface NamedVoter {
 }
 
 /** What a claim says about who may take it over. */
-export interface Lease {
+export interface TakeoverRights {
   /** The round of the record from which the claim was made, or 0 for the first claim of a group. */
   readonly round: number;
   readonly voters: readonly NamedVoter[];

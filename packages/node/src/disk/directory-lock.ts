@@ -149,7 +149,7 @@ function inUse(directory: string, user: string, options?: { cause: unknown }): R
 }
 
 /** A published socket of this process: at first an attempt, and after `hold` the lock. */
-interface Claim extends DirectoryLock {
+interface LockAttempt extends DirectoryLock {
   readonly name: string;
   hold(): Promise<void>;
 }
@@ -157,7 +157,7 @@ interface Claim extends DirectoryLock {
 /**
  * Steps 2 and 3. Returns the others for which the claim was withdrawn; if there are none, it holds the lock.
  */
-async function decide(directory: string, nearby: string, claim: Claim): Promise<Other[]> {
+async function decide(directory: string, nearby: string, claim: LockAttempt): Promise<Other[]> {
   try {
     const others = await findOthers(directory, nearby, claim.name);
     await (others.length === 0 ? claim.hold() : claim.release());
@@ -170,7 +170,7 @@ async function decide(directory: string, nearby: string, claim: Claim): Promise<
 }
 
 /** Step 1. Returns undefined if a new holder removed the pending name while tidying up. */
-async function publish(directory: string, nearby: string): Promise<Claim | undefined> {
+async function publish(directory: string, nearby: string): Promise<LockAttempt | undefined> {
   const suffix = `${process.pid}-${randomBytes(8).toString("hex")}`;
   const [pending, name] = [`${pendingPrefix}${suffix}`, `.lock-${suffix}`];
   let holds = false;

@@ -73,7 +73,7 @@ export interface MembersDeps {
 }
 
 /** What a member said about itself. */
-interface Claim {
+interface SelfReport {
   readonly node: Introduction;
   /** Whether it belongs to another group. */
   readonly isForeign: boolean;
@@ -97,7 +97,7 @@ export class Members {
   readonly #recorder: MemberRecorder;
   readonly #self: Introduction;
   /** What members last said about themselves, if they say where their group began, or it is another one. */
-  readonly #claims = new Map<NodeId, Claim>();
+  readonly #claims = new Map<NodeId, SelfReport>();
   /** The origin that this node gives the group if it leads and nobody knows any. */
   #drawn: Origin | undefined;
   /** The origin that the network knows. */
@@ -348,7 +348,7 @@ export class Members {
     return this.#membership.table.origin === undefined && this.#deps.node.confIndex === none;
   }
 
-  #claim(claim: Claim): void {
+  #claim(claim: SelfReport): void {
     const { id } = claim.node;
     if (isMember(this.#membership.confState, id)) this.#claims.set(id, claim);
   }

@@ -1,11 +1,17 @@
 import { ttlMsMax } from "../model/limits.ts";
 import type { ImplicitLease } from "../state/implicit-leases.ts";
-import { type Checkpoint, type Lease, newLease, pourCheckpoint, type View } from "../state/view.ts";
+import {
+  type Checkpoint,
+  type ReplicatedLease,
+  newLease,
+  pourCheckpoint,
+  type View,
+} from "../state/view.ts";
 import { leaseIdFrom, type Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /** Writes `lease` as a snapshot of `format` has it. */
-export function writeLease(writer: Writer, lease: Lease, format: number): void {
+export function writeLease(writer: Writer, lease: ReplicatedLease, format: number): void {
   const { key, ttlMs, serial, isUnheld, checkpoint } = lease;
   writer.lease(key).number(ttlMs).number(serial);
   if (format < 3) return;
@@ -14,7 +20,7 @@ export function writeLease(writer: Writer, lease: Lease, format: number): void {
 }
 
 /** Reads a lease in a snapshot of `format`, in which there were `grantCount` grants. Throws `malformed`. */
-export function leaseFrom(reader: Reader, format: number, grantCount?: number): Lease {
+export function leaseFrom(reader: Reader, format: number, grantCount?: number): ReplicatedLease {
   const lease = {
     key: leaseIdFrom(reader),
     ttlMs: reader.number(ttlMsMax),

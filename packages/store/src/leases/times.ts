@@ -1,12 +1,12 @@
 import { at, none, type Term } from "@quorate/core";
 import { endOfKeys, type LeaseId } from "../model/keys.ts";
-import type { Checkpoint, Lease } from "../state/view.ts";
+import type { Checkpoint, ReplicatedLease } from "../state/view.ts";
 import { Tree } from "../tree/tree.ts";
 
 /**
  * What one member knows about the timing of a lease. All times are on the member's monotonic clock.
  */
-export interface Timing extends Pick<Lease, "key" | "ttlMs" | "serial"> {
+export interface Timing extends Pick<ReplicatedLease, "key" | "ttlMs" | "serial"> {
   isUnheld: boolean;
   /** When the member last heard of the lease, whether from the log, a snapshot or a renewal. */
   heardAt: number;
@@ -114,7 +114,7 @@ export class LeaseTimes {
     return this.#byId.get(id);
   }
 
-  add({ key, ttlMs, serial }: Lease, now: number): void {
+  add({ key, ttlMs, serial }: ReplicatedLease, now: number): void {
     const timing: Timing = {
       key,
       ttlMs,
@@ -136,7 +136,7 @@ export class LeaseTimes {
   /**
    * Updates the timing of a lease from what the log says: its checkpoint, and whether it is unheld.
    */
-  amend({ key, isUnheld = false, checkpoint }: Lease, now: number, wall: number): void {
+  amend({ key, isUnheld = false, checkpoint }: ReplicatedLease, now: number, wall: number): void {
     const timing = this.get(key);
     if (timing === undefined) return;
     timing.isUnheld = isUnheld;

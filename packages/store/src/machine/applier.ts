@@ -32,7 +32,7 @@ import {
   checkRevision,
   currentOf,
   keysOfLease,
-  type Lease,
+  type ReplicatedLease,
   newLease,
   oldestRevisionOf,
 } from "../state/view.ts";
@@ -284,7 +284,7 @@ export class Applier {
     this.#observer.onGranted(lease);
   }
 
-  #grant(lease: Lease): void {
+  #grant(lease: ReplicatedLease): void {
     this.state.addLease(lease);
     this.#observer.onGranted(lease);
   }
@@ -292,7 +292,7 @@ export class Applier {
   /** Changes what is known of the time of a lease, unless it has ended or is of another grant. */
   #amend(
     { id, serial }: { id: LeaseId; serial?: number },
-    fields: Pick<Lease, "isUnheld" | "checkpoint">,
+    fields: Pick<ReplicatedLease, "isUnheld" | "checkpoint">,
   ): void {
     const lease = this.state.granted.get(id);
     if (lease === undefined || (serial ?? lease.serial) !== lease.serial) return;
@@ -388,7 +388,7 @@ export class Applier {
     return id;
   }
 
-  *#end(lease: Lease, index: LogIndex): Work {
+  *#end(lease: ReplicatedLease, index: LogIndex): Work {
     const { state } = this;
     state.removeLease(lease);
     this.#observer.onEnded(lease);

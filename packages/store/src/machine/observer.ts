@@ -1,7 +1,7 @@
 import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
 import type { Change } from "../state/version.ts";
-import type { Checkpoint, Lease } from "../state/view.ts";
+import type { Checkpoint, ReplicatedLease } from "../state/view.ts";
 
 /**
  * Is notified of the changes to one member's state. An observer has no influence on the state, and
@@ -22,12 +22,12 @@ export interface MachineObserver {
   isInterestedIn?(first: ByteString, last: ByteString): boolean;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
-  onGranted(lease: Lease): void;
+  onGranted(lease: ReplicatedLease): void;
   /**
    * Called when a lease's checkpoint was replaced or removed, or the lease was marked as unheld.
    */
-  onAmended?(lease: Lease): void;
-  onEnded(lease: Lease): void;
+  onAmended?(lease: ReplicatedLease): void;
+  onEnded(lease: ReplicatedLease): void;
   /** Called for each implicit lease that has no end yet, in the order of their numbers. @internal */
   onUndated?(number: number, ttlMs: number): void;
   /** Called when the implicit leases up to the number `last` have got their ends. @internal */

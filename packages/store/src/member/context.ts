@@ -8,7 +8,7 @@ import type { MachineObserver } from "../machine/observer.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
 import { storeFormat } from "../model/limits.ts";
 import type { StoreStatus } from "../model/status.ts";
-import type { Lease } from "../state/view.ts";
+import type { ReplicatedLease } from "../state/view.ts";
 import { TimeSlicer } from "../tree/work.ts";
 import { WatchHub } from "../watches/hub.ts";
 import type { CompleteMemberOptions } from "./options.ts";
@@ -120,7 +120,7 @@ export class MemberContext {
   #observer(times: LeaseTimes, keyTimes: KeyTimes): MachineObserver {
     const { watches } = this;
     const { clock } = this.options;
-    const onAmended = (lease: Lease): void => {
+    const onAmended = (lease: ReplicatedLease): void => {
       times.amend(lease, clock.now(), clock.wall());
       this.parts?.expiry.observe();
       this.parts?.checkpoints.onLease(lease.key);

@@ -7,7 +7,7 @@ import type { Keyed } from "../tree/leaf.ts";
 import { Tree } from "../tree/tree.ts";
 import { AllLeases } from "./all-leases.ts";
 import { type ImplicitLease, ImplicitLeases, type ImplicitLeaseView } from "./implicit-leases.ts";
-import { type Lease, newLease } from "./view.ts";
+import { type ReplicatedLease, newLease } from "./view.ts";
 
 const allOf = (view: ImplicitLeaseView, first = 0): ImplicitLease[] => [...view.from(first)].flat();
 
@@ -101,7 +101,7 @@ longTest.for([1, 2, 3])("the table and its copies agree with a list, for the see
 });
 
 test("granted and implicit leases are walked in one order", () => {
-  const [granted, implicit] = [new Tree<Lease>(), new ImplicitLeases<Keyed>()];
+  const [granted, implicit] = [new Tree<ReplicatedLease>(), new ImplicitLeases<Keyed>()];
   const numbered = Array.from({ length: 700 }, (_, place) => numberedLeaseId(place + 1));
   const ids = ["0000000000000001", ...numbered, "ff00000000000000"];
   for (const id of ids) {

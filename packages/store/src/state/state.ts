@@ -17,7 +17,7 @@ import { KeyTotals, overhead } from "./key-totals.ts";
 import { heapBytesOf, Values } from "./values.ts";
 import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
 import { type KeyBounds, Versions } from "./versions.ts";
-import { type Checkpoint, type Lease, pourCheckpoint, type View } from "./view.ts";
+import { type Checkpoint, type ReplicatedLease, pourCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -47,7 +47,7 @@ export class State implements View {
   readonly history: History = new History();
   readonly versions: Versions = new Versions(this.keys, this.history);
   /** Invariant: no serial exceeds `grantCount`, and no id is also that of an implicit lease. */
-  readonly granted: Tree<Lease> = new Tree();
+  readonly granted: Tree<ReplicatedLease> = new Tree();
   /** Invariant: each belongs to exactly one key that exists, and refers to its newest version. */
   readonly implicit: ImplicitLeases<Version> = new ImplicitLeases();
   readonly leases: View["leases"] = new AllLeases(this.granted, this.implicit);
@@ -229,25 +229,25 @@ export class State implements View {
   }
 
   /** Replaces the implicit lease of `key` with `lease`, which has the same id. */
-  promoteLease(key: ByteString, lease: Lease): void {
+  promoteLease(key: ByteString, lease: ReplicatedLease): void {
     this.implicit.remove(lease.key);
     this.addLease(lease);
     this.#attach(lease.key, key);
   }
 
-  addLease(lease: Lease): void {
+  addLease(lease: ReplicatedLease): void {
     this.granted.set(lease);
     this.#countLease(lease, 1);
   }
 
   /** Replaces `lease` with `by`, which must have the same id. */
-  replaceLease(lease: Lease, by: Lease): void {
+  replaceLease(lease: ReplicatedLease, by: ReplicatedLease): void {
     assert(by.key === lease.key, "a lease keeps its id");
     this.#countLease(lease, -1);
     this.addLease(by);
   }
 
-  removeLease(lease: Lease): void {
+  removeLease(lease: ReplicatedLease): void {
     this.granted.delete(lease.key);
     this.#countLease(lease, -1);
   }
@@ -406,7 +406,7 @@ export class State implements View {
     this.#otherSum.count(hash, sign);
   }
 
-  #countLease({ key, ttlMs, serial, isUnheld, checkpoint }: Lease, sign: number): void {
+  #countLease({ key, ttlMs, serial, isUnheld, checkpoint }: ReplicatedLease, sign: number): void {
     const hash = new Hash().bytes(key).number(ttlMs).number(serial);
     if (isUnheld === true) hash.word(1);
     if (checkpoint !== undefined) pourCheckpoint(checkpoint, hash);

@@ -14,7 +14,7 @@ import type { Version } from "./version.ts";
 import type { VersionsView } from "./versions.ts";
 
 /** What the log says about a lease. */
-export interface Lease {
+export interface ReplicatedLease {
   readonly key: LeaseId;
   readonly ttlMs: number;
   /**
@@ -32,10 +32,10 @@ export interface Lease {
 
 /** All leases have these fields in this order, so that the trees see few shapes. */
 export function newLease(
-  { key, ttlMs, serial }: Lease,
+  { key, ttlMs, serial }: ReplicatedLease,
   isUnheld?: boolean,
   checkpoint?: Checkpoint,
-): Lease {
+): ReplicatedLease {
   return { key, ttlMs, serial, isUnheld, checkpoint };
 }
 
@@ -100,9 +100,9 @@ export interface View extends StateHead {
   /** All changes from `compactedRevision` on. */
   readonly history: HistoryView;
   readonly admin: Admin;
-  readonly leases: Readable<Lease>;
+  readonly leases: Readable<ReplicatedLease>;
   /** Those of `leases` that were granted, or promoted from implicit ones. @internal */
-  readonly granted: Readable<Lease>;
+  readonly granted: Readable<ReplicatedLease>;
   /** The others. @internal */
   readonly implicit: ImplicitLeaseView;
   /** The last reading of the group's clock, whose time is its `ageMs`. @internal */

@@ -2,14 +2,14 @@ import { none, type Term } from "@quorate/core";
 import type { LeaseId, LeaseState } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
 import type { ReferenceStore, Step } from "../model/reference-store.ts";
-import type { Lease, State } from "../model/state.ts";
+import type { ModelLease, State } from "../model/state.ts";
 import { type Called, textOf } from "./call.ts";
 import type { WallSpread } from "./wall-spread.ts";
 
 /** What a holder was promised. */
 interface LeaseGuarantee {
   /** One of these must last: its id may have been granted anew during the call. */
-  readonly leases: readonly Lease[];
+  readonly leases: readonly ModelLease[];
   readonly untilMs: number;
   readonly toldMs: number;
 }
@@ -28,12 +28,12 @@ export class LeaseChecker {
   readonly #reference: ReferenceStore;
   readonly #assurances: LeaseGuarantee[] = [];
   /** When each lease has expired, plus the time that it was allowed to lose. */
-  readonly #expiredMs = new Map<Lease, number>();
+  readonly #expiredMs = new Map<ModelLease, number>();
   readonly #walls: Pick<WallSpread, "ms">;
   /** The term of the last reading of the group's clock. */
   #term: Term = none;
   /** For each lease of an expiring key: what that term was when it began. */
-  readonly #begunIn = new Map<Lease, Term>();
+  readonly #begunIn = new Map<ModelLease, Term>();
 
   constructor(reference: ReferenceStore, walls: Pick<WallSpread, "ms"> = { ms: 0 }) {
     this.#reference = reference;
@@ -114,7 +114,7 @@ export class LeaseChecker {
   }
 
   /** How much of its time `lease` may have lost in `state` because the times of day differ. */
-  #earlyMsMax(lease: Lease, { implicit }: State): number {
+  #earlyMsMax(lease: ModelLease, { implicit }: State): number {
     const term = this.#begunIn.get(lease);
     if (term === undefined) return 0;
     const isGranted = implicit.every((one) => one.lease !== lease);
@@ -129,6 +129,6 @@ export class LeaseChecker {
   }
 }
 
-function leaseIn({ leases }: State, id: LeaseId): Lease | undefined {
+function leaseIn({ leases }: State, id: LeaseId): ModelLease | undefined {
   return leases.find((lease) => lease.id === id);
 }

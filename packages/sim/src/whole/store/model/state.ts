@@ -20,14 +20,14 @@ export interface Moment {
 }
 
 /** A lease. One that is granted again under the same id is another object. */
-export interface Lease {
+export interface ModelLease {
   readonly id: LeaseId;
   readonly ttlMs: number;
 }
 
 /** A lease that was never granted, and ends with its only key. */
 export interface ImplicitLease {
-  readonly lease: Lease;
+  readonly lease: ModelLease;
   readonly number: number;
   readonly isWindow: boolean;
   /** By the group's clock, or `Infinity` while it is undated. */
@@ -67,7 +67,7 @@ export interface State {
   readonly keys: readonly Key[];
   /** Every revision that there ever was, compacted or not. */
   readonly moments: readonly Moment[];
-  readonly leases: readonly Lease[];
+  readonly leases: readonly ModelLease[];
   readonly grantCount: number;
   /** The number of the latest grant of each id. */
   readonly serials: ReadonlyMap<LeaseId, number>;
