@@ -157,8 +157,8 @@ function checksOf(
     // A value without an optional field fits a type that has it, so the keys are compared too.
     const keys = fits("read", `keyof ${part(old + given)}`, `keyof ${now + given}`, generic);
     const writing = fits("write", part(old + given), part(now + given), generic);
-    if (isClass)
-      return [reading, keys, ...mock("MockedResults", old + given, now + given, generic)];
+    const mocking = mock("MockedResults", old + given, now + given, generic);
+    if (isClass) return [reading, keys, ...mocking];
     return rules.grown.includes(old) ? [reading, keys] : [reading, keys, writing];
   });
   if (!isClass || !isValue) return checks;
