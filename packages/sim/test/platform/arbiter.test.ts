@@ -214,15 +214,18 @@ longTest(
 
 longTest("45: the claim is released only by the last of the voters that leave", async () => {
   const platform = await service(target);
-  const { running, leader, checkers } = platform;
+  const { running, leader, backupTarget } = platform;
   const last = at(followersOf(platform), 0);
   for (const process of running) process.stop();
   await platform.pass(24_000);
   last.pause(4000);
   await platform.stop(running.filter((process) => process !== last));
-  expect([last.life.isAlive, checkers.backups.hasReleased(leader.group)]).toEqual([true, false]);
+  expect([last.life.isAlive, backupTarget.checker.hasReleased(leader.group)]).toEqual([
+    true,
+    false,
+  ]);
   await platform.stop([last]);
-  expect(checkers.backups.hasReleased(leader.group)).toBe(true);
+  expect(backupTarget.checker.hasReleased(leader.group)).toBe(true);
 });
 
 longTest("a call that is carried out does not wait for a permit beyond its timeout", async () => {

@@ -94,7 +94,7 @@ test("34: with a short leaveWaitMs, the claim is released within a grace period 
   const platform = await backedUp(3_600_000, { options: { leaveWaitMs: 2000 } });
   const { group } = platform.leader;
   const keys = await stopWhileWriting(platform, (ms) => expect(ms).toBeLessThan(5000));
-  expect(platform.checkers.backups.hasReleased(group)).toBe(true);
+  expect(platform.backupTarget.checker.hasReleased(group)).toBe(true);
   await startAfresh(platform, 1, keys);
 });
 

@@ -96,6 +96,19 @@ export const misleadingEpisodes = [
   "return-after-release",
 ] as const;
 
+/** The episodes in which a person makes a mistake with a group that has a backup target. */
+export const mistakeEpisodes = [
+  "move-to-empty-target",
+  "move-to-copied-target",
+  "move-to-tried-target",
+  "target-of-stranger",
+  "target-per-machine",
+  "emptied-target",
+  "order-without-target",
+  "suspended-machines",
+  "impatient-probe",
+] as const;
+
 /** Something that the platform does to a service. See `platform/episodes/all.ts`. */
 export type EpisodeName = (
   | typeof serviceEpisodes
@@ -105,12 +118,15 @@ export type EpisodeName = (
   | typeof rudeEpisodes
   | typeof backupEpisodes
   | typeof misleadingEpisodes
+  | typeof mistakeEpisodes
 )[number];
 
 /** The episodes that can happen to a group. */
 export function episodeNamesOf(membership: Membership): readonly EpisodeName[] {
   const own =
-    membership === "forming" ? [...rudeEpisodes, ...backupEpisodes, ...misleadingEpisodes] : [];
+    membership === "forming"
+      ? [...rudeEpisodes, ...backupEpisodes, ...misleadingEpisodes, ...mistakeEpisodes]
+      : [];
   return [...commonEpisodesOf(membership), ...threadEpisodes, ...own];
 }
 
@@ -369,7 +385,16 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     hasVisitors: seed % 16 === 11,
     ...drawThreads(new Draw(seed, isFixed ? 43 : 53), episodes),
   };
-  return isFixed ? plan : withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));
+  if (isFixed) return plan;
+  const misled = withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));
+  return withMistake(new Draw(seed, 61), misled);
+}
+
+/** Adds a person's mistake to half of the plans that have a backup target. */
+function withMistake(draw: Draw, plan: PlatformPlan): PlatformPlan {
+  if (!hasTarget(plan) || draw.chance(500)) return plan;
+  const place = draw.between(0, plan.episodes.length);
+  return { ...plan, episodes: plan.episodes.toSpliced(place, 0, draw.pick(mistakeEpisodes)) };
 }
 
 /** Replaces an episode of some plans by misleading ones, and gives most of those plans a backup target. */

@@ -8,9 +8,9 @@ import {
   type PlatformPlan,
 } from "../plan/platform-plan.ts";
 import type { PlatformCheckers } from "./checkers/all.ts";
+import type { CheckedTarget } from "./checkers/backups.ts";
 import type { Group } from "./checkers/origins.ts";
 import type { RivalChecker } from "./checkers/rivals.ts";
-import type { SimulatedTarget } from "./ports/backup-target.ts";
 import type { EndpointWorld } from "./ports/endpoint.ts";
 import type { Machine } from "./ports/machine.ts";
 import type { RelayWorld } from "./relay.ts";
@@ -87,6 +87,10 @@ export interface Setup extends FormingOptions {
   /** The version of the application, which decides the schedules of its jobs. */
   readonly version: number;
   readonly clusterId: string;
+  /** An instance uses this backup target if the plan has a `backupIntervalMs`. */
+  readonly target: CheckedTarget;
+  /** Whether the process is of a trial or of staging, with the same names but its own data. */
+  readonly isTrial?: boolean;
   /** The names by which the service of the process is discovered. */
   readonly names?: readonly string[];
   /** The newest format of the store that the process claims to read, as an older release would. */
@@ -95,7 +99,7 @@ export interface Setup extends FormingOptions {
   readonly snapshotMs?: number;
 }
 
-/** Whether a process uses the platform's backup target. Those of another service do not. */
+/** Whether a process uses its backup target. Those of another service do not. */
 export function hasBackups({ options }: PlatformPlan, { names }: Setup): boolean {
   return options.backupIntervalMs !== undefined && names?.includes("other") !== true;
 }
@@ -105,8 +109,6 @@ export interface PlatformContext extends RelayWorld, EndpointWorld {
   readonly plan: PlatformPlan;
   readonly checkers: PlatformCheckers;
   readonly rivals: RivalChecker;
-  /** Instances use it if the plan has a `backupIntervalMs`. */
-  readonly backupTarget: SimulatedTarget;
   /** For how long the task of the leader blocks the event loop when it begins. */
   readonly taskBlockMs: number;
   /** What the process of this name can know of the others. */

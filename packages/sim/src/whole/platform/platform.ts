@@ -17,6 +17,7 @@ import { ScriptedWorld, type Writer } from "../scripted/world.ts";
 import { outcomeOf } from "../store/clients/client.ts";
 import type { FaultWorld } from "../world/perform-fault.ts";
 import { PlatformCheckers } from "./checkers/all.ts";
+import { BackupChecker, type CheckedTarget } from "./checkers/backups.ts";
 import { Conditions } from "./checkers/conditions.ts";
 import { MajorityChecker } from "./checkers/majority.ts";
 import { checkIdsUnshared, checkWarned, type Origins } from "./checkers/origins.ts";
@@ -55,7 +56,6 @@ export class Platform
   readonly network: FrameNetwork;
   readonly addresses: Addresses<SimulatedEndpoint>;
   readonly dns: Dns;
-  readonly backupTarget: SimulatedTarget;
   readonly conditions: Conditions;
   readonly checkers: PlatformCheckers;
   readonly origins: Origins;
@@ -70,6 +70,8 @@ export class Platform
   draw: Draw;
   /** The version of the processes that start from now on. */
   version = 1;
+  /** The backup target of the processes that start from now on. */
+  backupTarget: CheckedTarget;
   answerMs = 0;
   taskBlockMs: number;
   readonly #computers = new Map<NodeId, AppComputer>();
@@ -78,6 +80,7 @@ export class Platform
   readonly #majority: MajorityChecker = new MajorityChecker(this);
   #sharedMachine: Machine | undefined;
   #diskFactor = 1;
+  #targetCount = 0;
   /** The computers that are cut off, and the links that were cut for that. */
   #apart: readonly NodeId[] = [];
   readonly #cuts: Link[] = [];
@@ -88,16 +91,12 @@ export class Platform
     this.draw = new Draw(plan.seed, 51);
     this.taskBlockMs = plan.taskBlockMs ?? 0;
     this.conditions = new Conditions(this.now, plan.skewMs);
-    this.checkers = new PlatformCheckers(plan, this.conditions, this);
+    this.checkers = new PlatformCheckers(plan, this.conditions);
     this.origins = this.checkers.origins;
     this.network = this.#newNetwork();
     this.addresses = new Addresses(this.timeline, this.network, plan.delayUs);
     this.dns = new Dns(plan.dns, new Draw(plan.seed, 52), this.now);
-    this.backupTarget = new SimulatedTarget(
-      this.timeline,
-      new Draw(plan.seed, 59),
-      this.checkers.backups,
-    );
+    this.backupTarget = this.newTarget();
     this.#checkProgress();
   }
 
@@ -133,12 +132,16 @@ export class Platform
       folder: { memory: new MemoryDisk() },
       version: this.version,
       clusterId,
+      target: this.backupTarget,
       names: ["app"],
       ...chosen,
       address,
       machine,
     });
-    this.tell(() => `${process.name} starts at ${address}, with version ${process.setup.version}`);
+    const { version, target } = process.setup;
+    this.tell(
+      () => `${process.name} starts at ${address}, with version ${version} and ${target.setting}`,
+    );
     this.conditions.hadStrangers ||= process.setup.clusterId !== clusterId;
     computer.latest = process;
     this.processes.push(process);
@@ -171,7 +174,13 @@ export class Platform
     const { address, ...setup } = ended.setup;
     const place = this.plan.membership === "fixed" && { address };
     this.tell(() => `${ended.name} is restarted`);
-    return this.startOne({ ...setup, ...place, version: this.version, ...chosen });
+    return this.startOne({
+      ...setup,
+      ...place,
+      version: this.version,
+      target: this.backupTarget,
+      ...chosen,
+    });
   }
 
   /** Sends SIGTERM to `processes` within `skewMs`, and waits until they have ended. */
@@ -201,7 +210,23 @@ export class Platform
     return this.#apart.includes(node);
   }
 
-  /** Gives the backup target a fault, or none. Only the computers of `affected` meet with it, or else all. */
+  /** Makes an empty backup target, by default with a setting of its own. */
+  newTarget(setting?: string): CheckedTarget {
+    const name = `target-${++this.#targetCount}`;
+    const checker = new BackupChecker(this.origins, {
+      check: (check) => this.check(check),
+      tell: (text) => this.tell(() => `${name} ${text()}`),
+    });
+    this.checkers.reports.hadFaultyTarget ||= this.#targetCount > 1;
+    return new SimulatedTarget(
+      this.timeline,
+      new Draw(this.plan.seed, 59),
+      checker,
+      setting ?? name,
+    );
+  }
+
+  /** Gives `backupTarget` a fault, or none. Only the computers of `affected` meet with it, or else all. */
   setTargetFault(fault: TargetFault | undefined, affected?: Processes): void {
     const names = affected?.map(({ name }) => name).join();
     this.tell(() => `the target is ${fault ?? "in order"} for ${names ?? "all"}`);

@@ -128,6 +128,11 @@ export class AppProcess implements Running {
     return this.disk !== undefined;
   }
 
+  /** False in a process of another service, or of a trial. */
+  get isOfService(): boolean {
+    return this.setup.names?.includes("other") !== true && this.setup.isTrial !== true;
+  }
+
   get hasThread(): boolean {
     return this.loops.application !== this.loops.member;
   }
@@ -250,7 +255,7 @@ export class AppProcess implements Running {
       if (!this.life.isAlive) return;
       // A voter that nobody has replaced rightly tries its last backup until it is killed.
       const isSaving =
-        world.backupTarget.isFaultyFor(this.life) &&
+        this.setup.target.isFaultyFor(this.life) &&
         this.warnings.some(({ reason }) => reason.includes("leaves without a replacement"));
       if (isSaving || this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
       else {
@@ -351,7 +356,7 @@ export class AppProcess implements Running {
 
   #checkForming(event: FormingEvent): void {
     const { plan, checkers, rivals } = this.#world;
-    const { origins, backups } = checkers;
+    const [{ origins }, backups] = [checkers, this.setup.target.checker];
     const group = origins.of(event.origin);
     if (event.kind === "founded") {
       if (event.backup === undefined) group.founded();
@@ -359,7 +364,7 @@ export class AppProcess implements Running {
     } else if (event.kind === "continued") {
       origins.continued(event);
       backups.continued(group, origins.of(event.other), rivals.isOrdered);
-    } else if (event.kind === "yielded") backups.yielded(group, origins.of(event.other));
+    } else if (event.kind === "yielded") group.yieldedTo(origins.of(event.other));
     else if (event.kind === "joined") origins.joined(event.origin);
     rivals.onForming(this, group, event);
   }

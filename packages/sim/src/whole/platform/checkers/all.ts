@@ -1,7 +1,6 @@
 import type { Entry } from "@quorate/core";
 import type { Step } from "../../store/model/reference-store.ts";
 import type { PlatformPlan, JobPlan } from "../../plan/platform-plan.ts";
-import { BackupChecker, type BackupWorld } from "./backups.ts";
 import type { Conditions } from "./conditions.ts";
 import { Growth } from "./growth.ts";
 import { type Group, Origins } from "./origins.ts";
@@ -17,17 +16,15 @@ export class PlatformCheckers {
   /** The group that all processes belong to, or last did. Progress is demanded only of this one. */
   group: Group;
   readonly origins: Origins;
-  readonly backups: BackupChecker;
   readonly revisions: Growth;
   readonly reports: ReportChecker;
   readonly lead: TurnChecker;
   readonly lock: TurnChecker;
   readonly jobs: ReadonlyMap<JobPlan, SlotChecker>;
 
-  constructor(plan: PlatformPlan, conditions: Conditions, world: BackupWorld) {
+  constructor(plan: PlatformPlan, conditions: Conditions) {
     this.origins = new Origins(conditions);
     this.group = this.origins.of("");
-    this.backups = new BackupChecker(this.origins, world);
     this.revisions = new Growth("revision", conditions);
     this.reports = new ReportChecker(conditions);
     this.lead = new TurnChecker(conditions, "nobody-leads");

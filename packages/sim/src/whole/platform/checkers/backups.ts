@@ -1,7 +1,10 @@
 import { backupFilesIn, decodeBackupClaim } from "@quorate/forming";
 import { Violation } from "../../../checking/checker.ts";
-import type { TargetObserver } from "../ports/backup-target.ts";
+import type { SimulatedTarget, TargetObserver } from "../ports/backup-target.ts";
 import type { Group, Origins } from "./origins.ts";
+
+/** A backup target with its checker. */
+export type CheckedTarget = SimulatedTarget<BackupChecker>;
 
 /** A backup that has arrived in the target. */
 interface Stored {
@@ -11,17 +14,17 @@ interface Stored {
 }
 
 /** What the checker of backups needs of its world. */
-export interface BackupWorld {
+interface BackupWorld {
   /** Runs a checker inside a callback of the library. */
   check(check: () => void): void;
-  /** Adds a line to the trace. */
+  /** Adds a line to the trace, after the name of the target. */
   tell(text: () => string): void;
 }
 
 /**
  * I27: a group that takes the target begins neither from nothing nor from an older state while a sound backup
  * exists, and the last backup that has some write is never removed. The order of backups is taken from what
- * their groups have done, and not from the numbers in their names.
+ * their groups have done, and not from the numbers in their names. Each target has a checker.
  */
 export class BackupChecker implements TargetObserver {
   readonly #origins: Origins;
@@ -32,8 +35,6 @@ export class BackupChecker implements TargetObserver {
   #sound: readonly Stored[] = [];
   /** For each group that has claimed the target, the sound backups at its last claim before it began. */
   readonly #offered = new Map<Group, readonly Stored[]>();
-  /** The groups that have lost to an earlier one, so that their backups count for nothing. */
-  readonly #yielded = new Set<Group>();
   /** The groups whose latest claim says that they have ended. */
   readonly #released = new Set<Group>();
   #claimNumber = 0;
@@ -47,10 +48,16 @@ export class BackupChecker implements TargetObserver {
     return this.#released.has(group);
   }
 
+  /** The keys in the newest backup that the target has of `group`, or undefined if it has none. */
+  keysOf(group: Group): readonly string[] | undefined {
+    const newest = [...this.#present.values()].findLast((backup) => backup.group === group);
+    return newest && keysIn(newest);
+  }
+
   stored(name: string, content: Uint8Array): void {
     const { backups, claims } = backupFilesIn([{ name, bytes: 0 }]);
     const claim = claims.length > 0 ? decodeBackupClaim(content) : undefined;
-    this.#world.tell(() => `the target stores ${name} ${claim ? JSON.stringify(claim) : ""}`);
+    this.#world.tell(() => `stores ${name} ${claim ? JSON.stringify(claim) : ""}`);
     for (const { origin, index } of backups) {
       const backup = { name, group: this.#origins.of(origin), index };
       this.#sound = [...this.#sound, backup];
@@ -81,8 +88,17 @@ export class BackupChecker implements TargetObserver {
     this.#sound = this.#sound.filter((backup) => backup.name !== name);
   }
 
-  yielded(group: Group, winner: Group): void {
-    if (winner.foundedMs < group.foundedMs) this.#yielded.add(group);
+  /** A person has removed all files. */
+  emptied(): void {
+    this.#present.clear();
+    this.#sound = [];
+    this.#claimNumber = 0;
+  }
+
+  /** A person has copied the files with these `names` from the target that `source` checks. */
+  copied(source: BackupChecker, names: readonly string[]): void {
+    this.#sound = source.#sound.filter(({ name }) => names.includes(name));
+    for (const backup of this.#sound) this.#present.set(backup.name, backup);
   }
 
   /** An instance has founded `group`, from the backup `name` or from nothing. */
@@ -122,7 +138,7 @@ export class BackupChecker implements TargetObserver {
 
   #isLater(one: Stored, other: Omit<Stored, "name">): boolean {
     if (one.group === other.group) return one.index > other.index;
-    return one.group.foundedMs > other.group.foundedMs && !this.#yielded.has(one.group);
+    return one.group.foundedMs > other.group.foundedMs && !one.group.hasLostToEarlier;
   }
 }
 

@@ -11,7 +11,8 @@ const roundingMs = 1;
 /** A key that was put with a time to live. */
 interface TimedKey {
   readonly calledMs: number;
-  readonly answeredMs: number;
+  /** When its time to live has certainly passed by the clock of its group. */
+  dueMs: number;
   readonly ttlMs: number;
 }
 
@@ -34,7 +35,12 @@ export class ExpiryChecker {
 
   /** A put with `ttlMs` is acknowledged. Nobody else writes its key. */
   put(key: string, calledMs: number, ttlMs: number): void {
-    this.#keys.set(key, { calledMs, answeredMs: this.#conditions.now(), ttlMs });
+    this.#keys.set(key, { calledMs, dueMs: this.#conditions.now() + ttlMs, ttlMs });
+  }
+
+  /** The leader's machine is suspended for `ms`, which the group's clock may leave out. */
+  suspended(ms: number): void {
+    for (const timed of this.#keys.values()) timed.dueMs += ms;
   }
 
   /** A renewal reaches a member, or has been answered by it. */
@@ -78,7 +84,7 @@ export class ExpiryChecker {
     for (const { key } of keys) {
       const timed = this.#keys.get(key);
       if (timed === undefined || conditions.hadWrongTime(timed.calledMs)) continue;
-      const lateMs = nowMs - timed.answeredMs - timed.ttlMs;
+      const lateMs = nowMs - timed.dueMs;
       if (lateMs > slackMs) throw late(key, lateMs);
     }
     for (const { id, ttlMs } of leases) {

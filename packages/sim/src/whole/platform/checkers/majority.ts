@@ -2,7 +2,7 @@ import { isJoint, type NodeId, quorum } from "@quorate/core";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import { hasTarget, type PlatformPlan } from "../../plan/platform-plan.ts";
 import type { Life } from "../../ports/timeline.ts";
-import type { SimulatedTarget } from "../ports/backup-target.ts";
+import type { CheckedTarget } from "./backups.ts";
 import type { Conditions } from "./conditions.ts";
 import type { Group } from "./origins.ts";
 import type { RivalChecker } from "./rivals.ts";
@@ -13,6 +13,7 @@ interface Process {
   readonly id: NodeId;
   readonly life: Life;
   readonly group: Group;
+  readonly setup: { readonly target: CheckedTarget };
   readonly isReady: boolean;
   readonly isStopping: boolean;
   readonly isFrozen: boolean;
@@ -23,7 +24,6 @@ interface MajorityWorld {
   readonly plan: PlatformPlan;
   readonly conditions: Conditions;
   readonly running: readonly Process[];
-  readonly backupTarget: SimulatedTarget;
   readonly rivals: RivalChecker;
   readonly checkers: { readonly group: Group };
   isApart(life: Life): boolean;
@@ -92,8 +92,8 @@ export class MajorityChecker {
   }
 
   #hasLostBoth(majority: readonly Process[]): boolean {
-    const { plan, backupTarget, conditions } = this.#world;
-    if (!hasTarget(plan) || majority.every(({ life }) => backupTarget.worksFor(life))) {
+    const { plan, conditions } = this.#world;
+    if (!hasTarget(plan) || majority.every(({ life, setup }) => setup.target.worksFor(life))) {
       this.#fault = undefined;
       return false;
     }

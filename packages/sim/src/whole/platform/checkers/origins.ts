@@ -49,6 +49,8 @@ export class Group implements StoreCheckers {
   readonly acknowledgedMs: number[] = [];
   /** Whether the group began from the log or a backup of another, and not empty. */
   isContinued = false;
+  /** Whether it has given way to an earlier group, so that its backups count for nothing. */
+  hasLostToEarlier = false;
   /** The keys of earlier groups that it must have begun with. */
   readonly #inherited = new Set<string>();
   readonly #logs = new Map<NodeId, string>();
@@ -86,6 +88,10 @@ export class Group implements StoreCheckers {
     if (this.#source === undefined) return;
     this.#source = { ...this.#source, group: former };
     this.#parent &&= former;
+  }
+
+  yieldedTo(winner: Group): void {
+    this.hasLostToEarlier ||= winner.foundedMs < this.foundedMs;
   }
 
   /** Every read of this group must have `keys`, which earlier groups have acknowledged. */

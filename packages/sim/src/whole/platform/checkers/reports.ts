@@ -22,7 +22,7 @@ interface Report {
 
 /** L8: a process that is stuck says so, but not again and again, and not while all is well. */
 export class ReportChecker {
-  /** Whether the backup target has ever been out of order. */
+  /** Whether the backup target has ever been out of order, emptied or exchanged. */
   hadFaultyTarget = false;
   readonly #conditions: Conditions;
   readonly #reports: Report[] = [];

@@ -2,9 +2,8 @@ import { type FormingEvent, shortOrigin } from "@quorate/runtime";
 import { Violation } from "../../../checking/checker.ts";
 import { hasArbiter, hasTarget, type PlatformPlan } from "../../plan/platform-plan.ts";
 import type { Life } from "../../ports/timeline.ts";
-import type { SimulatedTarget } from "../ports/backup-target.ts";
 import type { Dns } from "../ports/dns.ts";
-import type { BackupChecker } from "./backups.ts";
+import type { CheckedTarget } from "./backups.ts";
 import type { Group } from "./origins.ts";
 
 /** A process, as far as the checker of rivals knows it. */
@@ -12,7 +11,8 @@ interface Process {
   readonly address: string;
   readonly life: Life;
   readonly group: Group;
-  readonly setup: { readonly clusterId: string; readonly names?: readonly string[] };
+  readonly setup: { readonly clusterId: string; readonly target: CheckedTarget };
+  readonly isOfService: boolean;
 }
 
 /** The platform, as far as it decides whether two groups are excused. */
@@ -20,8 +20,6 @@ interface RivalWorld {
   readonly plan: PlatformPlan;
   readonly running: readonly Process[];
   readonly dns: Dns;
-  readonly backupTarget: SimulatedTarget;
-  readonly checkers: { readonly backups: BackupChecker };
   now(): number;
   isApart(life: Life): boolean;
 }
@@ -74,13 +72,13 @@ export class RivalChecker {
   /** Call this about ten times a second. */
   review(): void {
     const world = this.#world;
-    for (const { life, group } of world.running) {
-      if (!world.backupTarget.worksFor(life)) this.#withoutTargetMs.set(group, world.now());
+    for (const { life, group, setup } of world.running) {
+      if (!setup.target.worksFor(life)) this.#withoutTargetMs.set(group, world.now());
     }
   }
 
   onForming(process: Process, group: Group, event: FormingEvent): void {
-    if (process.setup.names?.includes("other") === true) return;
+    if (!process.isOfService) return;
     const excuses =
       this.#begun.get(group) ??
       new Map([...this.#begun.keys()].map((one) => [one, this.#excuseOf(one, process, event)]));
@@ -115,7 +113,7 @@ export class RivalChecker {
 
   #excuseOf(earlier: Group, founder: Process, event: FormingEvent): Excuse {
     const world = this.#world;
-    const { plan, running, dns, checkers } = world;
+    const { plan, running, dns } = world;
     if (this.isOrdered) return "until-they-meet";
     const listed = dns.listedFor(founder.address);
     const found = running.filter(
@@ -128,7 +126,7 @@ export class RivalChecker {
       return event.kind !== "continued" && found.length === 0 ? "until-they-meet" : "never";
     }
     const isProven =
-      checkers.backups.hasReleased(earlier) ||
+      founder.setup.target.checker.hasReleased(earlier) ||
       (event.kind === "continued" && event.isProven === true);
     const isSilent = found.some(({ life }) => world.isApart(life) !== world.isApart(founder.life));
     return hasArbiter(plan) && !isProven && !isSilent ? "while-without-target" : "never";

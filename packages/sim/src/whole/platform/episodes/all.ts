@@ -46,6 +46,7 @@ import {
   shareTarget,
   turmoilBesideFaultyTarget,
 } from "./misleading.ts";
+import { orderWithoutTarget, probeImpatiently, suspendMajority } from "./mistakes.ts";
 import { leaveStraggler, putDisksBack, returnAfterRelease, returnLate } from "./old-directories.ts";
 import {
   crashBesideOne,
@@ -64,6 +65,13 @@ import {
   killThread,
   stallMember,
 } from "./threads.ts";
+import {
+  emptyTarget,
+  forgetMount,
+  moveAfterTrial,
+  moveTarget,
+  useStrangersTarget,
+} from "./wrong-targets.ts";
 
 const hourMs = 3_600_000;
 
@@ -126,6 +134,16 @@ export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Prom
   "disks-put-back": putDisksBack,
   "return-after-release": returnAfterRelease,
 
+  "move-to-empty-target": (platform) => moveTarget(platform, "empty"),
+  "move-to-copied-target": (platform) => moveTarget(platform, "copied"),
+  "move-to-tried-target": moveAfterTrial,
+  "target-of-stranger": useStrangersTarget,
+  "target-per-machine": forgetMount,
+  "emptied-target": emptyTarget,
+  "order-without-target": orderWithoutTarget,
+  "suspended-machines": suspendMajority,
+  "impatient-probe": probeImpatiently,
+
   "blocked-loops": (platform) => demandNoElection(platform, () => blockLoops(platform)),
   "hopeless-task": blockEachLeader,
   "slow-answers": (platform) => slowDownAnswers(platform, 300),
@@ -174,6 +192,9 @@ export const losses: ReadonlySet<EpisodeName> = new Set([
   "crashes-in-turns",
   "straggler",
   "late-directories",
+  "order-without-target",
+  "suspended-machines",
+  "impatient-probe",
 ]);
 
 /**

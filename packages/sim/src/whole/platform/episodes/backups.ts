@@ -33,7 +33,7 @@ export async function startAfresh(
   count: number,
   keys: readonly string[],
 ): Promise<void> {
-  const isReleased = platform.checkers.backups.hasReleased(platform.checkers.group);
+  const isReleased = platform.backupTarget.checker.hasReleased(platform.checkers.group);
   platform.start(count);
   if (!isReleased) await recover(platform, count >= 3);
   await platform.heal();

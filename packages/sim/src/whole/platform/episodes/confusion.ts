@@ -125,7 +125,7 @@ export async function passAddress(platform: Platform): Promise<void> {
  */
 export async function rollWithCopies(platform: Platform, original?: Folder): Promise<void> {
   const { draw, plan, processes, running: old } = platform;
-  const ofService = processes.filter(({ setup }) => setup.names?.includes("other") !== true);
+  const ofService = processes.filter(({ isOfService }) => isOfService);
   // A directory that is said to last is believed unless its member still answers.
   const lasts = keepsVotes(plan);
   if (lasts && original === undefined && plan.questionMs > 0) return;

@@ -29,9 +29,12 @@ export async function deployNewVersion(platform: Platform): Promise<void> {
 }
 
 /** Replaces the processes a few at a time, as a Deployment does. */
-export async function roll(platform: Platform): Promise<void> {
+export async function roll(
+  platform: Platform,
+  processes: readonly AppProcess[] = platform.running,
+): Promise<void> {
   const { draw, plan } = platform;
-  const old = draw.some(platform.running, Infinity);
+  const old = draw.some(processes, Infinity);
   // Three voters that keep their votes would be a majority of five.
   const size = Math.min(Math.ceil(old.length / 4), keepsVotes(plan) ? 2 : Infinity);
   const stopsFirst = keepsVotes(plan) || (old.length >= 3 && draw.chance(300));

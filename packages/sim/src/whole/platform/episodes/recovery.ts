@@ -54,12 +54,17 @@ export async function giveOrder(platform: Platform, process: AppProcess): Promis
   }
 }
 
-function isServing({ isReady, forming }: AppProcess): boolean {
+/** Whether an instance is ready, and in touch with a group that serves. */
+export function isServing({ isReady, forming }: AppProcess): boolean {
   return isReady && forming?.phase === "joined";
 }
 
 /** Like `pass`, for a condition that is too costly to be tested after every event. */
-async function passUntil(platform: Platform, ms: number, isDone: () => boolean): Promise<boolean> {
+export async function passUntil(
+  platform: Platform,
+  ms: number,
+  isDone: () => boolean,
+): Promise<boolean> {
   for (const endMs = platform.now() + ms; !isDone() && platform.now() < endMs;) {
     await platform.pass(250);
   }

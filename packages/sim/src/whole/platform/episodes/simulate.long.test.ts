@@ -54,6 +54,7 @@ describe.each([
 });
 
 test("a group whose disks were put back is not restored again by its next leader", async () => {
-  const run = platformSimulation("forming", "forming").simulate(5109);
+  const episodes = ["disks-put-back", "all-restarted", "new-version", "slower-answers"] as const;
+  const run = runPlatform({ ...drawPlatformPlan(5109, "forming"), episodes });
   await expect(run).resolves.toHaveProperty("coverage");
 });

@@ -8,6 +8,7 @@ import {
   hasArbiter,
   type Membership,
   misleadingEpisodes,
+  mistakeEpisodes,
   type PlatformPlan,
   platformPlanShape,
   rudeEpisodes,
@@ -53,7 +54,8 @@ export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<
 async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> {
   const { plan, conditions, origins } = platform;
   await platform.heal();
-  if ([...rudeEpisodes, ...misleadingEpisodes].some((one) => one === name)) await fillUp(platform);
+  const needingThree = [...rudeEpisodes, ...misleadingEpisodes, ...mistakeEpisodes];
+  if (needingThree.some((one) => one === name)) await fillUp(platform);
   platform.tell(() => `episode ${name}`);
   platform.count(name);
   // An episode makes the same choices when shrinking has removed those before it.

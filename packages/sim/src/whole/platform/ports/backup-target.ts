@@ -20,6 +20,8 @@ export interface TargetObserver {
   stored(name: string, content: Uint8Array): void;
   removed(name: string): void;
   torn(name: string): void;
+  emptied(): void;
+  copied(source: this, names: readonly string[]): void;
 }
 
 /** How long a request and its answer each travel, in milliseconds: usually, and if the target is slow. */
@@ -28,20 +30,23 @@ const slowMs = 400;
 /** How long a late write travels, in milliseconds. Its writer waits for 10 s. */
 const lateMs = [11_000, 15_000, 40_000, 90_000];
 
-/** The one backup target of a service, such as a bucket. A split of the network does not affect it. */
-export class SimulatedTarget {
+/** A backup target, such as a bucket. A split of the network does not affect it. */
+export class SimulatedTarget<Checker extends TargetObserver> {
+  /** The value of `QUORATE_BACKUP`. Directories that are not mounted have the same one. */
+  readonly setting: string;
+  readonly checker: Checker;
   readonly #files = new Map<string, Uint8Array>();
   readonly #timeline: Timeline;
   readonly #draw: Draw;
-  readonly #observer: TargetObserver;
   #fault: TargetFault | undefined;
   /** The computers that meet with the fault, or undefined if all do. */
   #affected: readonly NodeId[] | undefined;
 
-  constructor(timeline: Timeline, draw: Draw, observer: TargetObserver) {
+  constructor(timeline: Timeline, draw: Draw, checker: Checker, setting: string) {
     this.#timeline = timeline;
     this.#draw = draw;
-    this.#observer = observer;
+    this.checker = checker;
+    this.setting = setting;
   }
 
   /** The names of all files. */
@@ -79,7 +84,21 @@ export class SimulatedTarget {
     const offset = content.length - 25;
     if (how === "changed") content[offset] = (content[offset] ?? 0) ^ 1;
     this.#files.set(name, how === "cut" ? content.subarray(0, content.length >> 1) : content);
-    this.#observer.torn(name);
+    this.checker.torn(name);
+  }
+
+  /** Removes all files, as a person would. */
+  empty(): void {
+    this.#files.clear();
+    this.checker.emptied();
+  }
+
+  /** Copies the files with these `names` from `source` into this target, which must be empty. */
+  copy(source: SimulatedTarget<Checker>, names: readonly string[]): void {
+    for (const [name, content] of source.#files) {
+      if (names.includes(name)) this.#files.set(name, content);
+    }
+    this.checker.copied(source.checker, names);
   }
 
   /** Returns the target as the process with `life` calls it. */
@@ -107,7 +126,7 @@ export class SimulatedTarget {
       remove: (name) =>
         this.#call(life, () => {
           if (this.#faultFor(life) === "read-only") throw new Error("access is denied");
-          if (this.#files.delete(name)) this.#observer.removed(name);
+          if (this.#files.delete(name)) this.checker.removed(name);
         }),
     };
   }
@@ -122,7 +141,7 @@ export class SimulatedTarget {
       if (this.#files.has(name)) return false;
       if (this.#faultFor(life) === "full") throw new Error("there is no space left");
       this.#files.set(name, content);
-      this.#observer.stored(name, content);
+      this.checker.stored(name, content);
       return true;
     };
     return this.#call(life, store, this.#faultFor(life) === "late" ? this.#draw.pick(lateMs) : 0);
