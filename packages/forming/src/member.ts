@@ -75,10 +75,12 @@ export class Member<Query, Answer> {
       node,
       about: () => ({ ...this.lease.succession.report, ...deps.about() }),
       ask: (to, request, timeoutMs) => link.ask(to, request, timeoutMs),
-      onReceipt: ({ grant }, askedAt) => {
+      onReceipt: ({ grant, mayGo }, askedAt) => {
         // The gate may belong to the next member by now.
         if (!this.#scope.isRunning) return;
         this.lease.onGrant(grant, askedAt);
+        const { instances, mayContinue } = this.reporter.roster;
+        this.lease.onRoster(instances, mayGo && mayContinue !== undefined);
         if (!this.isReplaced) this.#leaderlessMs = 0;
         deps.onReceipt();
       },

@@ -95,6 +95,8 @@ export interface Roster {
   readonly otherOrigin?: string | undefined;
   /** Why the leader names no voters in its claims, if it has a reason. */
   readonly noArbiter?: string | undefined;
+  /** Only a leader of 0.4.0 sets this, and always does. */
+  readonly mayContinue?: boolean | undefined;
   /** Undefined if the leader has no backup target. */
   readonly backup?: BackupReport | undefined;
 }
@@ -301,6 +303,7 @@ const roster = objectOf<Roster>({
   instances: itemsOf(instance),
   otherOrigin: optional(text),
   noArbiter: optional(text),
+  mayContinue: optional(flag),
   backup: optional(backup),
 });
 

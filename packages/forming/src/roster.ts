@@ -22,8 +22,8 @@ export class RosterDraft {
 
   constructor(deps: RosterDeps, previous: Roster) {
     this.#deps = deps;
-    this.roster = previous;
-    this.checksum = crc32c(encodeMessage(previous));
+    this.roster = { ...previous, mayContinue: undefined };
+    this.checksum = crc32c(encodeMessage(this.roster));
   }
 
   /** Takes over the state of `members`. If the leader `isNew`, it has not observed their health yet. */

@@ -1,4 +1,4 @@
-import { mkdir, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client, connectStore, type NodeStatus } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
@@ -200,5 +200,63 @@ test.for(isExhaustive ? [...withBackups] : [])(
       await life.stop(signal);
       await rm(group.dataDir(1), { recursive: true });
     }
+  },
+);
+
+/** Makes a process slow to list its target, so that it writes the last claim if all end together. */
+const slowListing = `--import=data:text/javascript,${encodeURIComponent(`
+  import fs from "node:fs/promises";
+  import { syncBuiltinESMExports } from "node:module";
+  import { setTimeout } from "node:timers/promises";
+  const { readdir } = fs;
+  fs.readdir = async (path, options) => {
+    if (path === process.env.QUORATE_BACKUP) await setTimeout(200);
+    return readdir(path, options);
+  };
+  syncBuiltinESMExports();`)}`;
+
+/** How many of three instances are upgraded, and the version of their leader. */
+const halfWays = [...withBackups].flatMap(([commit, packed]) =>
+  (isExhaustive ? [1, 2] : [2]).flatMap((count) =>
+    ["earlier", "present"].map((leader) => [commit, count, leader, packed] as const),
+  ),
+);
+
+test.for(halfWays)(
+  "a group of %s with %i upgraded instances releases its claim under a leader of the %s version",
+  async ([, count, leader, packed], context) => {
+    const earlier = { program: await unpack(packed) };
+    const group = await Instances.prepare(context);
+    const [env, places] = [await targetOf(group), [1, 2, 3]];
+    const present = { env: { ...env, NODE_OPTIONS: slowListing } };
+    for (const place of places) {
+      group.start(place, [], place > count ? { ...earlier, env } : present);
+    }
+    await group.ready(...places);
+    const endpoints = places.map((place) => group.url(place));
+    const client = new Client({ endpoints, timeoutMs: 120_000 });
+    context.onTestFinished(() => client.close());
+    const { id } = await group.status(leader === "earlier" ? 3 : 1);
+    await until(
+      "it leads",
+      async () => (await client.transferLeadership(id).catch(() => 0)) === id,
+    );
+    const { index } = await client.put("mark", "");
+    await group.status(1, ({ forming }) => (forming?.backup?.index ?? 0) >= index);
+    const store = await connectStore({ endpoints, timeoutMs: 120_000 });
+    await store.increment("lives");
+    await store.close();
+
+    await Promise.all(places.map((place) => group.stop(place)));
+    const target = join(group.directory, "target");
+    const names = (await readdir(target)).filter((name) => /^claim-\d+\.json$/.test(name)).sort();
+    const claims = await Promise.all(names.map((name) => readFile(join(target, name), "utf8")));
+    expect(JSON.parse(claims.at(-1) ?? ""), claims.join("")).toMatchObject({ holdMs: 0 });
+
+    group.start(4, [], { env });
+    await group.ready(4);
+    const next = await connectStore({ endpoints: [group.url(4)], timeoutMs: 120_000 });
+    context.onTestFinished(() => next.close());
+    expect(await next.increment("lives")).toBe(2);
   },
 );

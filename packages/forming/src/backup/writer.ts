@@ -100,7 +100,7 @@ export class BackupWriter {
   async end(claimant: Claimant, index: LogIndex): Promise<void> {
     await this.#claim(claimant, (survey) => {
       if ((this.newestOf(claimant.origin)?.index ?? 0) >= index) return claimant.ending(survey);
-      throw new RaftError("busy", "another instance is still saving the last backup");
+      throw stillSaving();
     });
   }
 
@@ -210,6 +210,11 @@ export class BackupWriter {
     const upToOwn = backups.filter(({ number }) => number <= stored.number);
     await this.#pruner.prune(surplusOf(upToOwn, this.survey?.claim?.kept));
   }
+}
+
+/** Returns the error of a voter that cannot say yet that it has ended. */
+export function stillSaving(): RaftError {
+  return new RaftError("busy", "another instance is still saving the last backup");
 }
 
 /** Opens the snapshot that was begun last. The others are not touched, since they are being removed. */

@@ -1,7 +1,8 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
+import type { InstanceView } from "@quorate/runtime";
 import type { Wish } from "../backup/claims.ts";
 import { type Access, hasClaim, type Survey } from "../backup/rights.ts";
-import type { Claimant } from "../backup/writer.ts";
+import { type Claimant, stillSaving } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
 import type { Standing } from "../rules/standing.ts";
 import type { SeenMember } from "../rules/voters.ts";
@@ -45,6 +46,8 @@ export class MemberLease implements Claimant {
   };
   /** The id of the last closing that this member has tried to take back. */
   #reopenedId: number | undefined;
+  /** Whether a leader of 0.4.0, which commits no closing, has let this member go while nobody stays. */
+  #endsWithEarlierLeader = false;
   /**
    * Whether the member has the target with which it may have been named, or its new one has had a fresh
    * claim.
@@ -83,7 +86,8 @@ export class MemberLease implements Claimant {
   get isClosing(): boolean {
     const { closing } = this.record;
     const isListed = closing?.voters.includes(this.#id) === true;
-    return isListed && closing.id !== this.#reopenedId && this.#deps.isDraining();
+    const isLast = this.#endsWithEarlierLeader || (isListed && closing.id !== this.#reopenedId);
+    return isLast && this.#deps.isDraining();
   }
 
   /** Whether the member may make a promise for a claim of `round` that names it. */
@@ -136,6 +140,15 @@ export class MemberLease implements Claimant {
     // The leader gives itself its permits.
     if (this.holder !== undefined) return;
     if (link.node.appliedIndex >= (grant?.restoredIndex ?? none)) gate.set(permit);
+  }
+
+  /** Takes note of the instances in a receipt, and of whether a leader of 0.4.0 lets this member go. */
+  onRoster(instances: readonly InstanceView[], isLetGoByEarlier: boolean): void {
+    const nobodyStays = instances.every(
+      ({ health, isLeaving }) => isLeaving || health === "silent",
+    );
+    this.#endsWithEarlierLeader ||= isLetGoByEarlier;
+    this.#endsWithEarlierLeader &&= nobodyStays;
   }
 
   /**
@@ -193,11 +206,15 @@ export class MemberLease implements Claimant {
   ending(survey: Survey): Wish | undefined {
     if (survey.claim?.origin !== this.origin) return undefined;
     const { closing, round } = this.record;
-    const { lease } = this.#copyOf(survey);
-    const isSame = lease.closing?.id === closing?.id;
+    const { lease, isReleased = false } = this.#copyOf(survey);
+    const isSame = closing !== undefined && lease.closing?.id === closing.id;
     // A claim of a later round may be the one by which a leader takes the closing back.
-    if (closing === undefined || !this.isClosing || (lease.round > round && !isSame)) {
-      return undefined;
+    if (!this.isClosing || (lease.round > round && !isSame)) return undefined;
+    // A member of 0.4.0 adds no id, drops those of the others, and releases the claim without waiting for
+    // anybody. So the list could never be completed, and would protect nothing.
+    if (closing === undefined || closing.isMixed === true || this.#endsWithEarlierLeader) {
+      if (survey.claim.index > (survey.backups[0]?.index ?? none)) throw stillSaving();
+      return isReleased ? undefined : { origin: this.origin, lease, isReleased: true };
     }
     const before = (isSame && lease.closing?.ended) || [];
     // A claim that was overtaken at once has arrived all the same.
@@ -206,7 +223,7 @@ export class MemberLease implements Claimant {
     return {
       origin: this.origin,
       lease: { ...lease, closing: { id: closing.id, ended } },
-      isReleased: closing.voters.every((id) => ended.includes(id)),
+      isReleased: isReleased || closing.voters.every((id) => ended.includes(id)),
     };
   }
 
@@ -228,17 +245,18 @@ export class MemberLease implements Claimant {
     // A claim in another target than the group's must not pass for one of the leader's, nor invite a
     // takeover.
     const isElsewhere = confirmed !== undefined && !hasClaim(survey, this.origin, confirmed);
-    if (isElsewhere || claim?.origin !== this.origin || claim.lease === undefined) {
-      const voterCount = link.node.confState.voters.length;
-      return { lease: { round: none, voters: [], voterCount, waits: policy.waits || isElsewhere } };
-    }
-    const { lease, holdMs } = claim;
+    const voterCount = link.node.confState.voters.length;
+    const bare = { round: none, voters: [], voterCount, waits: policy.waits || isElsewhere };
+    if (isElsewhere || claim?.origin !== this.origin) return { lease: bare };
+    // A claim of 0.4.0 has no round, and the one after it must not seem older than the group's earlier ones.
+    const round = Math.max(record.round, confirmed?.round ?? none);
+    const lease: Wish["lease"] = claim.lease ?? { ...bare, round };
     const [before, own] = [lease.mark, markOf(record, link.node)];
     const isKnown = before !== undefined && knows(record, before);
     // A voter that has ended misses the terms in which the others finish the same closing.
     const isOwnClosing = this.isClosing && lease.closing?.id === record.closing?.id;
     if (before !== undefined && !isKnown && !isOwnClosing) throw outdated();
     const isAhead = isKnown && own !== undefined && own.index > before.index;
-    return { lease: { ...lease, mark: isAhead ? own : before }, isReleased: holdMs === 0 };
+    return { lease: { ...lease, mark: isAhead ? own : before }, isReleased: claim.holdMs === 0 };
   }
 }

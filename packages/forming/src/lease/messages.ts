@@ -108,7 +108,7 @@ const record = objectOf<LeaseRecord>({
   named: ids,
   needed: ids,
   home: optional(objectOf({ round: whole, settings: listOf(whole) })),
-  closing: optional(objectOf({ id: whole, voters: ids })),
+  closing: optional(objectOf({ id: whole, voters: ids, isMixed: optional(flag) })),
   isMixed: flag,
   terms: listOf(objectOf({ id: text, term: whole, from: whole })),
 });

@@ -87,7 +87,33 @@ test.each<[string, Partial<LeaseRecord>, Partial<LeaderFacts>, Partial<LeaseReco
     { isMixed: false },
   ],
   ["the last voters may release the claim", nobody, draining, { closing: { id: 20, voters: all } }],
-  ["not without a lease", nobody, { ...draining, target: "untried", hasLease: false }, undefined],
+  [
+    "each of them may beside an earlier version",
+    { ...nobody, isMixed: true },
+    { ...draining, members: voters({ policy: undefined }, { isLeaving: true }) },
+    { closing: { id: 20, voters: all, isMixed: true } },
+  ],
+  [
+    "but not once that is gone",
+    { ...nobody, isMixed: true },
+    {
+      ...draining,
+      members: voters({ policy: undefined, isResponsive: false }, { isLeaving: true }),
+    },
+    { closing: { id: 20, voters: [1, 2] } },
+  ],
+  [
+    "a claim that any of them may have released must be written anew",
+    { ...nobody, closing: { id: 10, voters: all, isMixed: true } },
+    { isDraining: true, target: "failing" },
+    { closing: { id: 20, voters: [] } },
+  ],
+  [
+    "no voter may release the claim without a lease",
+    nobody,
+    { ...draining, target: "untried", hasLease: false },
+    undefined,
+  ],
   [
     "one of them takes that back for a newcomer",
     closing,

@@ -34,12 +34,20 @@ export interface LeaseRecord {
   readonly needed: readonly NodeId[];
   /** The target that the needed members watch. It is absent if nobody is needed, and in records of 0.5.0. */
   readonly home?: Home | undefined;
-  /** If present, the claim is released once all `voters` have ended. `id` is the round that has set them. */
-  readonly closing?: { readonly id: number; readonly voters: readonly NodeId[] } | undefined;
+  /** Present if the group may have released its claim. */
+  readonly closing?: Closing | undefined;
   /** Whether a member may be of an earlier version, which leaves the record out of its snapshots. */
   readonly isMixed: boolean;
   /** The terms of which the target may have a claim, the latest last. */
   readonly terms: readonly RecordedTerm[];
+}
+
+/** The claim is released once all `voters` have ended. `id` is the round that has set them. */
+export interface Closing {
+  readonly id: number;
+  readonly voters: readonly NodeId[];
+  /** Whether a member of 0.4.0 or earlier is leaving too. Then any of the voters releases the claim. */
+  readonly isMixed?: boolean | undefined;
 }
 
 /** How a leader recognizes the target in which the needed members were named. */
@@ -224,11 +232,14 @@ function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["clo
     const nobodyStays = members.every(({ isLeaving, isResponsive }) => isLeaving || !isResponsive);
     const canRelease =
       facts.hasLease && facts.target !== "failing" && ids.length >= quorum(voters.length);
-    return isDraining && nobodyStays && canRelease ? { id: round, voters: ids } : undefined;
+    if (!isDraining || !nobodyStays || !canRelease) return undefined;
+    const isMixed = members.some((one) => isPresent(one) && one.policy === undefined);
+    return { id: round, voters: ids, ...(isMixed && { isMixed }) };
   }
-  // The claim cannot have been released while one of the voters has yet to end.
   if (isDraining && members.some(({ id, isLeader }) => isLeader && closing.voters.includes(id))) {
-    return members.some((one) => isPresent(one) && !one.isLeaving) ? undefined : closing;
+    if (!members.some((one) => isPresent(one) && !one.isLeaving)) return closing;
+    // A claim that all voters must release still holds while one of them has yet to end.
+    if (closing.isMixed !== true) return undefined;
   }
   if (closing.voters.length > 0) return { id: round, voters: [] };
   return facts.writtenRound >= closing.id ? undefined : closing;
