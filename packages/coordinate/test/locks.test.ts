@@ -161,6 +161,18 @@ test.for(["withLock", "lead"] as const)(
     });
     expect(refusal.outcome).toBe("not-applied");
     await expect(failWith(own)).rejects.toBe(own);
+
+    class OutOfStock extends RaftError {
+      readonly #item = "tea";
+      get item(): string {
+        return this.#item;
+      }
+    }
+    const derived = new OutOfStock("precondition_failed", "none is left");
+    await expect(failWith(derived)).rejects.toBe(derived);
+    expect([derived.item, derived.outcome]).toEqual(["tea", "unknown"]);
+    const frozen = Object.freeze(new OutOfStock("precondition_failed", "none is left"));
+    await expect(failWith(frozen)).rejects.toMatchObject({ outcome: "unknown" });
   },
 );
 

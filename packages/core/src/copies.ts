@@ -40,3 +40,9 @@ export function recognizeCopies(type: Class, name: string): void {
     });
   }
 }
+
+/** Whether some copy has called `recognizeCopies` for the very class of `value`, and not only for a base. */
+export function isOfRecognizedClass(value: object): boolean {
+  const marks = Object.getOwnPropertySymbols(Reflect.getPrototypeOf(value) ?? {});
+  return marks.some((mark) => Symbol.keyFor(mark)?.startsWith("quorate.") === true);
+}

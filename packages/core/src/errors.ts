@@ -1,4 +1,4 @@
-import { recognizeCopies } from "./copies.ts";
+import { isOfRecognizedClass, recognizeCopies } from "./copies.ts";
 import { type NodeId, none } from "./ids.ts";
 import { limitedMessage } from "./shown.ts";
 
@@ -279,14 +279,18 @@ export function isError(value: unknown): value is Error {
 
 /**
  * Returns the error for a call in which one step has failed with `error`, after another may have taken
- * effect. If `error` says "not-applied", that is a copy of the same class with an unknown outcome: other
- * calls may have got the same object.
+ * effect. If `error` says "not-applied", the result has an unknown outcome. A `RaftError` of one of the
+ * library's classes is copied, since other calls may have got the same object. Any other error may have
+ * private fields, which a copy would lack, so it is changed in place unless it is frozen.
  */
 export function withUnknownOutcome(error: unknown): unknown {
   if (!isError(error) || Reflect.get(error, "outcome") !== "not-applied") return error;
+  const outcome = { value: "unknown", enumerable: true, writable: true, configurable: true };
+  const isOurs = error instanceof RaftError && isOfRecognizedClass(error);
+  if (!isOurs && Reflect.defineProperty(error, "outcome", outcome)) return error;
   const copy = Object.defineProperties(new Error(error.message), {
     ...Object.getOwnPropertyDescriptors(error),
-    outcome: { value: "unknown", enumerable: true, writable: true, configurable: true },
+    outcome,
     stack: { value: error.stack, writable: true, configurable: true },
   });
   return Object.setPrototypeOf(copy, Reflect.getPrototypeOf(error));

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { RaftError, recognizeCopies } from "@quorate/core";
 import type { StorePlatform } from "./platform.ts";
 
 /**
@@ -6,6 +6,10 @@ import type { StorePlatform } from "./platform.ts";
  * ends for this reason may have nearly all of its time to live left in the group.
  */
 export class HeldBackError extends RaftError {
+  static {
+    recognizeCopies(this, "HeldBackError");
+  }
+
   constructor() {
     super(
       "unavailable",
