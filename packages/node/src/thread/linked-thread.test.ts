@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { GuestClock } from "../system/clock.ts";
 import { LinkedThread } from "./linked-thread.ts";
 
@@ -8,4 +8,22 @@ test("what Node.js says on a thread's own port is not taken for the start of its
     throw new Error("the program is broken");`;
   const starting = LinkedThread.start(program, new GuestClock(), undefined);
   await expect(starting).rejects.toThrow("the program is broken");
+});
+
+test("a thread inherits all options that it can have, but none that loads code", async () => {
+  const { execArgv } = process;
+  onTestFinished(() => {
+    process.execArgv = execArgv;
+    vi.unstubAllEnvs();
+  });
+  vi.stubEnv("NODE_OPTIONS", '--title "a shop" --max_http_header_size 20000 -r ./agent.cjs');
+  process.execArgv = [
+    ...["--import", "./agent.mjs", "--expose-gc", "--use-openssl-ca", "--input-type=module"],
+    ...["--no-network-family-autoselection", "--dns-result-order", "ipv4first", "--eval", "1"],
+  ];
+  const program = `throw new Error(require("node:http").maxHeaderSize + " " + process.execArgv);`;
+  await expect(LinkedThread.start(program, new GuestClock(), undefined)).rejects.toMatchObject({
+    message:
+      "20000 --max-http-header-size=20000,--no-network-family-autoselection,--dns-result-order=ipv4first",
+  });
 });

@@ -1,4 +1,4 @@
-import { MessageChannel, receiveMessageOnPort, Worker } from "node:worker_threads";
+import { MessageChannel, receiveMessageOnPort, type Worker } from "node:worker_threads";
 import { type Batch, Link } from "@quorate/coordinate";
 import { asError, inSection, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, Scope } from "@quorate/runtime";
@@ -8,7 +8,7 @@ import { awaitReply, onBatches, type ReplyWay } from "./batches.ts";
 import type { ThreadPorts } from "./inside.ts";
 import { MountWatch } from "./mount-watch.ts";
 import { lackOfRoom } from "./room.ts";
-import { threadSettings } from "./settings.ts";
+import { startWorker, threadSettings } from "./settings.ts";
 
 /** How long a thread may take to start, in milliseconds. It usually takes less than a hundred. */
 const startMsMax = 30_000;
@@ -32,7 +32,7 @@ export class LinkedThread {
       replies: { port: port2, count },
       mount: this.mount.counts,
     };
-    const worker = new Worker(program, {
+    const worker = startWorker(program, {
       ...threadSettings(loadsPackages),
       eval: true,
       workerData,

@@ -1,32 +1,54 @@
 import { getHeapStatistics } from "node:v8";
-import type { ResourceLimits, WorkerOptions } from "node:worker_threads";
-import { isBun } from "../system/host.ts";
+import { type ResourceLimits, Worker, type WorkerOptions } from "node:worker_threads";
+import { messageOf } from "@quorate/core";
+import { isBun, isDeno } from "../system/host.ts";
 import { heapBytesMax } from "../system/process-memory.ts";
+import { systemCode } from "../system/system-code.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 import { environmentVariable } from "../system/variables.ts";
 
-/**
- * The options of Node.js that a thread inherits: those that restrict the process, or say how it connects.
- * Others could make the thread load the application's agents and loaders, or the application itself.
- */
-const inherited =
-  /^--((experimental-)?permission|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)$/;
+/** The options that a thread gets in every runtime, and without which it does not start. */
+const required =
+  /^--((experimental-)?permission|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)(=|$)/;
 
-/** Those among them that take a value, which may be the next word. */
-const withValue = /^--(allow-fs-(read|write)|dns-result-order)$/;
+/** A thread of Node.js inherits every other option that `NODE_OPTIONS` may contain, except these. */
+const withheld = [
+  // They load the application's agents and loaders, or change how the thread's program is loaded.
+  /^--(require|import|loader|conditions|input-type|entry-url|snapshot-blob|policy-integrity)$/,
+  /^--(experimental-(?!package-map).+|strip-types|frozen-intrinsics|localstorage-file)$/,
+  // They run or observe the application.
+  /^--(inspect|debug|watch|test|bench|prof|cpu-prof|heap-prof|heapsnapshot|report|trace-(?!tls))/,
+  // They change when a thread dies, or end the process with it.
+  /^--(unhandled-rejections|throw-deprecation|abort-on-uncaught-exception)$/,
+  // The thread gets its heap from `heapLimits`.
+  /^--max-(old-space|semi-space|heap)-size/,
+];
 
 const mebi = 2 ** 20;
 
 /** The most that the young generation of a thread takes unless a flag says more, in mebibytes. */
 const youngMbMax = 48;
 
-/** Returns those of the command-line `words` that a thread inherits. */
-export function inheritedOptions(words: readonly string[]): string[] {
+/** Returns the options among the command-line `words` that a thread inherits, each as one word. */
+function inheritedOptions(words: readonly string[]): string[] {
   return words.flatMap((word, at) => {
-    const [name = ""] = word.split("=", 1);
-    if (!inherited.test(name)) return [];
-    return name === word && withValue.test(name) ? `${name}=${words[at + 1] ?? ""}` : word;
+    const [name, next = "-"] = [nameOf(word), words[at + 1]];
+    if (!isInherited(name)) return [];
+    // The words hold no program and no arguments, so one without a dash is the value of an option.
+    return (
+      name + (!word.includes("=") && !next.startsWith("-") ? `=${next}` : word.slice(name.length))
+    );
   });
+}
+
+function nameOf(option: string): string {
+  return option.replace(/=.*/s, "").replaceAll("_", "-");
+}
+
+function isInherited(name: string): boolean {
+  if (required.test(name)) return true;
+  if (isBun() || isDeno() || !name.startsWith("--")) return false;
+  return process.allowedNodeEnvironmentFlags.has(name) && !withheld.some((kind) => kind.test(name));
 }
 
 /**
@@ -59,6 +81,27 @@ export function threadSettings(loadsPackages = false): WorkerOptions {
     env: Object.fromEntries(variables.filter(([name]) => name !== "NODE_OPTIONS")),
     resourceLimits: isBun() ? {} : heapLimits(),
   };
+}
+
+/**
+ * Starts a thread without those of its `execArgv` that hold for the whole process anyway. They differ between
+ * versions of Node.js, which tells them only by refusing them.
+ */
+export function startWorker(program: string, options: WorkerOptions): Worker {
+  try {
+    return new Worker(program, options);
+  } catch (error) {
+    const { execArgv: given = [] } = options;
+    const optional = given.filter((word) => isInherited(nameOf(word)) && !required.test(word));
+    if (systemCode(error) !== "ERR_WORKER_INVALID_EXEC_ARGV" || optional.length === 0) throw error;
+    const named = new Set(messageOf(error).match(/--[\w.-]+/g));
+    const refused = optional.filter((word) => named.has(nameOf(word)));
+    const dropped = refused.length > 0 ? refused : optional;
+    return startWorker(program, {
+      ...options,
+      execArgv: given.filter((word) => !dropped.includes(word)),
+    });
+  }
 }
 
 /** Returns the options for a thread under the permission model, whose warnings the process has printed. */
