@@ -13,7 +13,7 @@ import {
   machineAskedInOnePlace,
   mathByMembers,
 } from "./tidy/purity.ts";
-import { quotesLimited } from "./tidy/quotes.ts";
+import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
 import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
 import {
@@ -37,6 +37,7 @@ const fileRules: readonly FileRule[] = [
   errorsOfAnyRealm,
   machineAskedInOnePlace,
   quotesLimited,
+  messagesClean,
   (file) => importRows(file),
   (file) => roomOrder(file),
   packageOrder,

@@ -33,3 +33,26 @@ export function quotesLimited(file: SourceText): readonly Finding[] {
   });
   return findings;
 }
+
+/**
+ * The message of an error may end with a mark of its own, and a timeout may be what is left of another. So no
+ * template puts a full stop after the one, or prints the other as it is.
+ */
+export function messagesClean(file: SourceText): readonly Finding[] {
+  if (!isShipped(file)) return [];
+  return file.text
+    .split("\n")
+    .flatMap((text, at) =>
+      blemishes
+        .filter(([pattern]) => pattern.test(text))
+        .map(([, message]) => ({ path: file.path, line: at + 1, rule: "messages-clean", message })),
+    );
+}
+
+const blemishes: readonly (readonly [RegExp, string])[] = [
+  [
+    /\$\{((error|failure|cause|warning)\.(reason|message)|(reason|message)Of\(\w+\))\}\./,
+    "end the sentence with punctuated of the core",
+  ],
+  [/\$\{[\w.#]*(timeout|left|waited|elapsed)Ms\} ms/, "round the duration"],
+];

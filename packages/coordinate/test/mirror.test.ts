@@ -102,7 +102,9 @@ longTest("one that is cut off says so once, and catches up over a compaction", a
   expect([mirror.isCurrent, told()]).toEqual([true, []]);
   await members.run(25_000);
   expect([shown(), mirror.isCurrent]).toEqual([{ a: 1 }, false]);
-  expect(told()).toEqual([expect.stringMatching(/"f\/" gets no updates.*Check that a majority/)]);
+  expect(told()).toEqual([
+    expect.stringMatching(/"f\/" gets no updates.*\w[.?] Check that a majority/),
+  ]);
   await members.done(members.leader.replica.snapshot());
   members.hub.rejoin(id);
   await members.until(() => mirror.isCurrent);

@@ -30,6 +30,6 @@ export { checkFlag, isOn, shownForNumber, withNumbers } from "./given.ts";
 export { isSafe } from "./ids.ts";
 export { isHollow, Outline } from "./outline.ts";
 export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";
-export { escaped, limitedMessage, shortened, shown } from "./shown.ts";
+export { escaped, limitedMessage, punctuated, shortened, shown } from "./shown.ts";
 export { Continuation } from "./continuation.ts";
 export { strictOptions } from "./strict-options.ts";

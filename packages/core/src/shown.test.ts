@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { RaftError } from "./errors.ts";
-import { shortened, shown } from "./shown.ts";
+import { punctuated, shortened, shown } from "./shown.ts";
 
 const huge = "x".repeat(1_000_000);
 
@@ -36,4 +36,9 @@ test("an error with a huge message keeps its beginning and its remedy", () => {
   const { message } = new RaftError("storage_failed", `cannot open ${huge}: give another path`);
   expect(message).toMatch(/^storage_failed: cannot open x+…x+: give another path$/);
   expect(message).toHaveLength(8000);
+});
+
+test("a sentence ends with one mark", () => {
+  const texts = ["it is down", "is it running?", "Access denied.\n"];
+  expect(texts.map(punctuated)).toEqual(["it is down.", "is it running?", "Access denied."]);
 });

@@ -43,6 +43,12 @@ export function limitedMessage(message: string): string {
   return shortened(message, messageLengthMax, messageEndLength);
 }
 
+/** Ends `text` with a full stop, unless it is a question, or a message from elsewhere that has its own. */
+export function punctuated(text: string): string {
+  const trimmed = text.trimEnd();
+  return /[.?!]$/.test(trimmed) ? trimmed : `${trimmed}.`;
+}
+
 /** The escape sequence of JSON for one UTF-16 code unit. */
 export function escaped(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;

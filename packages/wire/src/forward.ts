@@ -98,7 +98,7 @@ export function wholeTimeout(timeoutMs: number): number {
 
 /** Throws `malformed` unless `timeoutMs` is above 0 and at most the maximum. */
 export function checkTimeout(timeoutMs: number): void {
-  if (!isTimeout(timeoutMs)) throw malformed(`a request waits for ${timeoutMs} ms`);
+  if (!isTimeout(timeoutMs)) throw malformed(`a request waits for ${String(timeoutMs)} ms`);
 }
 
 function isTimeout(timeoutMs: number): boolean {

@@ -3,7 +3,7 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, QuorateStore } from "@quorate/coordinate";
-import { assert, hasCode, inSection, messageOf, RaftError } from "@quorate/core";
+import { assert, hasCode, inSection, messageOf, punctuated, RaftError } from "@quorate/core";
 import {
   connectInDirectory,
   GuestClock,
@@ -59,7 +59,7 @@ export async function visit(visitor: Visitor): Promise<QuorateStore> {
   }
   const { refusal } = visitor;
   const message =
-    `${refusal.reason}. If this process is a script, it cannot connect to the instance there, ` +
+    `${punctuated(refusal.reason)} If this process is a script, it cannot connect to the instance there, ` +
     `because ${reason}`;
   throw new RaftError("locked", message, { cause: refusal });
 }

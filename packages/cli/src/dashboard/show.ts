@@ -1,5 +1,6 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { punctuated } from "@quorate/core";
 import { type Address, formatAddress } from "@quorate/node";
 import { loadPageFiles } from "@quorate/server/internal";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
@@ -36,7 +37,7 @@ export async function showPage({ http, open, file, view }: ShowOptions): Promise
     const port = new URL(server.url).port || "80";
     openBrowser(link, (reason) => {
       process.stdout.write(
-        `No browser was opened: ${reason}. Open the link yourself.\n` +
+        `No browser was opened: ${punctuated(reason)} Open the link yourself.\n` +
           `From another machine, forward the port first: ssh -L ${port}:127.0.0.1:${port} HOST\n`,
       );
     });

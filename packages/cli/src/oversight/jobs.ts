@@ -161,7 +161,7 @@ function attemptText(attempt: JobAttempt): string {
     `${timeText(attempt.slot)} ${attempt.outcome} on ${printable(attempt.process)}`,
     attempt.isManual === true ? " on request" : "",
     attempt.attempt > 1 ? ` in attempt ${attempt.attempt}` : "",
-    attempt.durationMs === undefined ? "" : ` after ${attempt.durationMs} ms`,
+    attempt.durationMs === undefined ? "" : ` after ${Math.round(attempt.durationMs)} ms`,
     detail === undefined ? "" : `: ${printable(detail)}`,
   ].join("");
 }

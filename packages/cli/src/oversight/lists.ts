@@ -60,7 +60,9 @@ export function addLists(program: Command, done: Done): void {
     description: "show the leases, and the time that they have left",
     none: "there is no such lease",
     read: (store, options) => store.leases(options),
-    linesOf: ({ id, ttlMs, leftMs }: LeaseStatus) => [`${id}  ${leftMs} of ${ttlMs} ms left`],
+    linesOf: ({ id, ttlMs, leftMs }: LeaseStatus) => [
+      `${id}  ${Math.round(leftMs)} of ${ttlMs} ms left`,
+    ],
   });
 }
 

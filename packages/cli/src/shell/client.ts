@@ -36,5 +36,7 @@ export function clientOptionsOf(settings: ClientSettings): ClientOptions {
 /** Tells the user why nothing has happened yet, and how long that may last. */
 function sayRetry(reason: string, leftMs: number): void {
   const seconds = Math.ceil(leftMs / 1000);
-  process.stderr.write(`quorate: ${reason}; trying again for up to ${seconds} s\n`);
+  process.stderr.write(
+    `quorate: ${reason.replace(/[.?]$/, "")}; trying again for up to ${seconds} s\n`,
+  );
 }

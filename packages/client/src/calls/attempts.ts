@@ -131,7 +131,7 @@ export class RequestAttempts {
     return new Promise((goOn) => {
       const onOverdue = (): void => {
         if (isHedge) lengthen();
-        this.#note(endpoint, `${endpoint.origin}: no answer within ${attemptMs} ms`);
+        this.#note(endpoint, `${endpoint.origin}: no answer within ${Math.round(attemptMs)} ms`);
         goOn();
       };
       const call = {

@@ -57,10 +57,10 @@ class Waiting {
     const giveUp = (reason: string) => () => this.end(new ExchangeError(reason, this.isSent));
     this.call = call;
     this.onEnd = onEnd;
-    const timeouts = [new Timeout(wholeMs, giveUp(`no answer within ${wholeMs} ms`))];
+    const timeouts = [new Timeout(wholeMs, giveUp(`no answer within ${Math.round(wholeMs)} ms`))];
     if (timeoutMs < wholeMs) {
       timeouts.push(
-        new Timeout(timeoutMs, onOverdue ?? giveUp(`no answer within ${timeoutMs} ms`)),
+        new Timeout(timeoutMs, onOverdue ?? giveUp(`no answer within ${Math.round(timeoutMs)} ms`)),
       );
     }
     const unlisten = signal && whenAborted(signal, giveUp("aborted by the caller"));

@@ -127,7 +127,7 @@ export class EndpointChoice {
           const probe = this.#probe(candidate, path).catch(() => undefined);
           const verdict = await networkScope().within(searchMs, probe);
           if (verdict === "serves") return candidate;
-          const { reason } = verdict ?? { reason: `no answer within ${searchMs} ms` };
+          const { reason } = verdict ?? { reason: `no answer within ${Math.round(searchMs)} ms` };
           reasons.push(`${candidate.origin}: ${reason}`);
           throw new ExchangeError(reason, false);
         }),

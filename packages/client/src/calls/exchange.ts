@@ -152,7 +152,7 @@ function restartAtInterim(request: ClientRequest, timeouts: readonly Timeout[]):
 }
 
 function timeoutOf({ socket }: ClientRequest, ms: number, sent: boolean): Error {
-  const reason = `no answer within ${ms} ms`;
+  const reason = `no answer within ${Math.round(ms)} ms`;
   return socket?.connecting === false ? new SilenceError(reason, sent) : new Error(reason);
 }
 
@@ -198,7 +198,7 @@ export async function download(
   const request = connections.start({ endpoint, method, path, headers });
   let taking = false;
   const timer = new Timeout(stallMs, () => {
-    if (!taking) breakOff(request, `nothing was received for ${stallMs} ms`);
+    if (!taking) breakOff(request, `nothing was received for ${Math.round(stallMs)} ms`);
   });
   const abort = (): void => breakOff(request, "aborted by the caller");
   const unlisten = signal && whenAborted(signal, abort);

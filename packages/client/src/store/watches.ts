@@ -57,7 +57,12 @@ export class ClientWatches implements WatchDeps, StreamDeps {
     const timeoutMs = this.requests.timeoutMsOf(options);
     const watch = new HttpWatch(this, request);
     const giveUp = (): void => {
-      watch.stop(new ApiError("unavailable", this.#failure ?? `no answer within ${timeoutMs} ms`));
+      watch.stop(
+        new ApiError(
+          "unavailable",
+          this.#failure ?? `no answer within ${Math.round(timeoutMs)} ms`,
+        ),
+      );
     };
     const timeout = new Timeout(timeoutMs, giveUp);
     const unlisten = options.signal && whenAborted(options.signal, giveUp);

@@ -1,4 +1,4 @@
-import { RaftError, shown } from "@quorate/core";
+import { punctuated, RaftError, shown } from "@quorate/core";
 import {
   byteArrayOf,
   type Bytes,
@@ -116,7 +116,7 @@ export class Entries {
 export function withError<T extends { readonly value: unknown }>(target: T, error: RaftError): T {
   const get = (): never => {
     // A new one, whose stack leads to the code that uses the value.
-    const message = `${error.reason}. To skip such a value, look at \`error\` before \`value\``;
+    const message = `${punctuated(error.reason)} To skip such a value, look at \`error\` before \`value\``;
     throw new RaftError(
       error.code,
       message,

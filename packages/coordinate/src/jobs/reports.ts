@@ -1,4 +1,4 @@
-import { inSection, messageOf, RaftError, shown } from "@quorate/core";
+import { inSection, messageOf, punctuated, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts } from "@quorate/runtime";
 import type { StorePlatform } from "../front/platform.ts";
 import type { JobSettings } from "./settings.ts";
@@ -146,7 +146,7 @@ export function refusal(error: unknown): Trouble {
     error instanceof RaftError &&
     (error.code === "unavailable" || error.code === "deadline_exceeded");
   if (!isSilence) return { kind: "refused", error };
-  const reason = error.reason.endsWith("?") ? error.reason : `${error.reason}.`;
+  const reason = punctuated(error.reason);
   const message = `${reason} Jobs resume once a majority of the group runs and can be reached`;
   const { code, outcome } = error;
   const explained = new RaftError(code, message, { outcome, cause: error });

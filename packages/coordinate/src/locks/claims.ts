@@ -178,7 +178,7 @@ export class KeyClaims {
       wait.abort(() => errorWith(obstacle.text));
     };
     const expire = (): void =>
-      giveUp("unavailable", `waited ${shown(limitMs)} ms`, progress.failure);
+      giveUp("unavailable", `waited ${Math.round(limitMs ?? 0)} ms`, progress.failure);
     const timer =
       limitMs === undefined
         ? this.warnings.unlessPlaced(request.subject, progress)

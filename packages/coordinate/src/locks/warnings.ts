@@ -1,4 +1,4 @@
-import { inSection, isDiskFull, messageOf, RaftError } from "@quorate/core";
+import { inSection, isDiskFull, messageOf, punctuated, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   type AlertOptions,
@@ -84,7 +84,7 @@ export class Warnings {
           : "; check that a majority of the group runs and can be reached";
         const message =
           `this process has tried for ${missCountMax * checkMs} ms to ask the group for ` +
-          `${subject()}: ${why}. It keeps trying${remedy}`;
+          `${subject()}: ${punctuated(why)} It keeps trying${remedy}`;
         this.#warnOnce("unplaced", message, failure);
       }
     };
@@ -107,7 +107,9 @@ export class Warnings {
 
   /** Warns that a presence was lost, and that the store refuses to put its key again. */
   onGivenUp(subject: string, cause: unknown): void {
-    const message = `this process has lost ${subject}: ${reasonOf(cause)}. Correct that, and join again`;
+    const message =
+      `this process has lost ${subject}: ${punctuated(reasonOf(cause))} ` +
+      "Correct that, and join again";
     this.#warnOnce(`given up ${subject}`, message, cause);
   }
 

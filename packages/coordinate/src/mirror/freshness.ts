@@ -1,4 +1,4 @@
-import { type ErrorCode, inSection, messageOf, RaftError, shown } from "@quorate/core";
+import { type ErrorCode, inSection, messageOf, punctuated, RaftError, shown } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import type { ByteString } from "@quorate/store";
 import type { StorePlatform } from "../front/platform.ts";
@@ -70,9 +70,10 @@ export class Freshness {
     const passingCountMax = this.isCurrent ? Infinity : 1;
     if (!this.#outage.note("failed", { afterCount: isLasting ? 1 : passingCountMax + 1 })) return;
     const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
-    const remedy = isLasting ? "" : ". Check that a majority of the group runs and can be reached";
+    const remedy = "Check that a majority of the group runs and can be reached";
     const news = `gets no updates, and keeps its old values until it can catch up: ${reason}`;
-    this.#warn(isLasting ? code : "unavailable", news + remedy, cause);
+    if (isLasting) this.#warn(code, news, cause);
+    else this.#warn("unavailable", `${punctuated(news)} ${remedy}`, cause);
   }
 
   /** `errors` has all keys that are left out now. */

@@ -95,7 +95,10 @@ export function writeOptions(sent: SentOptions, call: ServedCall, defaultMs = 50
   if (call.ageMs < timeoutMs) {
     return servedOptions({ ...sent, timeoutMs: timeoutMs - call.ageMs }, call);
   }
-  throw new RaftError("unavailable", `${timeoutMs} ms passed before the call could be handed over`);
+  throw new RaftError(
+    "unavailable",
+    `${Math.round(timeoutMs)} ms passed before the call could be handed over`,
+  );
 }
 
 /** The number by which the application refers to a watch, a scan or a view. The application chooses it. */

@@ -1,6 +1,6 @@
 // What instances do when a group has lost its majority, or all of its instances. Continuing and restoring are
 // one procedure: wait, take the claim, and begin from the newest data. See docs/internals/arbiter.md.
-import { none } from "@quorate/core";
+import { none, punctuated } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import {
   lapsesInMs,
@@ -79,7 +79,7 @@ export function withCommand(wait: Wait): Wait {
   const command =
     'If the other instances are gone for good, run "npx quorate continue" in any instance, which shows ' +
     "what may be lost";
-  return { ...wait, reason: `${wait.reason}. ${command}` };
+  return { ...wait, reason: `${punctuated(wait.reason)} ${command}` };
 }
 
 /** Whether a person has given the command to this instance, or to one in sight. */
@@ -260,8 +260,8 @@ function rightAfterLoss(
   const fault =
     target.kind === "failing" ? target.error.reason : "its backup target is no arbiter for it";
   return wait(
-    `it does not continue by itself, because ${policy.noArbiter ?? fault}. If you can, start the missing ` +
-      "voters again with their data directories",
+    `it does not continue by itself, because ${punctuated(policy.noArbiter ?? fault)} If you ` +
+      "can, start the missing voters again with their data directories",
   );
 }
 

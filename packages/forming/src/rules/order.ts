@@ -1,5 +1,5 @@
 // What `quorate continue` shows before it asks.
-import type { NodeId } from "@quorate/core";
+import { type NodeId, punctuated } from "@quorate/core";
 import { type ContinuationPlan, shortOrigin, span } from "@quorate/runtime";
 import { electorIn, type Loss, logsIn, type Newest, newestIn } from "./loss.ts";
 import { canResume, pauseOf, type Permit } from "./permit.ts";
@@ -68,13 +68,16 @@ export function planOfLoss(
   const fault = target.kind === "failing" ? target.error : target.kind === "read" && target.damage;
   if (newest.log === undefined && !isUnopened && (fault || !(newest.backup ?? newest.claim))) {
     const why = fault ? fault.reason : "there is no backup";
-    return inaction("impossible", `No instance in sight has any data, and ${why}.`);
+    return inaction("impossible", `No instance in sight has any data, and ${punctuated(why)}`);
   }
   // An order lets an empty group take the claim, but the rules for founding one remain.
   const isEmpty = !isUnopened && (newest.log ?? newest.backup) === undefined;
   const founding = isEmpty ? stepOfSeeker({ own, accepted: undefined, ...loss }, view) : undefined;
   if (founding?.kind === "wait" && founding.cause !== "proposer") {
-    return inaction("impossible", `There is no data to continue from, and ${founding.reason}.`);
+    return inaction(
+      "impossible",
+      `There is no data to continue from, and ${punctuated(founding.reason)}`,
+    );
   }
   const { source, risk } = isUnopened && newest.log === undefined ? unopened : sourceOf(newest);
   const { holdMs = 0, forMs = 0 } = newest.claim ?? {};

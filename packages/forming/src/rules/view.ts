@@ -3,6 +3,7 @@ import {
   type EntryId,
   type ErrorCode,
   type NodeId,
+  punctuated,
   quorum,
   type RaftError,
 } from "@quorate/core";
@@ -299,7 +300,7 @@ export function strangerIn({ probes }: View, consequence: string): Wait | undefi
     kind: "wait",
     cause: `stranger ${code}`,
     code,
-    reason: `discovery names ${stranger.address}, but ${reason}. ${consequence}`,
+    reason: `discovery names ${stranger.address}, but ${punctuated(reason)} ${consequence}`,
     usualMs: 0,
   };
 }
@@ -318,7 +319,8 @@ export function refusalIn({ probes }: View): Wait | undefined {
       cause: "refusing",
       code,
       reason:
-        `this instance has no leader, and has asked ${probe.address}, but ${reason}. Its group may be ` +
+        `this instance has no leader, and has asked ${probe.address}, but ` +
+        `${punctuated(reason)} Its group may be ` +
         "running at that address, so do not order this instance to continue, unless you are sure " +
         "that another program has that address. In that case, see that discovery does not name it",
       usualMs: 0,

@@ -1,5 +1,5 @@
 // What is wrong with the hosts, as far as it follows from the catalog and the links.
-import { type NodeId, none, quorum, RaftError } from "@quorate/core";
+import { type NodeId, none, punctuated, quorum, RaftError } from "@quorate/core";
 import type { Finding, ReplicaStatus } from "@quorate/runtime";
 import { aboutEmptied, emptiedHosts } from "./advice.ts";
 import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
@@ -121,7 +121,7 @@ function failed({ id, groups }: HostFacts): Finding[] {
       severity: "error",
       message:
         `On host ${id}, the ${which} of ${groupsNamed(same)} stopped` +
-        `${same.length > 1 ? ". The first says" : ""}: ${reason}.`,
+        `${same.length > 1 ? ". The first says" : ""}: ${punctuated(reason)}`,
       remedy: `Fix what the reason names, then start host ${id} again.`,
       subject,
     };

@@ -1,4 +1,4 @@
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { type NodeId, none, punctuated, RaftError } from "@quorate/core";
 import {
   type Clock,
   explain,
@@ -202,6 +202,6 @@ function endOf({ id, state, failure }: ReplicaStatus): Finding {
   if (failure === undefined) {
     return { code: "replica_closed", severity: "error", message: `Host ${id} is closed.`, remedy };
   }
-  const message = `Host ${id} has stopped, since its catalog has failed: ${failure}.`;
+  const message = `Host ${id} has stopped, since its catalog has failed: ${punctuated(failure)}`;
   return { code: "replica_failed", severity: "error", message, remedy };
 }

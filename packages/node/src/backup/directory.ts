@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, link, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { asError, messageOf, RaftError } from "@quorate/core";
+import { asError, messageOf, punctuated, RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { NodeDisk } from "../disk/disk.ts";
@@ -184,7 +184,9 @@ export class DirectoryTarget implements BackupTarget {
     } catch (cause) {
       const remedy = remedies[systemCode(cause)];
       const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
-      throw new RaftError("storage_failed", remedy ? `${reason}. ${remedy}` : reason, { cause });
+      throw new RaftError("storage_failed", remedy ? `${punctuated(reason)} ${remedy}` : reason, {
+        cause,
+      });
     } finally {
       this.#waitingCount -= 1;
     }

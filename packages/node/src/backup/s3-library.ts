@@ -2,7 +2,7 @@
 // fail for every application that lacks it.
 import { realpathSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, RaftError } from "@quorate/core";
+import { messageOf, punctuated, RaftError } from "@quorate/core";
 import { systemCode } from "../system/system-code.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 
@@ -49,7 +49,7 @@ export function loadS3Library(programPath: string | undefined): S3Library {
       return load(packageName);
     } catch (cause) {
       const [problem = ""] = messageOf(cause).split("\n");
-      const reason = `${packageName} cannot be loaded: ${problem}. Install it again`;
+      const reason = `${packageName} cannot be loaded: ${punctuated(problem)} Install it again`;
       throw new RaftError("invalid_options", reason, { cause });
     }
   }

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { asError, messageOf, RaftError, shown } from "@quorate/core";
+import { asError, messageOf, punctuated, RaftError, shown } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { PileSearch } from "./piles.ts";
@@ -207,7 +207,7 @@ export class S3Target implements BackupTarget {
       const { name: kind } = asError(cause);
       const message = (messageOf(cause) || kind).replaceAll(/\s+/g, " ").replace(/\.$/, "");
       const remedy = message === "Region is missing" ? "Set AWS_REGION" : remedies[kind];
-      const reason = `s3://${bucket}/${prefix}: ${message}${remedy ? `. ${remedy}` : ""}`;
+      const reason = `s3://${bucket}/${prefix}: ${remedy ? `${punctuated(message)} ${remedy}` : message}`;
       throw new RaftError("storage_failed", reason, { cause });
     }
   }

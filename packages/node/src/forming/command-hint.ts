@@ -1,6 +1,6 @@
 // The rules of forming name the command that continues a group, but do not know how it finds the instance.
 import { resolve } from "node:path";
-import { presentationOf, presented, RaftError } from "@quorate/core";
+import { presentationOf, presented, punctuated, RaftError } from "@quorate/core";
 import { continueCommand } from "@quorate/runtime";
 import { defaultDataDir } from "../disk/data-directory.ts";
 import { shellWord } from "../system/shell-word.ts";
@@ -12,7 +12,9 @@ export function withCommandHint<Warning>(warning: Warning, path: string): Warnin
   if (!(warning instanceof RaftError) || !warning.reason.includes(continueCommand)) return warning;
   const usual = environmentVariable("QUORATE_DATA_DIR")?.trim() || defaultDataDir;
   if (path === unlessRefused(() => resolve(usual))) return warning;
-  const reason = `${warning.reason}. In this instance, add --data-dir ${shellWord(path)} to that command`;
+  const reason =
+    `${punctuated(warning.reason)} In this ` +
+    `instance, add --data-dir ${shellWord(path)} to that command`;
   const { code, cause } = warning;
   return presented(
     new RaftError(code, reason, cause === undefined ? {} : { cause }),

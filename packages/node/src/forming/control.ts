@@ -154,7 +154,7 @@ export async function askInDirectory(
   if (json !== undefined && json !== "") return decodeControlAnswer(json);
   const what =
     json === undefined
-      ? `has not answered within ${timeoutMs / 1000} s, and may be suspended or blocked`
+      ? `has not answered within ${Math.round(timeoutMs) / 1000} s, and may be suspended or blocked`
       : "has hung up without an answer, and may have ended";
   throw new RaftError(
     "deadline_exceeded",

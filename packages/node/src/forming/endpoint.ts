@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { at, type NodeId, none, RaftError } from "@quorate/core";
+import { at, type NodeId, none, punctuated, RaftError } from "@quorate/core";
 import { type Endpoint, formingTimes, instanceCountMax } from "@quorate/forming";
 import { type Network, Scope } from "@quorate/runtime";
 import { type Address, formatAddress } from "../addresses/address.ts";
@@ -98,7 +98,7 @@ export class TcpEndpoint implements Endpoint {
     const remedy =
       "Give this instance an address of its own with QUORATE_LISTEN, or set QUORATE_DISCOVER=local " +
       "for several processes on one machine";
-    throw new RaftError("invalid_options", `${failure.reason}. ${remedy}`, {
+    throw new RaftError("invalid_options", `${punctuated(failure.reason)} ${remedy}`, {
       cause: failure,
     });
   }

@@ -1,7 +1,7 @@
 // The rules of founding know that a start is the first. They know neither where the data is, nor whether
 // the command can reach it.
 import { resolve } from "node:path";
-import { presentationOf, presented, RaftError } from "@quorate/core";
+import { presentationOf, presented, punctuated, RaftError } from "@quorate/core";
 
 /** Where an instance keeps its data. */
 interface Whereabouts {
@@ -23,7 +23,7 @@ export function withWhereabouts<Warning>(
   if (warning.code !== "log_lost" || dataDir === undefined) return warning;
   const backups = typeof backup === "string" ? `, and its backups go to ${backup}` : "";
   const look = commandFor ? ` To look at the group, run: ${commandFor(dataDir)}` : "";
-  const reason = `${warning.reason}. Its data is in ${resolve(dataDir)}${backups}.${look}`;
+  const reason = `${punctuated(warning.reason)} Its data is in ${resolve(dataDir)}${backups}.${look}`;
   const { code, cause } = warning;
   return presented(new RaftError(code, reason, cause === undefined ? {} : { cause }), presentation);
 }

@@ -1,4 +1,4 @@
-import { type ErrorCode, RaftError, shown } from "@quorate/core";
+import { type ErrorCode, punctuated, RaftError, shown } from "@quorate/core";
 import { type BackupTarget, Instance } from "@quorate/forming";
 import {
   type AbortSignalLike,
@@ -240,7 +240,9 @@ function withRemedy(error: unknown, isLocal: boolean): unknown {
     storage_failed: "QUORATE_DATA_DIR must be a directory that this process can write to",
   };
   const remedy = remedies[error.code];
-  return remedy ? new RaftError(error.code, `${error.reason}. ${remedy}`, { cause: error }) : error;
+  return remedy
+    ? new RaftError(error.code, `${punctuated(error.reason)} ${remedy}`, { cause: error })
+    : error;
 }
 
 function newInstance<Query, Answer>(

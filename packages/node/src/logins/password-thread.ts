@@ -42,7 +42,11 @@ export class PasswordThread {
         const turn = { task, resolve, reject };
         timer = setTimeout(() => {
           this.#waiting.delete(turn);
-          reject(failure(`it took more than ${timeoutMs} ms: try later, or lower bcrypt's cost`));
+          reject(
+            failure(
+              `it took more than ${Math.round(timeoutMs)} ms: try later, or lower bcrypt's cost`,
+            ),
+          );
         }, timeoutMs);
         this.#waiting.add(turn);
         if (this.#running === undefined) this.#next();

@@ -24,7 +24,7 @@ export function dial(
   let missing = net.isIP(address.host) === 0 ? `address for ${address.host}` : "connection";
   let advice = missing === "connection" ? "" : "; check the name servers of this machine";
   const deadline = setTimeout(() => {
-    socket.destroy(new Error(`no ${missing} within ${timeoutMs} ms${advice}`));
+    socket.destroy(new Error(`no ${missing} within ${Math.round(timeoutMs)} ms${advice}`));
   }, timeoutMs);
   const next = (what: string, then = ""): void => {
     missing = what;

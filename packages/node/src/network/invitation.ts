@@ -70,7 +70,7 @@ export async function awaitInvitation(options: InvitationOptions): Promise<Invit
     });
     const invitation = await new Scope(new NodeClock()).within(timeoutMs, invited);
     if (invitation !== undefined) return invitation;
-    const silence = `no member of a group has called ${listen} within ${timeoutMs} ms`;
+    const silence = `no member of a group has called ${listen} within ${Math.round(timeoutMs)} ms`;
     throw new RaftError("unavailable", silence);
   } finally {
     leave();

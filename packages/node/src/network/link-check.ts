@@ -34,8 +34,8 @@ export function newCheck(
 
 /** Why a connection is given up that a check found unfit, after `deadMs` if that is what it took. */
 const reasons: Readonly<Record<Exclude<LinkHealth, "works">, (deadMs: number) => string>> = {
-  silent: (deadMs) => `nothing was received from the peer for ${deadMs} ms`,
-  stuck: (deadMs) => `the peer received nothing of what was sent for ${deadMs} ms`,
+  silent: (deadMs) => `nothing was received from the peer for ${Math.round(deadMs)} ms`,
+  stuck: (deadMs) => `the peer received nothing of what was sent for ${Math.round(deadMs)} ms`,
   "probe-lost": () => "large packets do not reach the peer, so only small ones are sent",
   "worth-a-try": () => "made anew to find out whether large packets reach the peer again",
 };

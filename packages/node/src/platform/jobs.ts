@@ -1,5 +1,5 @@
 import { type JobPlatform, type SlotAfter, zoneRemedy } from "@quorate/coordinate";
-import { messageOf, RaftError, shortened, shown } from "@quorate/core";
+import { messageOf, punctuated, RaftError, shortened, shown } from "@quorate/core";
 import { processName } from "../system/machine.ts";
 import { printWarning } from "../system/warnings.ts";
 import { parseCron } from "./cron.ts";
@@ -46,7 +46,8 @@ function syntaxProblem(cause: unknown): string {
     .replace(/^CronPattern: /, "")
     .replace(/\.$/, "");
   return (
-    `${problem}. A cron expression lists the minute, hour, day of the month, month and weekday, so ` +
+    `${punctuated(problem)} A cron expression lists the minute, hour, day of the ` +
+    "month, month and weekday, so " +
     '"30 2 * * *" means every day at 2:30'
   );
 }

@@ -1,4 +1,12 @@
-import { type ErrorCode, inSection, type NodeId, none, presented, RaftError } from "@quorate/core";
+import {
+  type ErrorCode,
+  inSection,
+  type NodeId,
+  none,
+  presented,
+  punctuated,
+  RaftError,
+} from "@quorate/core";
 import {
   type AlertOptions,
   Alerts,
@@ -161,7 +169,7 @@ export class ReplicaWarnings {
     if (isDuplicate) return;
     const who = peer === none ? address : `node ${peer} at ${address}`;
     const remedy = remedies[code] ?? "";
-    const message = `The connection with ${who} was refused: ${reason}.${remedy}`;
+    const message = `The connection with ${who} was refused: ${punctuated(reason)}${remedy}`;
     this.#warn(inSection("instances-refuse-each-other", new RaftError(code, message)));
   }
 

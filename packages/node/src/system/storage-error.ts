@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { isError, messageOf, RaftError } from "@quorate/core";
+import { isError, messageOf, punctuated, RaftError } from "@quorate/core";
 import { systemCode } from "./system-code.ts";
 
 /**
@@ -34,7 +34,7 @@ const remedies: ReadonlyMap<string, string> = new Map([
 function explained(error: unknown): string {
   const remedy = remedies.get(systemCode(error));
   const message = messageOf(error);
-  return remedy === undefined ? message : `${message.replace(/\.$/, "")}. ${remedy}`;
+  return remedy === undefined ? message : `${punctuated(message)} ${remedy}`;
 }
 
 /** Node.js has no name for `EDQUOT`, only its number. Deno has that only in its message. */

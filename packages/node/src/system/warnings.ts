@@ -5,6 +5,7 @@ import {
   isError,
   pointerTo,
   presentationOf,
+  punctuated,
   RaftError,
   type Section,
   shown,
@@ -36,7 +37,7 @@ function partsOf(error: unknown, job: JobTrouble | undefined): unknown[] {
   const { code, message, reason, cause } = error;
   if (presentationOf(error)?.isNews === true) return [reason];
   if (code === "state_machine_failed" && isError(cause)) return [message, cause, `\n${see}`];
-  return [`${message}${/[.?]$/.test(message) ? "" : "."} ${see}`];
+  return [`${punctuated(message)} ${see}`];
 }
 
 /**

@@ -1,4 +1,4 @@
-import { none } from "@quorate/core";
+import { none, punctuated } from "@quorate/core";
 import type { FailingTask, TaskName } from "../api/background.ts";
 import type { Finding, FindingCode } from "../api/finding.ts";
 import type { ReplicaStatus } from "../api/status.ts";
@@ -124,7 +124,7 @@ function findingOf(
   return {
     code: Object.hasOwn(ofSnapshots, name) ? "snapshot_failing" : "task_failing",
     severity: "warning",
-    message: `Node ${id} cannot ${action}${to}: ${cause}. ${cost}`.trimEnd(),
+    message: `Node ${id} cannot ${action}${to}: ${punctuated(cause)} ${cost}`.trimEnd(),
     remedy: failureCount === 0 ? `${remedy} If the wait never ends, restart node ${id}.` : remedy,
     subject: name,
     ...(peer !== undefined && { peers: [peer] }),

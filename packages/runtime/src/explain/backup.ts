@@ -1,3 +1,4 @@
+import { punctuated } from "@quorate/core";
 import type { Finding } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import { span } from "./words.ts";
@@ -24,7 +25,7 @@ export function explainBackup({ backup }: FormingStatus): readonly Finding[] {
     {
       code: "backup_failing",
       severity: "warning",
-      message: `Backups keep failing, because ${why}. ${last}`,
+      message: `Backups keep failing, because ${punctuated(why)} ${last}`,
       remedy:
         steps.map((step) => `${step}.`).join(" ") ||
         "Let every instance list, read, create and remove files in the backup target.",

@@ -1,5 +1,5 @@
 // What differs in a group that forms itself: members come and go, and nobody adds or replaces them by hand.
-import { isMember, type NodeId, none } from "@quorate/core";
+import { isMember, type NodeId, none, punctuated } from "@quorate/core";
 import type { Finding, FindingCode } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
@@ -80,13 +80,13 @@ function waiting({ id, forming, confState, runningMs }: InstanceStatus): readonl
   const remedy = steps.map((step) => `${step}.`).join(" ");
   const who = capitalized(named([id], forming.instances));
   if (phase === "stranded") {
-    const message = `${who} cannot serve calls; ${why}.`;
+    const message = `${who} cannot serve calls; ${punctuated(why)}`;
     const peers = votersIn(confState);
     return [{ code: "instance_stranded", severity: "error", message, remedy, peers }];
   }
   const isUsual = phase === "joining" && runningMs < restartMs;
   const what = phase === "joining" ? `has been joining for ${span(runningMs)}` : "has no group";
-  const message = `${who} ${what}; ${why}.`;
+  const message = `${who} ${what}; ${punctuated(why)}`;
   return [{ code: "instance_joining", severity: isUsual ? "info" : "warning", message, remedy }];
 }
 

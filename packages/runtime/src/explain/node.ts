@@ -1,4 +1,4 @@
-import { type NodeId, none } from "@quorate/core";
+import { type NodeId, none, punctuated } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { notApplied, notCommitted } from "./entry.ts";
 import { explainStateMachine } from "./state-machine.ts";
@@ -13,7 +13,7 @@ export function explainEnd({ id, state, failure }: ReplicaStatus): Finding | und
       return {
         code: isDiverged ? "state_diverged" : "replica_failed",
         severity: "error",
-        message: `Node ${id} stopped by itself: ${failure ?? "it does not say why"}.`,
+        message: `Node ${id} stopped by itself: ${punctuated(failure ?? "it does not say why")}`,
         remedy: remedyOf(id, failure),
       };
     }

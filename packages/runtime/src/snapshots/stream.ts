@@ -287,7 +287,9 @@ export class SnapshotStream {
     const stalledMs = now - this.#progressAt;
     const { snapshotStallMs } = this.#deps.options;
     if (stalledMs >= snapshotStallMs) {
-      const detail = `node ${this.purpose.peer} accepted nothing of a snapshot for ${stalledMs} ms`;
+      const detail =
+        `node ${this.purpose.peer} accepted nothing of a snapshot ` +
+        `for ${Math.round(stalledMs)} ms`;
       this.#giveUp(new RaftError("snapshot_failed", detail));
       return;
     }

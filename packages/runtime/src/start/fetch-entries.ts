@@ -149,7 +149,7 @@ export class EntryFetcher {
     });
     if (answer !== undefined) return answer;
     const reason = this.#scope.isRunning
-      ? `it did not answer within ${timeoutMs} ms`
+      ? `it did not answer within ${Math.round(timeoutMs)} ms`
       : "nobody is waiting for it any longer";
     throw new RaftError("unavailable", reason);
   }

@@ -53,6 +53,15 @@ test.each([
   expect(await Promise.all(quiet)).toEqual([undefined, undefined]);
 });
 
+test("a timeout that is the rest of another is shown in whole milliseconds", async () => {
+  const clock = new ManualClock();
+  const scope = new Scope(clock, undefined, 4999.984643000003);
+  const waiting = scope.wait("a leader", never);
+  clock.advance(5000);
+  await expect(waiting).rejects.toThrow("waited 5000 ms for a leader");
+  expect(() => scope.leftToWrite()).toThrow(": 5000 ms passed");
+});
+
 test("after the deadline, a call may still read, but begins no write", () => {
   const { clock, scope } = newCall();
   clock.advance(60);

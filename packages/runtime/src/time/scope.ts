@@ -125,7 +125,9 @@ export class Scope {
   /** Throws after the deadline, when a write would time out at once with an unknown outcome. @internal */
   checkInTime(): void {
     if (!this.isOverdue()) return;
-    throw this.#timeoutError(`${this.#timeoutMs} ms passed before the call could be handed over`);
+    throw this.#timeoutError(
+      `${Math.round(this.#timeoutMs)} ms passed before the call could be handed over`,
+    );
   }
 
   /** Whether the deadline has passed, or will have after `pauseMs` milliseconds. @internal */
@@ -286,7 +288,9 @@ export class Scope {
     const cause = this.#signal?.reason;
     if (this.#endMs === Infinity) return cause;
     const subject = typeof what === "string" ? what : what();
-    if (this.isRunning) return this.#timeoutError(`waited ${this.#timeoutMs} ms for ${subject}`);
+    if (this.isRunning) {
+      return this.#timeoutError(`waited ${Math.round(this.#timeoutMs)} ms for ${subject}`);
+    }
     const outcome = this.mayHaveApplied ? "unknown" : "not-applied";
     return new RaftError("aborted", `aborted while waiting for ${subject}`, { outcome, cause });
   }

@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { networkScope } from "@quorate/client/internal";
-import { type NodeId, none, RaftError, shown } from "@quorate/core";
+import { type NodeId, none, punctuated, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { NodeClock } from "@quorate/node";
 import type { GroupUpdate, MemberSilence } from "@quorate/runtime";
@@ -67,6 +67,9 @@ export class GroupSurvey {
       return { kind: "down", reason: `Host ${id} does not hear from host ${host}.` };
     }
     const why = this.#refusals.get(source) ?? "it has not answered yet";
-    return { kind: "unseen", reason: `Host ${host} is up, but gives no report: ${why}.` };
+    return {
+      kind: "unseen",
+      reason: `Host ${host} is up, but gives no report: ${punctuated(why)}`,
+    };
   }
 }

@@ -58,7 +58,7 @@ export class Readiness {
     } catch (error) {
       const { code, message } = apiErrorOf(error, "read");
       if (code !== "deadline_exceeded") throw notReady(message);
-      throw notReady(`a read was not answered within ${timeoutMs} ms`);
+      throw notReady(`a read was not answered within ${Math.round(timeoutMs)} ms`);
     }
     return jsonAnswer(200, { status: "ready", leader });
   }

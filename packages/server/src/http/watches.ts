@@ -193,7 +193,9 @@ export class HttpWatches {
         this.#caughtUpAt = performance.now();
       } catch {
         if (performance.now() - this.#caughtUpAt < timeoutMs) return;
-        const message = `this node has not followed a leader for ${timeoutMs} ms: continue at another`;
+        const message =
+          `this node has not followed a leader for ${Math.round(timeoutMs)} ms: ` +
+          "continue at another";
         for (const response of this.#begun()) {
           endStream(response, new ApiError("unavailable", message));
         }

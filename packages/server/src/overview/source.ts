@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, shortened } from "@quorate/core";
+import { type NodeId, punctuated, RaftError, shortened } from "@quorate/core";
 import { type Clock, type MemberSilence, overdueMs } from "@quorate/runtime";
 import { MemberHistory } from "./member-history.ts";
 import { decodeReport, type MemberReport, type ReportQuestion } from "./report.ts";
@@ -98,7 +98,7 @@ export class Source {
       if (!isUnanswered(failure)) {
         return unseen(
           `Node ${id} answers, but not with a report that node ${reporter} can use; ` +
-            `it may run another version: ${shortened(failure.reason, 200)}.`,
+            `it may run another version: ${punctuated(shortened(failure.reason, 200))}`,
         );
       }
     }

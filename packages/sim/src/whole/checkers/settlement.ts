@@ -70,7 +70,9 @@ export class Deadline {
     const lateMs = this.#clock.overdueMs(this.#at);
     // Calls may expire late by 1/64 of their timeouts, and at least by a millisecond.
     if (lateMs <= 2 + this.#timeoutMs / 32) return undefined;
-    const what = `a call with a timeout of ${this.#timeoutMs} ms ended ${Math.floor(lateMs)} ms late`;
+    const what =
+      `a call with a timeout of ${Math.round(this.#timeoutMs)} ms ` +
+      `ended ${Math.floor(lateMs)} ms late`;
     return new Violation("contract", what);
   }
 }
