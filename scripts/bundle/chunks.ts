@@ -13,11 +13,11 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
-  small: /\/(time\/scope|sequence-window|network\/names|model\/keys)\./,
+  small: /\/(time\/(scope|context)|sequence-window|network\/names|model\/keys)\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
-    /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/(alerts|wait-queue))\./,
+    /packages\/runtime\/src\/(clients|api\/state-machine|options\/schema|time\/(alerts|guarded|wait-queue))\./,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
