@@ -167,7 +167,7 @@ describe("a group that was continued by an order while its target was down", () 
     return { world, third, wake, way: wayOf(third), ...rest };
   }
 
-  longTest("keeps its state in the target if it ends before it has won the claim", async () => {
+  test("keeps its state in the target if it ends before it has won the claim", async () => {
     const { world, target, third, way } = await continued();
     way.repair();
     await world.leave([third]);
