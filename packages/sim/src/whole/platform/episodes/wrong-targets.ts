@@ -9,19 +9,22 @@ import type { AppProcess } from "../process.ts";
 import { partition } from "./confusion.ts";
 import { deploy, roll } from "./deploys.ts";
 import { turmoil } from "./faults.ts";
-import { passUntil } from "./recovery.ts";
-import { settle } from "./steps.ts";
+import { passUntil, recover } from "./recovery.ts";
+import { restartInTurn, settle } from "./steps.ts";
 
 type Processes = readonly AppProcess[];
 
 /** How long a group may take to notice a change of its target, and to act on it, in milliseconds. */
 const noticeMs = 25_000;
 
-/** The group moves to another target. The rollout stalls half-way, and meets with `trouble`. */
+/** What can happen to a rollout that has stalled half-way, or in its place. */
+const troubles = ["none", "partition", "turmoil", "joint-restart"] as const;
+
+/** The group moves to another target, and meets with `trouble`. */
 export async function moveTarget(
   platform: Platform,
   to: "empty" | "copied",
-  trouble: "none" | "partition" | "turmoil" = platform.draw.pick(["none", "partition", "turmoil"]),
+  trouble: (typeof troubles)[number] = platform.draw.pick(troubles),
 ): Promise<void> {
   const { draw, plan, backupTarget: old } = platform;
   if (!hasTarget(plan)) return;
@@ -30,7 +33,14 @@ export async function moveTarget(
   await platform.pass(draw.pick([0, 15_000]));
   platform.backupTarget = target;
   if (trouble === "turmoil") await turmoil(platform);
-  else {
+  else if (trouble === "joint-restart") {
+    const [all, areKilled] = [platform.running, draw.chance(500)];
+    if (areKilled) platform.kill(all);
+    else await platform.stop(all);
+    await restartInTurn(platform, all);
+    // A killed voter that returns under a new id cannot waive its right, so the group pauses for the command.
+    if (areKilled) await recover(platform, false);
+  } else {
     await deploy(platform, draw.some(platform.voters, draw.between(1, 2)));
     await demandDifferenceTold(platform);
     if (trouble === "partition") await cutOffMinority(platform);
