@@ -38,7 +38,7 @@ export class ExpiryChecker {
     this.#keys.set(key, { calledMs, dueMs: this.#conditions.now() + ttlMs, ttlMs });
   }
 
-  /** The leader's machine is suspended for `ms`, which the group's clock may leave out. */
+  /** Voters are suspended for `ms`. If one of them leads afterwards, the group's clock leaves that out. */
   suspended(ms: number): void {
     for (const timed of this.#keys.values()) timed.dueMs += ms;
   }

@@ -61,8 +61,8 @@ export async function suspendMajority(
   if (!hasTarget(plan)) return;
   await settle(platform);
   const asleep = majorityOf(platform);
+  platform.leader.group.expiry.suspended(ms);
   for (const process of asleep) {
-    if (process.status?.role === "leader") process.group.expiry.suspended(ms);
     process.pause(ms);
     // The end of the pause starts these clocks again. Only the time of day has gone on by then.
     for (const { clock } of [process.loops.member, process.loops.application]) clock.suspend();
