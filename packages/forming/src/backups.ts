@@ -1,4 +1,4 @@
-import { expected, hasCode, inSection, none, RaftError } from "@quorate/core";
+import { expected, hasCode, inSection, type LogIndex, none, RaftError } from "@quorate/core";
 import { type AbortSignalLike, Scope, shortOrigin } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";
 import { crc32c, encodeUtf8 } from "@quorate/wire";
@@ -170,18 +170,19 @@ export class Backups<Query, Answer> {
     const mayBeLast = member !== undefined && (member.lease.isClosing || !isRelieved(member));
     // The last backup must have every write that was acknowledged, so none may follow it.
     if (mayBeLast && (member.lease.isClosing || this.#saverOf(member) !== undefined)) member.end();
+    // The member may still commit more, but nobody learns of that, and its last backup may lack it.
+    const commitIndex = member?.replica.status().commitIndex ?? none;
     const isSaved = mayBeLast && (await this.#saveLast(member));
     this.#loop.stop();
-    if (isSaved && member.lease.isClosing) await this.#end(member);
+    if (isSaved && member.lease.isClosing) await this.#end(member, commitIndex);
   }
 
   /**
    * Adds `member` to the voters that have ended. Without that, the next group waits for the claim to lapse.
    */
-  async #end(member: Member<Query, Answer>): Promise<void> {
+  async #end(member: Member<Query, Answer>, commitIndex: LogIndex): Promise<void> {
     const { clock, writer } = this.#saving;
     const scope = new Scope(clock, this.#deps.signal, backupTimes.release);
-    const { commitIndex } = member.replica.status();
     const ending = scope.retry(() => writer.end(member.lease, commitIndex), {
       // The voters end one after another, so each may lose a race against all the others.
       shouldRetry: (error, count) => hasCode(error, "busy") || isOutage(error) || count < 3,
