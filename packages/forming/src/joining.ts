@@ -61,7 +61,12 @@ export async function join<Query, Reply>(
     if (member.origin !== leader.origin) {
       // If the instance's own group has a leader again and prevails, the other group is about to join it.
       if (replicas.member?.isInTouch === true && !givesWay(member, leader)) return undefined;
-      if (member.last.index !== none && staysApart(member, leader)) return undefined;
+      if (member.last.index !== none && staysApart(member, leader)) {
+        return refused(address, {
+          code: "unavailable",
+          reason: "that group does not follow its own",
+        });
+      }
       if (!mayGiveUpFor(member, leader)) return pausedGroup(step);
     }
     const hasTwin = twinsIn(prober.view(), { ...announcement, member }).length > 0;

@@ -143,6 +143,15 @@ test("an emptied target causes one warning and a backup at once, and is an arbit
   await world.until(() => kindsOf(third).includes("continued"), 100);
 });
 
+test("a target that has lost only its backups gets a new one at once", async () => {
+  const { world, target, all } = await group({ backupIntervalMs: 3_600_000 });
+  await world.run(3000);
+  for (const { name } of target.backups) target.files.delete(name);
+  await world.run(3000);
+  expect(target.backups).toHaveLength(1);
+  expect(warningsOf(all)).toContain("has been emptied");
+});
+
 describe("a group that was continued by an order while its target was down", () => {
   async function continued() {
     const { world, wayOf, leader, second, third, ...rest } = await group();

@@ -30,7 +30,7 @@ export const successionMutants: readonly Mutant[] = [
     id: "F46-strangers-merge",
     property: "DUR",
     ...inMemory,
-    patches: [patch("rules/standing", " || areStrangers(own, other)", "")],
+    patches: [patch("rules/standing", "hasHadClaims(one) &&", "false &&")],
     why: "A group gives way to one that was seeded from its backup.",
   },
   {
