@@ -82,7 +82,7 @@ export class Leadership {
   #reason: { readonly term: Term; readonly end: LeadershipEnd } | undefined;
   #lastEnd: LeadershipEnd | undefined;
   /** The voters that have not taken over from this leader when they were asked to. */
-  readonly #declined = new Set<NodeId>();
+  #declined: readonly NodeId[] = [];
   #mayLeadAlone: boolean;
   #firstCampaign: "due" | "waits" | "over";
 
@@ -190,7 +190,7 @@ export class Leadership {
       reply(to);
       return () => {};
     }
-    const target = to === none && this.#declined.size > 0 ? this.#successor(none) : to;
+    const target = to === none && this.#declined.length > 0 ? this.#successor(none) : to;
     const { replies } = this.#begin(target, "transferred");
     replies.add(reply);
     return () => replies.delete(reply);
@@ -272,7 +272,7 @@ export class Leadership {
    * whether its disk is full.
    */
   onEnded(isFull: boolean): LeadershipEnd | undefined {
-    this.#declined.clear();
+    this.#declined = [];
     this.#lastEnd = this.#endOf(isFull);
     return this.#lastEnd;
   }
@@ -387,7 +387,7 @@ export class Leadership {
       )
       .toSorted(
         (a, b) =>
-          Number(this.#declined.has(a.id)) - Number(this.#declined.has(b.id)) ||
+          Number(this.#declined.includes(a.id)) - Number(this.#declined.includes(b.id)) ||
           b.matchIndex - a.matchIndex ||
           Number(b.recentlyActive) - Number(a.recentlyActive) ||
           deps.priorityOf(b.id) - deps.priorityOf(a.id),
@@ -397,7 +397,7 @@ export class Leadership {
 
   #onGivenUp(transfer: Transfer): void {
     const { target, stepsDown } = transfer;
-    this.#declined.add(target);
+    if (!this.#declined.includes(target)) this.#declined = [...this.#declined, target];
     if (stepsDown) {
       this.#deps.node.stepDown();
       this.#deps.wake();

@@ -1,7 +1,7 @@
 import type { Clock } from "../api/ports.ts";
 import { isPromiseLike } from "../api/state-machine.ts";
 import { type AlertOptions, Alerts } from "./alerts.ts";
-import { inCurrentContext } from "./context.ts";
+import { currentContext, inCurrentContext } from "./context.ts";
 
 /** A function may fail thousands of times a second. */
 const failureAlerts: AlertOptions = { windowMs: 60_000 };
@@ -19,18 +19,21 @@ export function guarded<Args extends unknown[], Result>(
   warn: ((error: unknown) => void) | undefined,
 ): (...args: Args) => Result | undefined {
   if (warn === undefined) return inCurrentContext(clock, callback);
+  const context = currentContext(clock);
   let failures: Alerts | undefined;
-  const onFailure = (error: unknown): void => {
-    if ((failures ??= new Alerts(failureAlerts, clock)).note("")) warn(error);
-  };
-  return inCurrentContext(clock, (...args) => {
-    try {
-      const result = callback(...args);
-      if (!isPromiseLike(result)) return result;
-      result.then(undefined, onFailure);
-    } catch (error) {
-      onFailure(error);
-    }
-    return undefined;
-  });
+  // Each copy on a host has several guarded functions, so a guard keeps only one closure.
+  return (...args) =>
+    context(() => {
+      const onFailure = (error: unknown): void => {
+        if ((failures ??= new Alerts(failureAlerts, clock)).note("")) warn(error);
+      };
+      try {
+        const result = callback(...args);
+        if (!isPromiseLike(result)) return result;
+        result.then(undefined, onFailure);
+      } catch (error) {
+        onFailure(error);
+      }
+      return undefined;
+    });
 }
