@@ -18,6 +18,8 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/forming/src/logs.ts readLogSummary": "asks `inspectLog`, which reads the files",
   "packages/node/src/forming/service-name.ts readResolverText": "finds a file of the system",
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
+  "packages/runtime/src/sessions/records.ts readSessionRecords":
+    "collects the records; `decodeSessionRecord` reads them",
   "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",

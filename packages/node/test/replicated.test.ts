@@ -251,7 +251,8 @@ longTest("under the faults of the simulator, a deploy stops no old member", asyn
         if (call.label === "set") ends.add(ending.kind === "failed" ? ending.code : ending.kind);
       }
     },
-    seeds: 6,
+    // In few runs do both old members restart early enough for the new command to be applied.
+    seeds: 13,
     shrinkRunsMax: 0,
   });
   expect([...ends]).toEqual(expect.arrayContaining(["unsupported_version", "applied"]));

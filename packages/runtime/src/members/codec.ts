@@ -43,9 +43,9 @@ export interface ChangeMembers {
    * is still the current one. Undefined for any configuration.
    */
   readonly ifIndex: LogIndex | undefined;
-  /** Whether the leader must not extend the timeout. */
+  /** @internal Whether the leader must not extend the timeout. */
   readonly isTimeoutFixed?: boolean | undefined;
-  /** Whether the change has already waited for the state machine of a learner, under an earlier leader. */
+  /** @internal Whether the change has already waited for a learner's restore, under an earlier leader. */
   readonly isResumed?: boolean;
 }
 

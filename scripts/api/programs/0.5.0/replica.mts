@@ -46,6 +46,6 @@ const store = await openStore({
 });
 await store.put("greeting", "hello", { timeoutMs: 600_000 });
 const arbiter: FormingStatus["arbiter"] = store.replica.status().forming?.arbiter;
-assert.equal(arbiter?.kind, "none");
+assert.ok(arbiter?.kind === "none");
 assert.ok(arbiter.reason);
 await store.close();
