@@ -210,7 +210,8 @@ longTest("a database that a snapshot filled gives that snapshot after a restart"
   const back = await start(await cluster.crash(id));
   const taken = new Watched(back.replica.snapshot());
   await cluster.until(() => taken.isSettled);
-  expect(taken.value).toEqual(whole.value);
+  // The database has the state, so the replica keeps no copy of it.
+  expect(taken.value).toEqual({ ...whole.value, bytes: 0 });
   await cluster.close();
 });
 
