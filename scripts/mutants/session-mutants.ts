@@ -39,7 +39,8 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: "S10-view-changes-while-read",
     property: "LIN",
-    ...whole,
+    level: "unit",
+    tests: ["packages/runtime/src/sessions/table.test.ts"],
     patches: [
       {
         file: table,

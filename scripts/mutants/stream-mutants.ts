@@ -119,7 +119,8 @@ export const streamMutants: readonly Mutant[] = [
   {
     id: "S8-failure-not-reported",
     property: "LIVE",
-    ...whole,
+    level: "unit",
+    tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
     patches: [
       {
         file: sender,
