@@ -66,6 +66,14 @@ longTest("measures beside both kinds of a real Redis", async () => {
   expect(values.filter(({ value, failedCount }) => !(value > 0 && failedCount === 0))).toEqual([]);
 });
 
+longTest("measures HTTP servers whose instances were replaced under load", async () => {
+  const { status, report } = await bench(["--only", "deployed-light", "--alone"]);
+  expect(status).toBe(0);
+  expect(report().figures).toMatchObject(
+    ["ms", "ms", "µs", "%", "%"].map((unit) => ({ group: "requests", unit, failedCount: 0 })),
+  );
+});
+
 longTest("measures keys that expire together, although there is no Redis", async () => {
   const { status, report } = await bench(["--only", "limits,expiry", "--keys", "200"]);
   expect(status).toBe(0);

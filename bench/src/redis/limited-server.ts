@@ -20,13 +20,14 @@ export type Limiter = (
 /** The option `tolerance` of the tolerant limiter. */
 export const tolerance = 0.1;
 
-/** No window ends during a run, so no system deletes keys in the turn of another. */
-const windowMs = 3_600_000;
+/** Each part has new processes and is over sooner, so no system deletes keys in the turn of another. */
+const windowMs = 15 * 60_000;
 
 /**
  * The task that gives this instance's HTTP server one of `limiters` and a limit, and answers with its port.
- * The path of a request names the visitor. A response has the milliseconds of the limiter, and a semicolon.
- * The server runs until `signal` aborts.
+ * The path of a request names the visitor. A response has a 1 if the limiter has answered at once, or a 0,
+ * then a space, the milliseconds of the limiter, and a semicolon. The server runs until `signal` aborts, or
+ * until SIGTERM, at which it closes and then ends the process.
  */
 export function serveTask(
   limiters: Partial<Record<LimiterName, Limiter>>,
@@ -37,10 +38,14 @@ export function serveTask(
   let port: number | undefined;
   const respond = async (key: string, response: ServerResponse): Promise<void> => {
     assert(limiter !== undefined, "this instance has the limiter");
+    let isAtOnce = true;
+    // A tick that a microtask has queued runs after all microtasks, and before any other event. An
+    // immediate would be too late, since a reply from a socket or a thread can come before it.
+    void Promise.resolve().then(() => process.nextTick(() => (isAtOnce = false)));
     const startMs = performance.now();
     try {
       response.statusCode = (await limiter(key, limit, windowMs)).allowed ? 200 : 429;
-      response.end(`${performance.now() - startMs};`);
+      response.end(`${Number(isAtOnce)} ${performance.now() - startMs};`);
     } catch (error) {
       response.statusCode = 500;
       response.end(`${reasonOf(error)};`);
@@ -62,6 +67,10 @@ async function listen(
   // The visitors close their connections after each turn, and must not find one closed before.
   const server = createServer({ keepAliveTimeout: 0 }, onRequest);
   await once(server.listen({ port: 0, host: "127.0.0.1", signal }), "listening");
+  // oxlint-disable-next-line unicorn/no-process-exit -- this is how applications end in a deploy
+  const shutDown = (): void => void server.close(() => process.exit());
+  process.on("SIGTERM", shutDown);
+  signal?.addEventListener("abort", () => process.off("SIGTERM", shutDown));
   const address = server.address();
   assert(typeof address === "object" && address !== null, "the server has a port");
   return address.port;

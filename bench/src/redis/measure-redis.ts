@@ -5,7 +5,7 @@ import type { Figure } from "../figure.ts";
 import { type MissingPeer, type PeerFigures, reasonOf } from "../peers/peer-figures.ts";
 import { inSteps, log } from "../progress.ts";
 import { measureExpiry } from "./expiry.ts";
-import { measureRequests } from "./requests.ts";
+import { measureRequests, requestParts } from "./requests.ts";
 import { type Measure, measureRate, type Row, rows, type Turn } from "./rows.ts";
 import {
   type Build,
@@ -31,7 +31,12 @@ export interface RedisPlan {
 }
 
 /** The words of the rows that can be measured alone. */
-export const redisRows: readonly string[] = [...Object.keys(rows), "requests", "expiry"];
+export const redisRows: readonly string[] = [
+  ...Object.keys(rows),
+  "requests",
+  ...requestParts,
+  "expiry",
+];
 
 const roundCount = 3;
 /** Gives the disk time to finish the work of one system before the next one starts. */
@@ -46,20 +51,22 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
   let chosen = Object.entries(rows).flatMap(([word, row]) =>
     plan.only.includes(word) ? [row] : [],
   );
-  let hasRequests = plan.only.includes("requests");
-  if (plan.redis !== undefined && (chosen.length > 0 || hasRequests)) {
+  let parts = requestParts.filter(
+    (word) => plan.only.includes(word) || plan.only.includes("requests"),
+  );
+  if (plan.redis !== undefined && (chosen.length > 0 || parts.length > 0)) {
     try {
       log(`beside Redis ${await redisVersionOf(plan.redis)}`);
       systems.push(...redisSystems(plan.redis));
     } catch (error) {
       missing.push({ name: "Redis", reason: reasonOf(error) });
       log(`The comparison with Redis is left out: ${reasonOf(error)}`);
-      [chosen, hasRequests] = [[], false];
+      [chosen, parts] = [[], []];
     }
   }
   const expiring = plan.only.includes("expiry") ? builds : [];
-  // The requests take about as long as six rows.
-  const stepCount = Math.max(1, chosen.length + (hasRequests ? 6 : 0) + expiring.length);
+  // A part of the requests takes about as long as two rows.
+  const stepCount = Math.max(1, chosen.length + 2 * parts.length + expiring.length);
   const [share, expiryShare] = [chosen.length / stepCount, 1 - expiring.length / stepCount];
   const figures: Figure[] = [];
   await ProcessGroup.with(async (processes) => {
@@ -70,9 +77,7 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
     }
     for (const row of inSteps(chosen, 0, share)) figures.push(await measureRow(row, field, ms));
   });
-  if (hasRequests) {
-    figures.push(...(await measureRequests(dir, plan.redis, ms, [share, expiryShare])));
-  }
+  figures.push(...(await measureRequests(dir, plan.redis, parts, ms, [share, expiryShare])));
   for (const build of inSteps(expiring, expiryShare)) {
     figures.push(...(await measureExpiry(dir, build, plan.keyCount, ms)));
   }

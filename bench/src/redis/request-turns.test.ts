@@ -1,4 +1,6 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Audience } from "./audience.ts";
 import { type Limiter, serveTask } from "./limited-server.ts";
 import { flood, lightLoad, type Site } from "./request-turns.ts";
 
@@ -9,16 +11,14 @@ function siteWith(exact: Limiter): Site {
   const serve = serveTask({ exact }, ending.signal);
   const instance = { pid: process.pid, ask: (_: string, ...given: number[]) => serve(...given) };
   const deployment = { instances: [instance], pids: [] };
-  return { name: "site", deployment, limiter: "exact", lagMs: 0 };
+  return { name: "site", deployment, limiter: "exact", lagMs: 0, audience: new Audience() };
 }
-
-const audience = { limit: 5, nextPath: () => "/visitor" };
 
 test("counts the requests of a flood that a limiter lets pass", async () => {
   let count = 0;
   const site = siteWith(async (_, limit) => ({ allowed: ++count <= limit + 2 }));
-  expect(await flood(site, audience, 0)).toEqual({ values: [7], failedCount: 0 });
-  expect(count).toBe(10);
+  expect(await flood(site, 0)).toEqual({ values: [1002], failedCount: 0 });
+  expect(count).toBe(2000);
 });
 
 test.each<[string, Limiter]>([
@@ -27,7 +27,24 @@ test.each<[string, Limiter]>([
 ])("counts a request as failed, and takes no wait from it, after: %s", async (reason, limiter) => {
   const printed = vi.spyOn(console, "error").mockReturnValue();
   onTestFinished(() => printed.mockRestore());
-  const { values, failedCount } = await lightLoad(siteWith(limiter), audience, 0);
+  const { values, failedCount } = await lightLoad(1)(siteWith(limiter), 0);
   expect([values[0], failedCount]).toEqual([Number.NaN, 1]);
   expect(printed.mock.calls).toEqual([[`a call has failed: ${reason}`]]);
+});
+
+test("sends a page as one visitor, and takes a refusal above the limit as an answer", async () => {
+  const keys: string[] = [];
+  const site = siteWith(async (key, limit) => ({ allowed: keys.push(key) <= limit }));
+  const { values, failedCount } = await lightLoad(125)(site, 0);
+  expect([new Set(keys).size, values[4], failedCount]).toEqual([1, 20, 0]);
+});
+
+test("counts an answer as given at once after any number of microtasks, but not after an event", async () => {
+  let count = 0;
+  const site = siteWith(async () => {
+    if (count++ < 3) await setImmediate();
+    for (let step = 0; step < 20; step++) await Promise.resolve();
+    return { allowed: true };
+  });
+  expect((await lightLoad(10)(site, 0)).values[3]).toBe(70);
 });

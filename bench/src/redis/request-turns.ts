@@ -2,27 +2,21 @@ import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { processorSecondsOf } from "../processor-time.ts";
+import type { Audience } from "./audience.ts";
 import { type LimiterName, limiterNames } from "./limited-server.ts";
 import { summarize, type Summary, summaryOf } from "./loads.ts";
 import { sum } from "./rows.ts";
-import type { Deployment } from "./systems.ts";
+import type { Deployment, Instance } from "./systems.ts";
 import { Visitors } from "./visitors.ts";
 
-/** Three HTTP servers with one kind of limiter. */
+/** HTTP servers with one kind of limiter. */
 export interface Site {
   readonly name: string;
   readonly deployment: Pick<Deployment, "instances" | "pids">;
   readonly limiter: LimiterName;
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
-  /** If the site does its work at intervals, a measurement lasts a multiple of this time. */
-  readonly periodMs?: number;
-}
-
-/** Who sends the requests. None of these visitors reaches the limit. */
-export interface Audience {
-  readonly limit: number;
-  nextPath(): string;
+  readonly audience: Pick<Audience, "nextPath" | "renew">;
 }
 
 /** What a site has reached in one turn: a value for each figure of the load. */
@@ -32,42 +26,61 @@ export interface SiteTurn {
 }
 
 /** Puts a load on a site for about `ms`. */
-export type SiteLoad = (site: Site, audience: Audience, ms: number) => Promise<SiteTurn>;
+export type SiteLoad = (site: Site, ms: number) => Promise<SiteTurn>;
 
 const clients = 3 * 64;
+const usualLimit = 100;
+const floodLimit = 1000;
 
-/** Measures the requests a second under full load, and the microseconds of processor time for each. */
-export const fullLoad: SiteLoad = async (site, audience, ms) => {
-  const visitors = await visitorsOf(site, audience.limit);
+/**
+ * Measures the requests a second under full load, the microseconds of processor time for each, and the
+ * percentages that were answered at once and refused.
+ */
+export const fullLoad: SiteLoad = async (site, ms) => {
   const beforeUs = spentUs(site);
-  const steady = await measureSteady(site, visitors, audience, (call, onFailure) =>
-    callInLoops(call, { clients, ms: site.lagMs + ms, onFailure }),
+  const steady = await measureSteady(site, (request, onFailure) =>
+    callInLoops(() => request(site.audience.nextPath()), {
+      clients,
+      ms: site.lagMs + ms,
+      onFailure,
+    }),
   );
   // This time covers the whole turn, so it includes any work with which a system has fallen behind.
   const processorUs = (spentUs(site) - beforeUs) / steady.totalCount;
-  return { values: [(1000 * steady.count) / steady.elapsedMs, processorUs], ...steady };
+  const perSecond = (1000 * steady.count) / steady.elapsedMs;
+  return { values: [perSecond, processorUs, ...steady.percentages], ...steady };
 };
 
-/** Measures the median and the 99th percentile of the wait at 900 a second, and the processor time. */
-export const lightLoad: SiteLoad = async (site, audience, ms) => {
-  const visitors = await visitorsOf(site, audience.limit);
-  const isOver = (passedMs: number): boolean => passedMs >= site.lagMs + ms;
-  const steady = await measureSteady(site, visitors, audience, (call, onFailure) =>
-    callAtRate(call, { perSecond: 900, isOver, tickMs: 1, onFailure }),
-  );
-  return { values: [steady.medianMs, steady.p99Ms, steady.spentUs / steady.count], ...steady };
-};
+/**
+ * Measures the median and the 99th percentile of the wait at 900 requests a second, the processor time, and
+ * the percentages that were answered at once and refused. Each visit makes `pageSize` requests at once.
+ */
+export function lightLoad(pageSize: number): SiteLoad {
+  return async (site, ms) => {
+    const isOver = (passedMs: number): boolean => passedMs >= site.lagMs + ms;
+    const steady = await measureSteady(site, (request, onFailure) => {
+      const page = (): Promise<unknown> => {
+        const path = site.audience.nextPath();
+        return Promise.all(Array.from({ length: pageSize }, () => request(path).catch(onFailure)));
+      };
+      return callAtRate(page, { perSecond: 900 / pageSize, isOver, tickMs: 1 });
+    });
+    const { medianMs, p99Ms, count, percentages } = steady;
+    return { values: [medianMs, p99Ms, steady.spentUs / count, ...percentages], ...steady };
+  };
+}
 
-/** Counts the requests that pass when one visitor sends twice as many as the limit allows. */
-export const flood: SiteLoad = async (site, audience) => {
-  const visitors = await visitorsOf(site, audience.limit);
+/** Counts the requests that pass when one visitor sends twice as many as a limit of 1,000 allows. */
+export const flood: SiteLoad = async ({ deployment, limiter, audience, lagMs }) => {
+  const visitors = await visitorsOf(deployment.instances, limiter, floodLimit);
   const [count = 0, failedCount = 0] = await summarize(async (onFailure) => {
     // Other visitors come first, since a tolerant limiter is exact for a moment after a pause.
     const other = (): Promise<unknown> => visitors.visit(audience.nextPath());
-    await callInLoops(other, { clients: 3, ms: site.lagMs, onFailure });
+    await callInLoops(other, { clients: 3, ms: lagMs, onFailure });
+    audience.renew();
     const path = audience.nextPath();
     const passed: number[] = [];
-    let leftCount = 2 * audience.limit;
+    let leftCount = 2 * floodLimit;
     const client = async (): Promise<void> => {
       while (leftCount-- > 0) {
         const visit = await visitors.visit(path).catch(onFailure);
@@ -87,36 +100,56 @@ interface Steady extends Summary {
   readonly spentUs: number;
   /** The requests of the whole turn. */
   readonly totalCount: number;
+  readonly percentages: readonly [atOnce: number, refused: number];
 }
 
 /**
  * Runs `load`, and measures it from `lagMs` after its start. So the measured part takes over as much work
  * from earlier requests as it leaves for later. Resolves when that work is done, too.
+ * The measured part begins with new visitors, so it begins alike for all sites and in all turns.
  */
 async function measureSteady(
   site: Site,
-  visitors: Visitors,
-  audience: Audience,
-  load: (call: () => Promise<void>, onFailure: (error: unknown) => void) => Promise<unknown>,
+  load: (
+    request: (path: string) => Promise<void>,
+    onFailure: (error: unknown) => void,
+  ) => Promise<unknown>,
 ): Promise<Steady> {
+  const visitors = await visitorsOf(site.deployment.instances, site.limiter);
   const waits: number[] = [];
-  const call = async (): Promise<void> => {
-    const { allowed, waitMs } = await visitors.visit(audience.nextPath());
-    if (!allowed) throw new Error("a visitor was refused below the limit");
+  const sentCounts = new Map<string, number>();
+  let [atOnceCount, refusedCount] = [0, 0];
+  const request = async (path: string): Promise<void> => {
+    sentCounts.set(path, (sentCounts.get(path) ?? 0) + 1);
+    const { allowed, isAtOnce, waitMs } = await visitors.visit(path);
+    // Later requests may have overtaken this one, so all that were sent by now count.
+    if (!allowed && (sentCounts.get(path) ?? 0) <= usualLimit) {
+      throw new Error("a visitor was refused below the limit");
+    }
+    if (!allowed) refusedCount++;
+    if (isAtOnce) atOnceCount++;
     waits.push(waitMs);
   };
   const mark = () => ({ ms: performance.now(), us: spentUs(site), count: waits.length });
+  const begin = () => {
+    site.audience.renew();
+    [atOnceCount, refusedCount] = [0, 0];
+    return mark();
+  };
+  site.audience.renew();
   let [start, end] = [mark(), mark()];
   const answer = await summarize(async (onFailure) => {
     [start, end] = await Promise.all([
-      delay(site.lagMs).then(mark),
-      load(call, onFailure).then(mark),
+      site.lagMs === 0 ? Promise.resolve(start) : delay(site.lagMs).then(begin),
+      load(request, onFailure).then(mark),
     ]);
     return waits.slice(start.count);
   });
   visitors.close();
   await delay(site.lagMs);
+  const percentOf = (count: number): number => (100 * count) / (end.count - start.count);
   return {
+    percentages: [percentOf(atOnceCount), percentOf(refusedCount)],
     elapsedMs: end.ms - start.ms,
     spentUs: end.us - start.us,
     totalCount: waits.length,
@@ -124,11 +157,14 @@ async function measureSteady(
   };
 }
 
-async function visitorsOf(site: Site, limit: number): Promise<Visitors> {
+/** Has `instances` serve with `limiter`, and returns the clients of their servers. */
+export async function visitorsOf(
+  instances: readonly Instance[],
+  limiter: LimiterName,
+  limit: number = usualLimit,
+): Promise<Visitors> {
   const answers = await Promise.all(
-    site.deployment.instances.map((each) =>
-      each.ask("serve", limiterNames.indexOf(site.limiter), limit),
-    ),
+    instances.map((each) => each.ask("serve", limiterNames.indexOf(limiter), limit)),
   );
   return new Visitors(answers.map((answer) => at(answer, 0)));
 }

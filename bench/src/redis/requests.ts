@@ -3,9 +3,10 @@ import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure, PeerValue } from "../figure.ts";
 import { inSteps } from "../progress.ts";
 import { Samples } from "../samples.ts";
-import { tolerance } from "./limited-server.ts";
+import { Audience } from "./audience.ts";
+import { deployThrice } from "./deploys.ts";
+import { type LimiterName, tolerance } from "./limited-server.ts";
 import {
-  type Audience,
   flood,
   fullLoad,
   lightLoad,
@@ -14,18 +15,66 @@ import {
   type SiteTurn,
 } from "./request-turns.ts";
 import { sum } from "./rows.ts";
-import { plainName, quorateSystem, redisSystems } from "./systems.ts";
+import { type Instance, plainName, quorateSystem, redisSystems, startGroup } from "./systems.ts";
 
 /** A figure of a load. Its target is how many times as good as plain Redis the tolerant limit must be. */
 type Column = readonly [name: string, unit: string, ratioMin?: number];
 
 /** A load, with the figures that it gives. */
 interface Part {
+  readonly title: string;
   readonly load: SiteLoad;
-  readonly audience: Audience;
   readonly columns: readonly Column[];
-  readonly roundCount?: number;
+  readonly hasTargets?: boolean;
+  /** Whether the exact limiter and servers without a limiter take turns, too. */
+  readonly hasAllLimiters?: boolean;
+  readonly isAfterDeploys?: boolean;
+  readonly instanceCount?: number;
 }
+
+/** A site with its results so far. */
+interface Entrant {
+  readonly site: Site;
+  readonly roundCount: number;
+  readonly turns: SiteTurn[];
+  /** The requests that have failed before the first round. */
+  failedCount: number;
+}
+
+const roundCounts = { withTargets: 5, other: 3 };
+/** A tolerant limit sends its counts at least this often. */
+const periodMs = 5000;
+
+const fullColumns: readonly Column[] = [
+  ["requests", "/s", 1],
+  ["processor time at full load", "µs", 1],
+  ["answered at once at full load", "%"],
+  ["refused at full load", "%"],
+];
+const lightColumns: readonly Column[] = [
+  ["median wait at 900 a second", "ms", 3],
+  ["99th percentile of that wait", "ms"],
+  ["processor time at 900 a second", "µs", 1],
+  ["answered at once at 900 a second", "%"],
+  ["refused at 900 a second", "%"],
+];
+const full = { load: fullLoad, columns: fullColumns };
+const light = { load: lightLoad(1), columns: lightColumns };
+const fresh = { title: "three instances", hasTargets: true, hasAllLimiters: true };
+const deployed = { title: "after three deploys", hasTargets: true, isAfterDeploys: true };
+
+const parts: Readonly<Record<string, Part>> = {
+  full: { ...fresh, ...full },
+  light: { ...fresh, ...light },
+  "deployed-full": { ...deployed, ...full },
+  "deployed-light": { ...deployed, ...light },
+  six: { title: "six instances", instanceCount: 6, ...light },
+  pages: { title: "pages of ten requests", load: lightLoad(10), columns: lightColumns },
+  flood: { title: "a flood", load: flood, columns: [["a limit of 1,000 lets pass", "of 2,000"]] },
+};
+
+/** The words of the parts that can be measured alone. */
+export const requestParts: readonly string[] = Object.keys(parts);
 
 /** The name of the servers with an exact `rateLimit`. */
 export const exactName = "exact";
@@ -35,110 +84,113 @@ export const tolerantName: string = `tolerance ${tolerance}`;
 /**
  * Measures HTTP servers that limit each request. The value of a figure is that of the tolerant limit, and
  * the other limiters are its peers. Without the program `redis`, only Quorate's limiters are measured.
- * The progress is reported between the two `shares`.
+ * `only` has the words of the parts. The progress is reported between the two `shares`.
  */
-export function measureRequests(
+export async function measureRequests(
   dir: string,
   redis: string | undefined,
+  only: readonly string[],
   ms: number,
   shares: readonly [from: number, to: number],
 ): Promise<Figure[]> {
-  return ProcessGroup.with(async (processes) => {
-    const quorate = quorateSystem({ name: "Quorate" });
-    const isQuick = ms < 1000;
-    const lagMs = Math.min(200, ms / 2);
-    const [tolerant, exact] = [
-      await quorate.start(processes, dir),
-      await quorate.start(processes, dir),
-    ];
-    const sites: Site[] = [
-      // A tolerant limit sends its counts up to five seconds later. A quick look leaves that work out.
-      {
-        name: tolerantName,
-        deployment: tolerant,
-        limiter: "tolerant",
-        ...(isQuick ? { lagMs } : { lagMs: 5200, periodMs: 5000 }),
-      },
-      { name: exactName, deployment: exact, limiter: "exact", lagMs },
-    ];
-    if (redis !== undefined) {
-      const deployment = await at(redisSystems(redis), 0).start(processes, dir);
-      const bare = { ...deployment, pids: deployment.instances.map(({ pid }) => pid) };
-      sites.push(
-        { name: plainName, deployment, limiter: "redis", lagMs },
-        { name: "no limiter", deployment: bare, limiter: "none", lagMs },
-      );
-    }
-    const figures: Figure[] = [];
-    for (const part of inSteps(newParts(isQuick), ...shares)) {
-      figures.push(...(await measurePart(part, sites, ms)));
-    }
-    return figures;
-  });
-}
-
-function newParts(isQuick: boolean): Part[] {
-  let number = 0;
-  const known = { limit: 1e6, nextPath: () => `/known/${number++ % 1000}` };
-  // Like addresses, these keys are scattered, which costs the store more than consecutive ones.
-  const fresh = { limit: 1000, nextPath: () => `/new/${Math.imul(number++, 0x9e3779b1) >>> 0}` };
-  const partsOf = (who: string, audience: Audience, hasTargets: boolean): Part[] => {
-    const column = (name: string, unit: string, ratioMin?: number): Column =>
-      hasTargets && ratioMin !== undefined
-        ? [`${who}: ${name}`, unit, ratioMin]
-        : [`${who}: ${name}`, unit];
-    const full = [column("requests", "/s", 1.1), column("processor time at full load", "µs")];
-    const light = [
-      column("median wait at 900 a second", "ms", 5),
-      column("99th percentile of that wait", "ms"),
-      column("processor time at 900 a second", "µs", 1),
-    ];
-    return [
-      // A machine's speed can vary by more than these rates differ, so three rounds cannot judge the target.
-      { load: fullLoad, audience, columns: full, ...(hasTargets && !isQuick && { roundCount: 9 }) },
-      { load: lightLoad, audience, columns: light },
-    ];
-  };
-  return [
-    ...partsOf("1,000 visitors", known, true),
-    ...partsOf("new visitors", fresh, false),
-    { load: flood, audience: fresh, columns: [["a limit of 1,000 lets pass", "of 2,000"]] },
-  ];
-}
-
-async function measurePart(
-  { load, audience, columns, roundCount = 3 }: Part,
-  sites: readonly Site[],
-  ms: number,
-): Promise<Figure[]> {
-  const field = sites.map((site) => ({ site, turns: new Array<SiteTurn>() }));
-  for (const { site, turns } of field) {
-    // Only a full load makes enough calls for V8 to compile the path of a limiter, so it warms up longer.
-    turns.push(await load(site, audience, load === fullLoad ? 2 * ms : ms / 2));
+  const isQuick = ms < 1000;
+  const chosen = Object.entries(parts).filter(([word]) => only.includes(word));
+  const figures: Figure[] = [];
+  for (const [, part] of inSteps(chosen, ...shares)) {
+    await ProcessGroup.with(async (processes) => {
+      const field = await startField(processes, part, { dir, redis, isQuick });
+      await takeTurns(field, part.load, isQuick ? ms : Math.ceil(ms / periodMs) * periodMs);
+      figures.push(...figuresOf(part, field));
+    });
   }
-  for (let round = 0; round < roundCount; round++) {
+  return figures;
+}
+
+/** Starts the sites of `part` with no data. The tolerant one is the first. */
+async function startField(
+  processes: ProcessGroup,
+  {
+    load,
+    hasTargets = false,
+    hasAllLimiters = false,
+    isAfterDeploys = false,
+    instanceCount = 3,
+  }: Part,
+  { dir, redis, isQuick }: { dir: string; redis: string | undefined; isQuick: boolean },
+): Promise<Entrant[]> {
+  const build = { name: "Quorate" };
+  const entrant = (
+    name: string,
+    limiter: LimiterName,
+    deployment: Site["deployment"],
+    audience = new Audience(),
+  ): Entrant => {
+    // A flood does not measure the work that is left for later, and a quick look leaves it out.
+    const lateMs = limiter === "tolerant" ? (load === flood ? 2000 : periodMs) : 0;
+    const isJudged = hasTargets && (limiter === "tolerant" || limiter === "redis");
+    return {
+      site: { name, limiter, deployment, audience, lagMs: isQuick ? 100 : lateMs + 200 },
+      roundCount: isJudged ? roundCounts.withTargets : roundCounts.other,
+      turns: [],
+      failedCount: 0,
+    };
+  };
+  const fleet = await startGroup(processes, dir, build);
+  if (instanceCount > 3) await fleet.start(instanceCount - 3);
+  const audience = new Audience();
+  const failedCount = isAfterDeploys
+    ? await deployThrice(fleet, audience, isQuick ? 100 : 1000)
+    : 0;
+  const field = [
+    { ...entrant(tolerantName, "tolerant", alone(fleet.running), audience), failedCount },
+  ];
+  if (hasAllLimiters) {
+    field.push(entrant(exactName, "exact", await quorateSystem(build).start(processes, dir)));
+  }
+  if (redis !== undefined) {
+    const deployment = await at(redisSystems(redis, instanceCount), 0).start(processes, dir);
+    field.push(entrant(plainName, "redis", deployment));
+    if (hasAllLimiters) field.push(entrant("no limiter", "none", alone(deployment.instances)));
+  }
+  return field;
+}
+
+/** Describes instances that use no other process. */
+function alone(instances: readonly Instance[]): Site["deployment"] {
+  return { instances, pids: instances.map(({ pid }) => pid) };
+}
+
+async function takeTurns(field: readonly Entrant[], load: SiteLoad, ms: number): Promise<void> {
+  // Only a full load makes enough calls for V8 to compile the path of a limiter. A flood is not timed.
+  for (const each of load === flood ? [] : field) {
+    each.failedCount += (await fullLoad({ ...each.site, lagMs: 0 }, ms)).failedCount;
+  }
+  for (let round = 0; round < at(field, 0).roundCount; round++) {
     // Another site goes first in each round.
     for (const place of field.keys()) {
-      const { site, turns } = at(field, (round + place) % field.length);
-      const { periodMs = ms } = site;
-      turns.push(await load(site, audience, Math.ceil(ms / periodMs) * periodMs));
+      const { site, turns, roundCount } = at(field, (round + place) % field.length);
+      if (round < roundCount) turns.push(await load(site, ms));
     }
   }
-  return columns.map(([name, unit, ratioMin], column): Figure => {
-    const all = field.map(({ site, turns }): PeerValue => {
-      // Of the turn that warms up, only the failed requests count.
-      const { median, min, max } = new Samples(
-        turns.slice(1).map(({ values }) => at(values, column)),
-      );
+}
+
+function figuresOf(
+  { title, columns, hasTargets = false }: Part,
+  field: readonly Entrant[],
+): Figure[] {
+  return columns.map(([subject, unit, ratioMin], column): Figure => {
+    const all = field.map(({ site, turns, failedCount }): PeerValue => {
+      const { median, min, max } = new Samples(turns.map(({ values }) => at(values, column)));
       return {
         name: site.name,
         value: median,
         spread: [min, max],
-        failedCount: sum(turns.map(({ failedCount }) => failedCount)),
-        ...(site.name === plainName && ratioMin !== undefined && { ratioMin }),
+        failedCount: failedCount + sum(turns.map((turn) => turn.failedCount)),
+        ...(hasTargets && site.name === plainName && ratioMin !== undefined && { ratioMin }),
       };
     });
-    const better = unit === "/s" ? "more" : "less";
+    const name = `${title}: ${subject}`;
+    const better = unit === "/s" || subject.startsWith("answered at once") ? "more" : "less";
     return { ...at(all, 0), group: "requests", name, unit, better, peers: all.slice(1) };
   });
 }

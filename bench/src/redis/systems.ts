@@ -13,7 +13,7 @@ import type { LoadTask } from "./loads.ts";
 /** An instance of the application, whichever service it uses. */
 export type Instance = Pick<TaskProcess<LoadTask>, "ask" | "pid">;
 
-/** Three instances that are running, with whatever serves them. */
+/** The instances that are running, with whatever serves them. */
 export interface Deployment {
   readonly instances: readonly Instance[];
   /** All its processes: the instances, and any servers. */
@@ -97,7 +97,7 @@ export function redisVersionOf(program: string): Promise<string> {
 }
 
 /** Redis as it is installed, and Redis as close as it comes to the promise of Quorate. */
-export function redisSystems(program: string): System[] {
+export function redisSystems(program: string, instanceCount = 3): System[] {
   const syncs = [
     "--appendonly",
     "yes",
@@ -106,7 +106,10 @@ export function redisSystems(program: string): System[] {
     "--repl-diskless-sync-delay",
     "0",
   ];
-  return [redisSystem(plainName, program, 0, []), redisSystem(replicatedName, program, 2, syncs)];
+  return [
+    redisSystem(plainName, program, 0, [], instanceCount),
+    redisSystem(replicatedName, program, 2, syncs, instanceCount),
+  ];
 }
 
 function redisSystem(
@@ -114,6 +117,7 @@ function redisSystem(
   program: string,
   replicaCount: number,
   flags: readonly string[],
+  instanceCount: number,
 ): System {
   return {
     name,
@@ -137,7 +141,7 @@ function redisSystem(
       }
       const entry = new URL("instance-process.js", import.meta.url);
       const instances = Array.from(
-        { length: 3 },
+        { length: instanceCount },
         () => new TaskProcess<LoadTask>(processes, entry, launch),
       );
       await Promise.all(instances.map(({ ready }) => ready));

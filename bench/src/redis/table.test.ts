@@ -70,6 +70,11 @@ test("compares both limiters of HTTP servers with plain Redis, and the tolerant 
     "2 (1–3); 40 (30–50); 10 (9–11); 5.00; 0.25; ≥ 5; yes",
   );
   expect(cellsOf(formatRequests([{ peers: [exact], ...wait }]))).toBe("2 (1–3); 40 (30–50)");
+  const mixed = formatRequests([
+    { peers: [redis], ...wait },
+    { peers: [exact, redis], ...wait },
+  ]);
+  expect(cellsOf(mixed)).toBe("2 (1–3); 10 (9–11); –; 5.00; –; ≥ 5; yes");
 });
 
 test.each([

@@ -70,15 +70,23 @@ export function formatRedis(figures: readonly Figure[]): string {
 
 /** The figures of HTTP servers as a table in Markdown. Beside Redis, it has the ratios and the targets. */
 export function formatRequests(figures: readonly Figure[]): string {
-  const peers = (at(figures, 0).peers ?? []).map(({ name }) => name);
+  const peers = [
+    ...new Set(figures.flatMap((figure) => figure.peers ?? []).map(({ name }) => name)),
+  ];
   const ratios = [tolerantName, exactName].map((name) => `${name}, to Redis`);
   const last = peers.includes(plainName) ? [...ratios, "target", "met"] : [];
   const rows = figures.map((figure) => {
-    const [redis, exact] = [peerOf(figure, plainName), peerOf(figure, exactName)];
-    if (redis === undefined || exact === undefined) return valueCells(figure);
+    const valueOf = (name: string): PeerValue =>
+      peerOf(figure, name) ?? { name, value: Number.NaN };
+    const cells = valueCells({ ...figure, peers: peers.map(valueOf) });
+    // A percentage describes the load, so its ratio would not say who is ahead.
+    const ratioOf = ({ value }: PeerValue): string =>
+      figure.unit === "%" ? "" : ratioCell(peerRatioOf({ ...figure, value }, valueOf(plainName)));
+    if (last.length === 0) return cells;
     return [
-      ...valueCells(figure),
-      ...[figure, exact].map(({ value }) => ratioCell(peerRatioOf({ ...figure, value }, redis))),
+      ...cells,
+      ratioOf(figure),
+      ratioOf(valueOf(exactName)),
       ...verdictOf(figure, plainName),
     ];
   });

@@ -4,6 +4,8 @@ import { at } from "@quorate/core";
 /** What a server has answered. */
 export interface Visit {
   readonly allowed: boolean;
+  /** Whether the limiter has answered before the server's event loop went on. */
+  readonly isAtOnce: boolean;
   /** How long the request has waited for its limiter, by the server's clock. */
   readonly waitMs: number;
 }
@@ -32,7 +34,7 @@ export class Visitors {
     const body = response.slice(response.indexOf("\r\n\r\n") + 4, -1);
     const allowed = response.startsWith("HTTP/1.1 200");
     if (!allowed && !response.startsWith("HTTP/1.1 429")) throw new Error(body);
-    return { allowed, waitMs: Number(body) };
+    return { allowed, isAtOnce: body.startsWith("1"), waitMs: Number(body.slice(2)) };
   }
 
   /** Closes the connections. No request may be under way. */
