@@ -24,6 +24,9 @@ export { expressLimitStore } from "./limiters/express.ts";
 export { fastifyLimitStore } from "./limiters/fastify.ts";
 export { nestLimitStore } from "./limiters/nest.ts";
 
+// Take back a call that `store.rateLimit` has allowed.
+export { refundRateLimit } from "./limiters/refund.ts";
+
 // Values that JSON cannot hold: `store.as(structured)`.
 export { structured } from "@quorate/node";
 

@@ -15,11 +15,11 @@ export { storeOn } from "./facade/view.ts";
 export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
-export { Connection, type StoreWriteOptions } from "./front/connection.ts";
+export { CallScope, Connection, type StoreWriteOptions } from "./front/connection.ts";
 export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";
 export type { RateLimit } from "./limits/rate-limit.ts";
 export type { StoreEntry, Untyped } from "./front/entries.ts";
-export type { KeySelection, StoreKey } from "./front/keys.ts";
+export { keyOf, type KeySelection, type StoreKey } from "./front/keys.ts";
 export type { Lease, LeaseOptions } from "./front/lease.ts";
 export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
 export {

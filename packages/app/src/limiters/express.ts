@@ -103,7 +103,7 @@ export function expressLimitStore(
       return window && hitsOf(window);
     },
     // The library awaits a refund in a listener of the response, where many of its versions catch nothing.
-    decrement: (key) => watched("refund", windows.refund(segmentOf(key), windowMs)).catch(() => {}),
+    decrement: (key) => watched("refund", windows.refund(segmentOf(key))).catch(() => {}),
     resetKey: (key) => watched("reset", windows.reset(segmentOf(key))),
     resetAll: () => watched("reset", windows.resetAll()),
   };

@@ -102,14 +102,10 @@ class Limiter implements FastifyLimitStore {
     answer(callback, this.#windows.read(this.#pathOf(key)));
   };
 
-  readonly decr: FastifyLimitCall = (
-    key,
-    callback,
-    windowMs = Number(this.#settings.timeWindow),
-  ) => {
+  readonly decr: FastifyLimitCall = (key, callback) => {
     this.#countsAll = true;
     const path = this.#pathOf(key);
-    const refunded = this.#windows.refund(path, windowMs).then(() => this.#windows.read(path));
+    const refunded = this.#windows.refund(path).then(() => this.#windows.read(path));
     answer(callback, refunded);
   };
 

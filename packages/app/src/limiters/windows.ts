@@ -1,13 +1,6 @@
 import { createHash } from "node:crypto";
-import {
-  type AdapterCounters,
-  checkTolerance,
-  countersKey,
-  invalid,
-  type RateLimit,
-  type Store,
-} from "@quorate/coordinate";
-import { hasCode, inSection, RaftError, shown } from "@quorate/core";
+import { checkTolerance, invalid, type RateLimit, type Store } from "@quorate/coordinate";
+import { inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
 import { Alerts } from "@quorate/runtime";
 import {
@@ -16,12 +9,13 @@ import {
   type Incremented,
   type LeaseId,
   noLease,
-  type RawStore,
   ttlMsMax,
 } from "@quorate/store";
 import type { MemberStore } from "../open-store.ts";
 import { onError } from "../shared.ts";
 import { Breaker, type Target } from "./breaker.ts";
+import { countersOf, unlessTooOld } from "./counters.ts";
+import { refundRateLimit } from "./refund.ts";
 
 /** A store, the promise of one, or a function that gives either, such as `defaultStore`. */
 export type LimitSource = Store | PromiseLike<Store> | (() => Store | PromiseLike<Store>);
@@ -189,19 +183,8 @@ export class Windows {
   }
 
   /** Takes one hit back, if the window has any. */
-  async refund(path: string, windowMs: number): Promise<void> {
-    const key = this.#bytesOf(path);
-    await this.#correct(path, async ({ raw }) => {
-      const counters = countersOf(raw);
-      if (counters.takeBack(key)) return;
-      if (await unlessTooOld(counters.change({ key, by: -1, min: 0 }))) return;
-      const [entry] = (await raw.range({ key })).entries;
-      if (entry === undefined || (counterIn(entry.value) ?? 0) <= 0) return;
-      // Another refund, or the end of the window, may come between that read and this write.
-      const step = { key, max: countMax, ttlMs: ttlOf(windowMs) };
-      const { value = 0 } = (await raw.increment({ by: -1, ...step })).result;
-      if (value < 0) await raw.increment({ by: 1, ...step });
-    });
+  async refund(path: string): Promise<void> {
+    await this.#correct(path, (store) => refundRateLimit(store, this.#prefix + path));
   }
 
   /**
@@ -295,17 +278,6 @@ function noStore(given: unknown): RaftError {
   return invalid(`a limiter takes a store, or a function that gives one: got ${shown(given)}`);
 }
 
-/** Until a store has had a call with a tolerance, none of its counts is late. */
-function countersOf(raw: RawStore & { readonly [countersKey]?: AdapterCounters }): AdapterCounters {
-  return (
-    raw[countersKey] ?? {
-      change: (increment) => raw.increment(increment),
-      report: () => undefined,
-      takeBack: () => false,
-    }
-  );
-}
-
 function limitOf(count: number): number {
   return count < countMax ? Math.max(1, Math.floor(count)) : countMax;
 }
@@ -321,16 +293,4 @@ async function windowOf(
 ): Promise<Window | undefined> {
   const state = lease === noLease ? undefined : await raw.lease(lease);
   return state && { count: Math.max(0, value), leftMs: Math.ceil(state.leftMs) };
-}
-
-/**
- * Resolves with undefined if an increment is refused for its `min` or `restarts`: by a group that is
- * still in format 3, or by a server of 0.3.0, which does not know those fields.
- */
-function unlessTooOld<T>(increment: Promise<T>): Promise<T | undefined> {
-  return increment.catch((error: unknown) => {
-    const isTooOld = hasCode(error, "unsupported_version") || hasCode(error, "invalid_argument");
-    if (isTooOld) return undefined;
-    throw error;
-  });
 }

@@ -233,7 +233,8 @@ test.for(Object.entries({ ...stores, "a current group": memoryStore }))(
     await hits.decrement("ann");
     expect((await hits.get("ann"))?.totalHits).toBe(1);
     await Promise.all([hits.decrement("ann"), hits.decrement("ann"), hits.decrement("ann")]);
-    expect((await store.get("hits/ann"))?.value).toBe(0);
+    const { value, lease } = (await store.get<number>("hits/ann")) ?? {};
+    expect([value, typeof lease]).toEqual([0, "string"]);
   },
 );
 

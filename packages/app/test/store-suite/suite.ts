@@ -9,6 +9,7 @@ import { leaseCases } from "./leases.ts";
 import { listCases, longListCases } from "./lists.ts";
 import { mirrorCases } from "./mirrors.ts";
 import { rawKeyCases, rawLeaseCases, rawWatchCases } from "./raw.ts";
+import { refundCases } from "./refunds.ts";
 import { refusalCases } from "./refusals.ts";
 import { transactionCases } from "./transactions.ts";
 import { valueCases } from "./values.ts";
@@ -20,6 +21,7 @@ const subjects = [
   refusalCases,
   updateCases,
   counterCases,
+  refundCases,
   listCases,
   longListCases,
   transactionCases,
