@@ -1,4 +1,10 @@
-import { beforeClose, type QuorateStore, type Store, storeOverMember } from "@quorate/coordinate";
+import {
+  beforeClose,
+  type QuorateStore,
+  type Store,
+  storeOverMember,
+  storeStatusOf,
+} from "@quorate/coordinate";
 import {
   discovers,
   GuestClock,
@@ -118,6 +124,6 @@ async function openOver(
     ownDirectory === undefined ? undefined : () => memberProcesses(replica, ownDirectory);
   const store = await storeOverMember({ platform, processes }, running);
   show(member, { replica, overview, warn, stopped, currentDirectory });
-  const parts = { raw: member, replica, status: () => member.status() };
+  const parts = { raw: member, replica, status: () => storeStatusOf(member) };
   return { store: Object.assign(store, parts), running };
 }

@@ -152,12 +152,18 @@ function limitingCommands(store) {
       for (let count = 1; ; count++) {
         const call = store.rateLimit("hits", limit);
         if (await Promise.race([call, Promise.resolve(false)])) {
-          process.nextTick(endings[how]);
+          // The figures are set here if the store keeps none.
+          store.raw[Symbol.for("quorate.counters")].figures ??= {
+            callCount: count,
+            atOnceCount: 1,
+          };
+          if (how !== "answered") process.nextTick(endings[how]);
           return count;
         }
         await call;
       }
     },
+    tolerance: () => JSON.stringify(store.status().tolerance ?? null),
     async limited() {
       const shareCount = await store.count("_quorate/limits/", patiently);
       return `${(await store.get("hits", patiently)).value} calls, ${shareCount} shares`;

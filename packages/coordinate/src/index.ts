@@ -11,6 +11,7 @@ export {
 } from "./assembly/store.ts";
 export type { QuorateStore, Store } from "./facade/store.ts";
 export { type Oversight, oversightOn } from "./facade/oversight.ts";
+export { storeStatusOf } from "./facade/status.ts";
 export { storeOn } from "./facade/view.ts";
 export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";

@@ -21,7 +21,7 @@ import { formingLines, waitLines } from "./forming-lines.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
 import { openingLines } from "./opening-lines.ts";
-import { storeLines, typedStateLines } from "./store-lines.ts";
+import { storeLines, toleranceLines, typedStateLines } from "./store-lines.ts";
 
 /** The settings of `status`. */
 export interface StatusSettings extends ClientSettings {
@@ -187,6 +187,7 @@ function groupLines(statuses: readonly NodeStatus[]): string[] {
     `${describeConfState(confState)}; since index ${confIndex}`,
     ...formingLines(statuses),
     ...storeLines(statuses),
+    ...toleranceLines(statuses),
     ...typedStateLines(statuses),
   ];
 }

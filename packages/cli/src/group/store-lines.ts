@@ -43,6 +43,19 @@ export function storeLines(statuses: readonly Said[]): string[] {
   ];
 }
 
+/** How many calls with a tolerance each node has answered at once, if it has had any. */
+export function toleranceLines(statuses: readonly Said[]): string[] {
+  return statuses.flatMap(({ id, store }) => {
+    const { callCount = 0, atOnceCount = 0 } = store?.tolerance ?? {};
+    if (callCount === 0) return [];
+    const percent = Math.floor((100 * atOnceCount) / callCount);
+    return (
+      `rate limits: node ${id} answered ${percent}% of its calls with a tolerance ` +
+      `at once (${atOnceCount} of ${callCount})`
+    );
+  });
+}
+
 /** The format of typed state, and who keeps the group from using a newer one. */
 export function typedStateLines(statuses: readonly Pick<NodeStatus, "format">[]): string[] {
   const formats = statuses.flatMap(({ format }) => format ?? []);

@@ -10,6 +10,7 @@ import {
   timeoutMsMax,
   timeoutMsOf,
 } from "@quorate/client/internal";
+import { storeStatusOf } from "@quorate/coordinate";
 import { type LogIndex, shortened } from "@quorate/core";
 import type { SnapshotArchive } from "@quorate/node";
 import {
@@ -281,7 +282,7 @@ export class Answers {
     const status = this.#options.status();
     const indexFindings = index === undefined ? undefined : explainIndex(status, index);
     const findings = ranked([...explain(status), ...ofJobs]);
-    const store = this.#options.store?.status();
+    const store = this.#options.store && storeStatusOf(this.#options.store);
     const node: NodeStatus = {
       ...status,
       store,

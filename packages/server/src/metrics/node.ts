@@ -1,3 +1,4 @@
+import { storeStatusOf } from "@quorate/coordinate";
 import { membersOf, type NodeId, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
@@ -75,7 +76,7 @@ export class NodeMetrics {
     for (const metric of [...figureMetrics, ...formingMetrics]) {
       this.#addFigure(metric, () => this.#status ?? this.#replica?.status());
     }
-    addStoreMetrics(registry, () => this.#store?.status());
+    addStoreMetrics(registry, () => this.#store && storeStatusOf(this.#store));
     addJobMetrics(registry, () => {
       const status = this.#status ?? this.#replica?.status();
       // That of `openStore` has its member as `raw`.

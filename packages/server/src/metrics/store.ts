@@ -30,6 +30,24 @@ const gauges: readonly (readonly [name: string, help: string, (status: StoreStat
     ["history_limit_bytes", "Limit on the size of the history.", ({ history }) => history.bytesMax],
   ];
 
+const counters: typeof gauges = [
+  [
+    "windows_dropped",
+    "Windows of rate limits that the group has dropped before their end, for lack of memory.",
+    ({ windows }) => windows?.droppedCount ?? 0,
+  ],
+  [
+    "tolerant_calls",
+    "Calls of rate limits with a tolerance that this process has made.",
+    ({ tolerance }) => tolerance?.callCount ?? 0,
+  ],
+  [
+    "tolerant_calls_at_once",
+    "Calls of rate limits with a tolerance that this process has answered at once.",
+    ({ tolerance }) => tolerance?.atOnceCount ?? 0,
+  ],
+];
+
 /** Adds the metrics of a store, which have no values while `statusOf` knows none. */
 export function addStoreMetrics(registry: Registry, statusOf: () => StoreStatus | undefined): void {
   for (const [name, help, read] of gauges) {
@@ -44,15 +62,17 @@ export function addStoreMetrics(registry: Registry, statusOf: () => StoreStatus 
       },
     });
   }
-  const dropped: Counter = new Counter({
-    name: "quorate_store_windows_dropped_total",
-    help: "Windows of rate limits that the group has dropped before their end, for lack of memory.",
-    registers: [registry],
-    collect: () => {
-      const status = statusOf();
-      dropped.reset();
-      if (status === undefined) dropped.remove({});
-      else dropped.inc(status.windows?.droppedCount ?? 0);
-    },
-  });
+  for (const [name, help, read] of counters) {
+    const counter: Counter = new Counter({
+      name: `quorate_store_${name}_total`,
+      help,
+      registers: [registry],
+      collect: () => {
+        const status = statusOf();
+        counter.reset();
+        if (status === undefined) counter.remove({});
+        else counter.inc(read(status));
+      },
+    });
+  }
 }

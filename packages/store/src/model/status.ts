@@ -15,6 +15,11 @@ export interface StoreStatus {
   readonly leaseCount: number;
   /** The windows of rate limits. Undefined until the group uses format 4. */
   readonly windows?: WindowStatus | undefined;
+  /**
+   * How many calls of `rateLimit` with a tolerance this process has made since it opened the store, and
+   * how many of those it answered at once. Undefined before the first such call.
+   */
+  readonly tolerance?: { readonly callCount: number; readonly atOnceCount: number } | undefined;
   /** The number of watches that this member serves. */
   readonly watchCount: number;
   readonly history: HistoryLimits & { readonly count: number; readonly bytes: number };
