@@ -40,6 +40,7 @@ export const floorPlan: FloorPlan = {
     "state/",
     "format/",
     "machine/",
+    "counters/",
     "watches/",
     "group/",
     "leases/",

@@ -152,11 +152,6 @@ function limitingCommands(store) {
       for (let count = 1; ; count++) {
         const call = store.rateLimit("hits", limit);
         if (await Promise.race([call, Promise.resolve(false)])) {
-          // The figures are set here if the store keeps none.
-          store.raw[Symbol.for("quorate.counters")].figures ??= {
-            callCount: count,
-            atOnceCount: 1,
-          };
           if (how !== "answered") process.nextTick(endings[how]);
           return count;
         }

@@ -187,7 +187,7 @@ test("a share does not shrink or end while it covers calls that the group has no
   expect(await all[0].passed(50)).toBe(10);
   const late = await start();
   await run(5000, [...all, late]);
-  expect(await shares()).toEqual([2, 3, 3, 4]);
+  expect(await shares()).toEqual([2, 2.8, 3.2, 4]);
   await members.done(all[0].store.close());
   expect(await shares()).toContain(4);
 });
@@ -302,9 +302,9 @@ test("a process whose record was deleted takes a new share", async () => {
   expect(await shares()).toEqual([4]);
 });
 
-test("a limit that is too small to share is exact, and takes no share", async () => {
+test("a limit that tolerates less than one call is exact, and takes no share", async () => {
   const { start, counted, shares } = await group();
-  const logins = { ...limit, limit: 5 };
+  const logins = { ...limit, limit: 3 };
   const { take } = await start(logins);
   await take("ip", logins);
   expect([await counted(), await shares()]).toEqual([1, []]);

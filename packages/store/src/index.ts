@@ -1,5 +1,6 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export { checkCaller, checkRoot } from "./admin/rights.ts";
+export { CounterTable, type TableReading } from "./counters/table.ts";
 export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
 export {
   contentsOf,
@@ -34,6 +35,7 @@ export type { Uptime } from "./leases/clocks.ts";
 export { type KvAnswer, type KvQuery, type KvValue, StoreMachine } from "./machine/machine.ts";
 export type { GuardedStore } from "./member/calls.ts";
 export {
+  counterMemoryOf,
   type Glance,
   glanceAt,
   type MemberElsewhere,

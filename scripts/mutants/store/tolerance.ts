@@ -3,7 +3,8 @@ import type { Mutant } from "../mutant.ts";
 const limiter = "packages/coordinate/src/limits/local-limiter.ts";
 const outbox = "packages/coordinate/src/limits/outbox.ts";
 const share = "packages/coordinate/src/limits/share.ts";
-const tallies = "packages/coordinate/src/limits/tallies.ts";
+const shares = "packages/coordinate/src/limits/shares.ts";
+const tally = "packages/coordinate/src/limits/tally.ts";
 const inScenario = {
   property: "LIN",
   level: "unit",
@@ -15,13 +16,13 @@ export const toleranceMutants: readonly Mutant[] = [
   {
     id: "K52-counts-under-way-forgotten",
     ...inScenario,
-    patches: [{ file: tallies, find: "this.unsent + this.sending + ", replace: "this.unsent + " }],
+    patches: [{ file: tally, find: "this.unsent + this.sending + ", replace: "this.unsent + " }],
     why: "A process uses its share again as soon as it has sent its count, before it knows a newer one.",
   },
   {
     id: "K52-share-grows-unchecked",
     ...inScenario,
-    patches: [{ file: share, find: "if (kept > recorded)", replace: "if (false)" }],
+    patches: [{ file: shares, find: "if (grows)", replace: "if (false)" }],
     why: "Processes that start together all take the same free part of the tolerance.",
   },
   {
@@ -33,13 +34,13 @@ export const toleranceMutants: readonly Mutant[] = [
   {
     id: "K52-larger-share-with-old-count",
     ...inScenario,
-    patches: [{ file: limiter, find: "revision >= this.share.grownAt && ", replace: "" }],
+    patches: [{ file: tally, find: "revision >= grownAt && ", replace: "" }],
     why: "A process spends a part of the tolerance on a window on which its last holder has spent it.",
   },
   {
     id: "K52-share-never-lapses",
     ...inScenario,
-    patches: [{ file: share, find: ") < validMs;", replace: ") < Infinity;" }],
+    patches: [{ file: shares, find: ") < validMs;", replace: ") < Infinity;" }],
     why: "A process goes on using a share that has passed to others.",
   },
   {
@@ -58,7 +59,7 @@ export const toleranceMutants: readonly Mutant[] = [
     id: "K53-refuses-until-window-ends",
     ...inScenario,
     patches: [
-      { file: tallies, find: "const refusingMs = 1000;", replace: "const refusingMs = Infinity;" },
+      { file: tally, find: "const refusingMs = 1000;", replace: "const refusingMs = Infinity;" },
     ],
     why: "A process goes on refusing a visitor whose window another process has reset.",
   },

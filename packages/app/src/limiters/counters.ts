@@ -1,14 +1,11 @@
 import { type AdapterCounters, countersKey } from "@quorate/coordinate";
 import { hasCode } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
-import type { Increment, RawStore } from "@quorate/store";
-
-interface Counters extends Pick<AdapterCounters, "report" | "takeBack"> {
-  change(increment: Increment, options?: CallOptions): ReturnType<RawStore["increment"]>;
-}
+import type { RawStore } from "@quorate/store";
 
 /** Until a store has had a call with a tolerance, none of its counts is late. */
-export function countersOf(raw: RawStore & { readonly [countersKey]?: AdapterCounters }): Counters {
+export function countersOf(
+  raw: RawStore & { readonly [countersKey]?: AdapterCounters },
+): AdapterCounters {
   return (
     raw[countersKey] ?? {
       change: (increment, options) => raw.increment(increment, options),

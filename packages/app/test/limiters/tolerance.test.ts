@@ -21,7 +21,7 @@ const apps = {
 };
 
 longTest.for(["express", "fastify", "nest"] as const)(
-  "each instance of %s exceeds a limit by at most its share",
+  "once an instance of %s has filled a window, the others know it",
   async (name) => {
     const group = await groupWithDate();
     const urls = await Promise.all(group.stores.map(apps[name]));
@@ -37,7 +37,7 @@ longTest.for(["express", "fastify", "nest"] as const)(
     };
     expect([await passed(1), await passed(1)].flat()).toEqual([1, 1, 1, 1, 1, 1]);
     const [first = 0, ...others] = await passed(9);
-    expect([first >= 6 && first <= 8, ...others]).toEqual([true, 2, 2]);
+    expect([first >= 6 && first <= 8, ...others]).toEqual([true, 0, 0]);
     expect(await passed(2)).toEqual([0, 0, 0]);
     await group.advance(windowMs);
     expect(await passed(2)).toEqual([2, 2, 2]);

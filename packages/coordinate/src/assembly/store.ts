@@ -1,5 +1,12 @@
 import { type AbortSignalLike, checkWanted, lifeOf, type Replica } from "@quorate/runtime";
-import type { Activities, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
+import {
+  type Activities,
+  counterMemoryOf,
+  CounterTable,
+  type KvAnswer,
+  type KvQuery,
+  type StoreMember,
+} from "@quorate/store";
 import type { QuorateStore } from "../facade/store.ts";
 import { storeOn } from "../facade/view.ts";
 import type { PlatformSignal, Processes, StorePlatform } from "../front/platform.ts";
@@ -51,6 +58,7 @@ export interface RunningMember {
   readonly stopped: PlatformSignal;
   /** Present if the member can still make calls while the process exits. */
   readonly onExit?: StorePlatform["onExit"];
+  readonly writeAfter?: StorePlatform["writeAfter"];
   /** The timeout of a call that names none, if the member's options set it. */
   readonly callTimeoutMs?: number | undefined;
 }
@@ -131,7 +139,7 @@ export async function runMember(
  */
 export async function storeOverMember(
   ports: FrontPorts,
-  { member, replica, hold, stopped, onExit }: RunningMember,
+  { member, replica, hold, stopped, onExit, writeAfter }: RunningMember,
 ): Promise<QuorateStore> {
   const { front = storeOn, processes } = ports;
   try {
@@ -141,6 +149,11 @@ export async function storeOverMember(
       hold,
       stopped,
       onExit,
+      writeAfter,
+      counterTable: async () => {
+        const memory = await counterMemoryOf(member, ports.platform.random.uint32());
+        return memory && new CounterTable(memory);
+      },
       instance: lifeOf(replica),
     };
     return front(platform, member);

@@ -61,6 +61,8 @@ export class Connection {
   readonly mirrors: Set<OpenMirror> = new Set();
   /** The counts of rate limits with a tolerance, while the store has such calls. */
   deferredWrites: DeferredWrites | undefined;
+  /** The `ticket` of the last of those counts that was sent. */
+  lastTicket = 0;
   readonly #endings = new Set<() => Promise<void> | void>();
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;

@@ -1,6 +1,6 @@
 import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, Clock, Random } from "@quorate/runtime";
-import type { Activity, Bytes } from "@quorate/store";
+import type { Activity, Bytes, CounterTable, Operation } from "@quorate/store";
 
 /**
  * The global `AbortSignal` if the program's types declare it, so that a signal can be passed on to
@@ -54,6 +54,17 @@ export interface StorePlatform {
    * @internal
    */
   readonly onExit?: ((stage: ExitStage, lastCalls: () => void) => () => void) | undefined;
+  /**
+   * Lets the member carry out `operation` if the increments with `tickets` all succeed, even while the
+   * process exits.
+   *
+   * @internal
+   */
+  readonly writeAfter?:
+    | ((tickets: readonly number[], operation: Operation) => Promise<void>)
+    | undefined;
+  /** Asks the process's own member for its table of counters. @internal */
+  readonly counterTable?: (() => Promise<CounterTable | undefined>) | undefined;
   /**
    * Calls `tidy` if the process runs out of work before the returned function is called. The process ends
    * after the calls that `tidy` makes.

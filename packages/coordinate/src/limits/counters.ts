@@ -23,8 +23,7 @@ import { CallScope, type Connection, type StoreWriteOptions } from "../front/con
 import type { Entries } from "../front/entries.ts";
 import { keyOf, type StoreKey } from "../front/keys.ts";
 import { answerTo, type LimitCall, type RateLimit, type RateLimitOptions } from "./rate-limit.ts";
-import { shareCountMin } from "./share.ts";
-import type { Reading } from "./tallies.ts";
+import type { Reading } from "./tally.ts";
 import type { Tolerance } from "./tolerance.ts";
 
 /** Options of `increment`. */
@@ -106,11 +105,10 @@ export class Counters {
     checkWhole("windowMs", windowMs, 1, ttlMsMax);
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
     const { platform } = this.#connection;
-    const tolerated = Math.floor(limit * tolerance);
-    const excess = tolerated < shareCountMin ? 0 : tolerated;
+    const excess = Math.floor(limit * tolerance);
     const call = { key: keyOf(platform, given), limit, windowMs, cost, excess };
-    if (excess > 0 && checkCallOptions(options) === undefined) {
-      const answer = this.#tolerance.use(windowMs)?.decide(call);
+    if (tolerance > 0 && checkCallOptions(options) === undefined) {
+      const answer = this.#tolerance.decide(call);
       if (answer !== undefined) return answer;
     }
     const scope = new CallScope(platform, options);

@@ -1,60 +1,83 @@
 import type { Clock } from "@quorate/runtime";
 import { type ByteString, counterIn, noLease, type Operation, type Revision } from "@quorate/store";
 import type { CallScope, Connection } from "../front/connection.ts";
+import { type Moment, momentOf } from "./moment.ts";
 import { Outbox } from "./outbox.ts";
 import { answerTo, type LimitCall, type RateLimit } from "./rate-limit.ts";
-import { Share } from "./share.ts";
-import { edgeMs, type Reading, Tallies, type Tally } from "./tallies.ts";
+import type { Share } from "./share.ts";
+import { Shares, type UsedParts } from "./shares.ts";
+import { TableReader } from "./table-reader.ts";
+import { Tallies } from "./tallies.ts";
+import type { Reading, Tally } from "./tally.ts";
+import type { WaitCause, Waits } from "./waits.ts";
 
 /** How long a call waits for its own member to catch up, before it asks the group, in milliseconds. */
 const localReadMs = 250;
 
 /**
- * Decides the calls of rate limits in the caller's process, for the life of one share. A call is allowed
+ * Decides the calls of rate limits in the caller's process, while it has shares. A call is allowed
  * here only if the known count has room for it, and the calls that the group has not counted fit into the
  * share. Room in the share comes back only together with a newer count. So once a window is full, each
  * process adds at most its share. docs/internals/tolerance.md has the whole argument.
  */
 export class LocalLimiter {
-  readonly share: Share;
+  readonly shares: Shares;
   readonly #connection: Connection;
   readonly #clock: Clock;
   readonly #tallies = new Tallies();
   readonly #outbox: Outbox;
+  readonly #table: TableReader;
+  readonly #waits: Waits;
   #isStopped = false;
 
-  constructor(connection: Connection) {
-    this.share = new Share(connection);
+  /** `onRenewalDue` is called when a call needs a share that the process lacks. */
+  constructor(connection: Connection, waits: Waits, onRenewalDue: () => void) {
+    this.shares = new Shares(connection, onRenewalDue);
     this.#connection = connection;
     this.#clock = connection.platform.clock;
-    this.#outbox = new Outbox(connection, this.#tallies);
+    this.#waits = waits;
+    this.#table = new TableReader(connection.platform);
+    this.#outbox = new Outbox(connection, this.#table);
   }
 
-  /** The largest fraction of any tolerance that is taken by calls which the group has not counted. */
-  get usedFraction(): number {
-    return this.#tallies.usedFraction(this.#clock.now());
+  /** What the calls take of the shares that the group has not counted. */
+  get usedParts(): UsedParts {
+    return this.#tallies.usedParts(this.#clock.now(), "now");
   }
 
   /** Answers a call from what this process knows, or returns undefined if that is not enough. */
   decide(call: LimitCall): RateLimit | undefined {
     const { key, limit, cost, windowMs } = call;
-    const tally = this.#tallies.get(key);
-    const nowMs = this.#clock.now();
-    if (tally?.value === undefined || !this.#mayDecide(nowMs) || !this.#isCurrent(tally, nowMs)) {
+    const now = momentOf(this.#clock);
+    const { nowMs } = now;
+    const share = this.shares.want(call, nowMs);
+    const tally = this.#tallies.get(key) ?? this.#tallies.add(key, nowMs);
+    if (share === undefined || tally === undefined) return undefined;
+    tally.windowMs = windowMs;
+    const seen = this.#table.update(tally, now);
+    if (
+      tally.value === undefined ||
+      !tally.isCurrent(share.grownAt, nowMs) ||
+      !this.#mayDecide(now)
+    ) {
       return undefined;
     }
-    const leftMs = Math.ceil(tally.endMs - nowMs);
+    const leftMs = Math.round(tally.endMs - nowMs);
     if (tally.value + cost > limit) {
-      return tally.mayRefuse(this.#clock) ? answerTo(call, false, tally.value, leftMs) : undefined;
+      const mayRefuse = tally.mayRefuse(limit - cost, seen, now);
+      return mayRefuse ? answerTo(call, false, tally.value, leftMs) : undefined;
     }
     const count = tally.value + tally.unsent + tally.sending + cost;
-    const share = this.share.of(call.excess, windowMs);
-    if (count > limit || tally.uncounted(nowMs) + cost > share) return undefined;
+    const room = share.of(call);
+    const uncounted = tally.uncounted(nowMs);
+    if (count > limit || uncounted + cost > room) return undefined;
+    // If a key's limit changes, its earlier calls must go on filling the share that has allowed them.
+    if (uncounted > 0 && tally.kind !== share.kind) return undefined;
     if (tally.unsent === 0 && this.#outbox.isFull) return undefined;
     tally.unsent += cost;
     tally.excess = call.excess;
-    tally.windowMs = windowMs;
-    this.#outbox.schedule(tally, delayOf(tally, share, leftMs));
+    tally.kind = share.kind;
+    this.#outbox.schedule(tally, delayOf(tally, room, leftMs));
     return answerTo(call, true, count, leftMs);
   }
 
@@ -67,26 +90,29 @@ export class LocalLimiter {
     scope: CallScope,
     askGroup: (learn?: (reading: Reading) => void) => Promise<RateLimit>,
   ): Promise<RateLimit> {
-    const { key, excess, windowMs } = call;
-    const nowMs = this.#clock.now();
-    const tally =
-      this.#tallies.get(key) ?? (excess > 0 ? this.#tallies.add(key, nowMs) : undefined);
+    const tally = this.#tallies.get(call.key);
     if (tally === undefined) return askGroup();
-    const learn = (reading: Reading): void => {
-      this.#tallies.reach(reading.revision);
-      tally.learn(reading, nowMs, this.#clock);
-    };
-    tally.windowMs = windowMs;
+    const asked = momentOf(this.#clock);
+    const share = call.excess > 0 ? this.shares.want(call, asked.nowMs) : undefined;
+    const cause = call.excess > 0 ? this.#causeOf(call, share, tally, asked) : undefined;
+    if (cause !== undefined) this.#waits.note(cause, asked.nowMs);
     tally.callCount += 1;
     try {
-      if (call.cost <= this.share.of(excess, windowMs) && !this.#isCurrent(tally, nowMs)) {
-        const reading = await this.#read(key, scope);
-        if (reading !== undefined) learn(reading);
+      if (
+        share !== undefined &&
+        call.cost <= share.of(call) &&
+        !tally.isCurrent(share.grownAt, asked.nowMs)
+      ) {
+        const reading = await this.#read(tally, share, scope);
+        if (reading !== undefined) tally.learn(reading, asked, this.#clock.now());
         const answer = reading && this.decide(call);
         if (answer !== undefined) return answer;
       }
       this.#outbox.send(tally);
-      return await askGroup(learn);
+      return await askGroup((reading) => {
+        this.#table.onAnswer(reading.revision, asked);
+        tally.learn(reading, asked, this.#clock.now());
+      });
     } finally {
       tally.callCount -= 1;
     }
@@ -112,10 +138,7 @@ export class LocalLimiter {
 
   /** Call this when a write of this process has been applied, so that later calls see it. */
   onWritten(operation: Operation, revision: Revision): void {
-    this.#tallies.reach(revision);
-    for (const tally of this.#tallies.changedBy(operation)) {
-      tally.changedAt = Math.max(tally.changedAt, revision);
-    }
+    this.#tallies.onWritten(operation, revision);
   }
 
   /** Call this when the group has answered, so that counts which have failed are sent again. */
@@ -129,22 +152,47 @@ export class LocalLimiter {
     return this.#outbox.drain();
   }
 
-  #mayDecide(nowMs: number): boolean {
-    if (this.#isStopped || !this.share.isValid(nowMs)) return false;
+  /** Gives up the shares as far as their calls are counted. Never rejects, since the records also expire. */
+  async release(): Promise<void> {
+    await this.#connection.raw.write(this.shares.release(this.usedParts)).catch(() => {});
+  }
+
+  /** An exiting process cannot learn whether its counts arrive, so its member releases what they fill. */
+  leaveAtExit(): void {
+    void this.stop();
+    void this.release();
+    const rest = this.shares.release(this.#tallies.usedParts(this.#clock.now(), "once-sent"));
+    this.#connection.platform.writeAfter?.(this.#outbox.tickets, rest).catch(() => {});
+  }
+
+  #mayDecide(now: Moment): boolean {
+    if (this.#isStopped || !this.shares.areValid(now)) return false;
     const { stopped, instance } = this.#connection.platform;
     return stopped?.aborted !== true && instance?.isHeldBack !== true;
   }
 
-  #isCurrent({ revision, changedAt, endMs }: Tally, nowMs: number): boolean {
-    return revision >= this.share.grownAt && revision >= changedAt && nowMs < endMs - edgeMs;
+  #causeOf(
+    call: LimitCall,
+    share: Share | undefined,
+    tally: Tally,
+    now: Moment,
+  ): WaitCause | undefined {
+    if (share === undefined || share.isCrowdedOut) return { kind: "crowd" };
+    if (!share.wasRecorded || !this.#mayDecide(now)) return undefined;
+    const { limit } = call;
+    const cost = tally.uncounted(now.nowMs) + (tally.callCount + 1) * call.cost;
+    const isCurrent = tally.isCurrent(share.grownAt, now.nowMs);
+    if (isCurrent && (tally.value ?? limit) + cost > limit) return undefined;
+    if (cost > share.of(call)) return { kind: "share", limit, cost, division: share.division };
+    return isCurrent ? undefined : { kind: "read" };
   }
 
   /** Reads a counter without asking the leader. Resolves with undefined if that fails. */
-  #read(key: ByteString, { left }: CallScope): Promise<Reading | undefined> {
-    const atLeast = Math.max(this.#tallies.revision, this.share.grownAt);
+  #read(tally: Tally, share: Share, { left }: CallScope): Promise<Reading | undefined> {
+    const atLeast = Math.max(tally.revision, tally.changedAt, share.grownAt);
     const timeoutMs = Math.min(localReadMs, Math.ceil(left.timeoutMs / 2));
     const options = { consistency: "local", atLeast, timeoutMs, signal: left.signal } as const;
-    return this.#connection.raw.range({ key }, options).then(
+    return this.#connection.raw.range({ key: tally.key }, options).then(
       ({ revision, entries: [entry] }) => {
         if (entry === undefined) return { revision, value: 0, lease: noLease };
         const { lease, value } = entry;
@@ -159,6 +207,6 @@ export class LocalLimiter {
 function delayOf({ unsent, isEndKnown, windowMs }: Tally, share: number, leftMs: number): number {
   if (unsent > share / 2) return 0;
   // A new window begins only with its first count. Later counts should arrive before the window ends.
-  if (!isEndKnown) return Math.min(100, windowMs / 100);
+  if (!isEndKnown) return Math.min(1000, windowMs / 100);
   return Math.min(leftMs / 2, unsent > share / 10 ? 1000 : Infinity);
 }

@@ -1,12 +1,15 @@
 import { isTransient, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "@quorate/runtime";
-import type { RawStore } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { Roster } from "../front/roster.ts";
-import type { Tallies, Tally } from "./tallies.ts";
+import { type Moment, momentOf } from "./moment.ts";
+import type { TableReader } from "./table-reader.ts";
+import type { Tally } from "./tally.ts";
 
 /** How many counts wait for one timer, and how many may be on their way before calls have to wait. */
 const batchCountMax = 2048;
+/** How many counts that have failed are sent again at a time. */
+const retryCountMax = 256;
 
 /** Counts that are sent together, `delayMs` after the first of them was added. */
 interface Batch {
@@ -20,9 +23,11 @@ interface Batch {
  * batch into few commands, and applies each at most once.
  */
 export class Outbox {
-  readonly #raw: RawStore;
   readonly #clock: Clock;
-  readonly #tallies: Tallies;
+  readonly #table: TableReader;
+  /** Whether the member remembers the outcome of each count by a ticket. */
+  readonly #hasTickets: boolean;
+  readonly #connection: Connection;
   readonly #soon: Batch = { delayMs: 10, tallies: [] };
   /** The batches, from the one that waits longest. */
   readonly #batches: readonly Batch[] = [
@@ -31,14 +36,21 @@ export class Outbox {
     { delayMs: 100, tallies: [] },
     this.#soon,
   ];
-  readonly #sending = new Roster<Promise<void>>();
+  readonly #sending = new Roster<{ readonly ticket: number; readonly sent: Promise<void> }>();
   /** The tallies whose counts wait until the group can be reached again. */
   readonly #failed = new Set<Tally>();
+  #retrying: Promise<void> | undefined;
 
-  constructor({ raw, platform }: Connection, tallies: Tallies) {
-    this.#raw = raw;
-    this.#clock = platform.clock;
-    this.#tallies = tallies;
+  constructor(connection: Connection, table: TableReader) {
+    this.#connection = connection;
+    this.#clock = connection.platform.clock;
+    this.#hasTickets = connection.platform.writeAfter !== undefined;
+    this.#table = table;
+  }
+
+  /** The tickets of the counts that are on their way. */
+  get tickets(): number[] {
+    return this.#sending.all().map(({ ticket }) => ticket);
   }
 
   /** Whether the group counts more slowly than calls arrive. */
@@ -59,15 +71,14 @@ export class Outbox {
   }
 
   /** Sends now what `tally` has not sent. Then `tally.sent` waits for the answer. */
-  send(tally: Tally): void {
+  send(tally: Tally, now: Moment = momentOf(this.#clock)): void {
     const { key, unsent: by, windowMs: ttlMs } = tally;
     tally.delayMs = undefined;
     const isRepeated = this.#failed.delete(tally);
     if (by === 0) return;
     if (tally.sending === 0) tally.isAwaited = false;
     tally.unsent = 0;
-    const sentMs = this.#clock.now();
-    if (isRepeated && sentMs >= tally.endMs) return tally.lose(by, sentMs);
+    if (isRepeated && now.nowMs >= tally.endMs) return tally.lose(by, now.nowMs);
     tally.sending += by;
     const settle = (): void => {
       leave();
@@ -75,32 +86,47 @@ export class Outbox {
       if (tally.sending === 0) tally.sent = undefined;
     };
     // The calls have passed, so they count whatever the limit. A `max` still marks the key as a window.
-    const sent = this.#raw.increment({ key, by, ttlMs, max: Number.MAX_SAFE_INTEGER }).then(
+    const max = Number.MAX_SAFE_INTEGER;
+    const ticket = ++this.#connection.lastTicket;
+    const increment = this.#hasTickets ? { key, by, max, ttlMs, ticket } : { key, by, max, ttlMs };
+    const sent = this.#connection.raw.increment(increment).then(
       ({ revision, result: { value, lease, leftMs } }) => {
         settle();
-        this.#tallies.reach(revision);
-        tally.learn({ revision, value, lease, leftMs }, sentMs, this.#clock);
+        this.#table.onAnswer(revision, now);
+        tally.learn({ revision, value, lease, leftMs }, now, this.#clock.now());
       },
       (error: unknown) => {
         settle();
         this.#onFailed(tally, by, error);
       },
     );
-    const leave = this.#sending.add(sent);
+    const leave = this.#sending.add({ ticket, sent });
     const earlier = tally.sent;
     tally.sent = earlier === undefined ? sent : earlier.then(() => sent);
   }
 
   /** Sends the counts that the group has not taken, unless their windows have ended. */
   sendAgain(): void {
-    for (const tally of this.#failed) this.send(tally);
+    if (this.#failed.size === 0) return;
+    this.#retrying ??= this.#retry().finally(() => (this.#retrying = undefined));
   }
 
   /** Sends all counts for the last time, and waits for the answers. Never rejects. */
   async drain(): Promise<void> {
     this.sendAgain();
     for (const batch of this.#batches) this.#sendBatch(batch);
-    await Promise.all(this.#sending.all());
+    await Promise.all([this.#retrying, ...this.#sending.all().map(({ sent }) => sent)]);
+  }
+
+  /** Each batch waits for the one before it, so that a group which has just recovered is not flooded. */
+  async #retry(): Promise<void> {
+    while (this.#failed.size > 0) {
+      const some: Tally[] = [];
+      for (const tally of this.#failed) if (some.push(tally) === retryCountMax) break;
+      for (const tally of some) this.send(tally);
+      await Promise.all(some.flatMap(({ sent }) => sent ?? []));
+      if (some.some((tally) => this.#failed.has(tally))) return;
+    }
   }
 
   #sendBatch(batch: Batch): void {
@@ -108,7 +134,8 @@ export class Outbox {
     batch.timer?.cancel();
     batch.timer = undefined;
     batch.tallies = [];
-    for (const tally of tallies) if (tally.delayMs === delayMs) this.send(tally);
+    const now = momentOf(this.#clock);
+    for (const tally of tallies) if (tally.delayMs === delayMs) this.send(tally, now);
   }
 
   /** A count that may have arrived is not sent again, since a call that counts twice refuses another. */

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
-import { Tallies, Tally, tallyCountMax } from "./tallies.ts";
+import { never } from "./moment.ts";
+import { Tallies, tallyCountMax } from "./tallies.ts";
+import { Tally } from "./tally.ts";
 
-const at = (nowMs: number, wallMs: number) => ({ now: () => nowMs, wall: () => wallMs });
+const at = (nowMs: number, wallMs: number) => ({ nowMs, wallMs });
 
 test("a flood of keys displaces only tallies that the group has counted, and that no call waits for", () => {
   const tallies = new Tallies();
@@ -28,14 +30,14 @@ test("there is no room while all tallies have lost counts, until their windows a
 
 test("an answer that was overtaken changes nothing", () => {
   const tally = new Tally("key");
-  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 500 }, 0, at(0, 0));
-  tally.learn({ revision: 8, value: 1, lease: "a", leftMs: 900 }, 0, at(0, 0));
+  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 500 }, at(0, 0), 0);
+  tally.learn({ revision: 8, value: 1, lease: "a", leftMs: 900 }, at(0, 0), 0);
   expect(tally).toMatchObject({ revision: 9, value: 100, endMs: 500 });
 });
 
 test("a count refuses calls for a second, by whichever clock is faster", () => {
   const tally = new Tally("key");
-  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 60_000 }, 0, at(0, 5000));
+  tally.learn({ revision: 9, value: 100, lease: "a", leftMs: 60_000 }, at(0, 5000), 0);
   const clocks = [at(999, 5999), at(1000, 5000), at(0, 6000)];
-  expect(clocks.map((clock) => tally.mayRefuse(clock))).toEqual([true, false, false]);
+  expect(clocks.map((clock) => tally.mayRefuse(99, never, clock))).toEqual([true, false, false]);
 });

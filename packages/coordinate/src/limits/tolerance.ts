@@ -1,17 +1,17 @@
 import { hasCode, inSection, isTransient, RaftError } from "@quorate/core";
-import { Alerts, retrying, type Scope } from "@quorate/runtime";
+import { Alerts, type CallOptions, retrying, type Scope } from "@quorate/runtime";
 import type { ByteString, Increment, RawStore } from "@quorate/store";
 import type { HookedRawStore } from "../front/close-hooks.ts";
 import type { Connection } from "../front/connection.ts";
 import { LocalLimiter } from "./local-limiter.ts";
+import type { LimitCall, RateLimit } from "./rate-limit.ts";
+import { Waits } from "./waits.ts";
 
 /** The time between two renewals of a share, and the longest pause after a contended one, in milliseconds. */
 const renewalMs = 2000;
 const contendedMs = 100;
 /** After how many milliseconds without a call a process gives its share back. */
 const idleMs = 10_000;
-/** After how many milliseconds without a share a process warns. */
-const emptyMs = 30_000;
 /** How long a store that closes waits for its counts to arrive, in milliseconds. */
 const partingMs = 2000;
 
@@ -24,8 +24,10 @@ export const countersKey: unique symbol = Symbol.for("quorate.counters");
  * or is from another copy of the library.
  */
 export interface AdapterCounters {
+  /** How many calls with a tolerance the store has had, and how many have not waited. 0.5.0 lacks this. */
+  readonly figures?: { readonly callCount: number; readonly atOnceCount: number };
   /** Makes a raw increment, after the calls that this process has allowed for the key have been counted. */
-  change(increment: Increment): ReturnType<RawStore["increment"]>;
+  change(increment: Increment, options?: CallOptions): ReturnType<RawStore["increment"]>;
   /** Waits until those calls have been counted. */
   report(key: ByteString): Promise<unknown> | undefined;
   /** Takes back one of those calls, if one has not been sent. */
@@ -39,11 +41,11 @@ export interface AdapterCounters {
 export class Tolerance implements AdapterCounters {
   readonly #connection: Connection;
   readonly #alerts = new Alerts();
+  readonly #waits = new Waits((reason) => this.#warn("busy", reason));
   #limiter: LocalLimiter | undefined;
   /** The scope of the limiter's renewals. */
   #scope: Scope | undefined;
-  /** The longest window of the limiter's calls, and whether it has had one since the last renewal. */
-  #windowMs = 0;
+  /** Whether the limiter has had a call since the last renewal. */
   #isUsed = false;
   /** Resolves once the last limiter has sent its counts and released its share. */
   #life: Promise<void> | undefined;
@@ -57,19 +59,31 @@ export class Tolerance implements AdapterCounters {
     return this.#limiter;
   }
 
-  /** Returns the limiter for a call with a tolerance, and starts one if need be. Throws `closed`. */
-  use(windowMs: number): LocalLimiter | undefined {
-    this.#isUsed = true;
-    if (windowMs > this.#windowMs) {
-      this.#windowMs = windowMs;
-      this.#scope?.wake();
-    }
-    if (this.#limiter === undefined && this.#ending === undefined) this.#start();
-    return this.#limiter;
+  get figures(): NonNullable<AdapterCounters["figures"]> {
+    const { callCount, atOnceCount } = this.#waits;
+    return { callCount, atOnceCount };
   }
 
-  change(increment: Increment): ReturnType<RawStore["increment"]> {
-    return this.#connection.increment(increment, {});
+  /** Answers a call with a tolerance if this process can do that at once. Throws `closed`. */
+  decide(call: LimitCall): RateLimit | undefined {
+    const waits = this.#waits;
+    if (waits.callCount === 0) this.#attach(this.#connection.raw);
+    waits.callCount += 1;
+    if (call.excess === 0) {
+      const { limit, cost } = call;
+      const nowMs = this.#connection.platform.clock.now();
+      waits.note({ kind: "share", limit, cost, division: undefined }, nowMs);
+      return undefined;
+    }
+    this.#isUsed = true;
+    if (this.#limiter === undefined && this.#ending === undefined) this.#start();
+    const answer = this.#limiter?.decide(call);
+    if (answer !== undefined) waits.atOnceCount += 1;
+    return answer;
+  }
+
+  change(increment: Increment, options: CallOptions = {}): ReturnType<RawStore["increment"]> {
+    return this.#connection.increment(increment, options);
   }
 
   report(key: ByteString): Promise<unknown> | undefined {
@@ -82,17 +96,16 @@ export class Tolerance implements AdapterCounters {
 
   #start(): void {
     const connection = this.#connection;
-    if (this.#life === undefined) this.#attach(connection.raw);
     const { instance, onExit, onIdle } = connection.platform;
-    const limiter = new LocalLimiter(connection);
     const scope = connection.scope();
+    const limiter = new LocalLimiter(connection, this.#waits, () => scope.wake());
     this.#limiter = connection.deferredWrites = limiter;
     this.#scope = scope;
     this.#life = this.#live(limiter, scope);
     void this.#life
       .finally(instance?.onEnding(this.#end))
       .finally(onIdle?.(() => scope.stop()))
-      .finally(onExit?.("work", () => leaveAtExit(limiter)));
+      .finally(onExit?.("work", () => limiter.leaveAtExit()));
   }
 
   #attach(raw: RawStore & Partial<HookedRawStore>): void {
@@ -114,18 +127,15 @@ export class Tolerance implements AdapterCounters {
     await this.#renewWhileUsed(limiter, scope);
     await limiter.stop();
     this.#limiter = this.#connection.deferredWrites = undefined;
-    this.#windowMs = 0;
-    await limiter.share.release(limiter.usedFraction);
+    await limiter.release();
   }
 
   async #renewWhileUsed(limiter: LocalLimiter, scope: Scope): Promise<void> {
     const { clock, random } = this.#connection.platform;
     let usedMs = clock.now();
-    let heldMs = usedMs;
     while (scope.isRunning) {
-      const windowMs = this.#windowMs;
-      const renewal = await limiter.share
-        .renew(windowMs, () => limiter.usedFraction)
+      const renewal = await limiter.shares
+        .renew(() => limiter.usedParts)
         .catch((error: unknown) => this.#onFailed(error));
       if (renewal === "lost") return;
       if (renewal !== "failed") limiter.onReachable();
@@ -133,12 +143,10 @@ export class Tolerance implements AdapterCounters {
       this.#isUsed = false;
       // A share that cannot be released whole is kept for a window, since nobody else could use it either.
       const unusedMs = clock.now() - usedMs;
-      if (unusedMs >= idleMs + windowMs) return;
-      if (unusedMs >= idleMs && renewal !== "failed" && limiter.usedFraction === 0) return;
-      if (renewal === "failed" || !limiter.share.isEmpty) heldMs = clock.now();
-      else if (clock.now() - heldMs >= emptyMs) this.#warn("busy", allTaken);
+      if (unusedMs >= idleMs + limiter.shares.windowMs) return;
+      if (unusedMs >= idleMs && renewal !== "failed" && limiter.usedParts.size === 0) return;
       const routine = renewal === "failed" ? retrying : undefined;
-      const isDue = renewal === "contended" || windowMs < this.#windowMs;
+      const isDue = renewal === "contended" || limiter.shares.isRenewalDue;
       await scope.sleep(isDue ? 1 + (random.uint32() % contendedMs) : renewalMs, {
         keepAlive: false,
         routine,
@@ -149,25 +157,17 @@ export class Tolerance implements AdapterCounters {
   /** The calls themselves report a group that is out of reach, and a store that is closed. */
   #onFailed(error: unknown): "failed" | "lost" {
     if (hasCode(error, "closed") || hasCode(error, "stopped")) return "lost";
-    if (error instanceof RaftError && !isTransient(error)) this.#warn(error.code, error.reason);
+    if (error instanceof RaftError && !isTransient(error)) {
+      const effect = "rate limits with a tolerance are exact in this process, and so slower";
+      this.#warn(error.code, `${effect}, because ${error.reason}`);
+    }
     return "failed";
   }
 
-  #warn(code: RaftError["code"], cause: string): void {
+  #warn(code: RaftError["code"], reason: string): void {
     if (!this.#alerts.note(code)) return;
-    const reason = `rate limits with a tolerance are exact in this process, and so slower, because ${cause}`;
     this.#connection.platform.warn?.(
       inSection("a-tolerance-has-no-effect", new RaftError(code, reason)),
     );
   }
-}
-
-const allTaken =
-  "other processes hold the whole tolerance. A process that was killed keeps its share for the length of " +
-  "its longest window, so close the store before a process ends";
-
-/** An exiting process cannot learn whether its counts arrive, so it keeps what they take of its share. */
-function leaveAtExit(limiter: LocalLimiter): void {
-  void limiter.stop();
-  void limiter.share.release(limiter.usedFraction);
 }

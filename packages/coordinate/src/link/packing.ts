@@ -12,7 +12,16 @@ import {
 import { commonKeys, commonShapes, type Maker } from "./shapes.ts";
 
 /** Packed values, followed by one array that has the contents of all their byte arrays. */
-export type Batch = readonly (string | number | bigint | boolean | undefined | null | Uint8Array)[];
+export type Batch = readonly (
+  | string
+  | number
+  | bigint
+  | boolean
+  | undefined
+  | null
+  | Uint8Array
+  | SharedArrayBuffer
+)[];
 
 /**
  * Every object is written as `null` and one of these tags. The tags from `firstShape` on stand for the
@@ -140,7 +149,8 @@ export class Packer {
     } else if (isError(value)) {
       items.push(null, tags.error);
       this.#object(fieldsOf(value), depth);
-    } else this.#fields(value, keysOf(value), depth);
+    } else if (isSharedMemory(value)) items.push(value);
+    else this.#fields(value, keysOf(value), depth);
   }
 
   #fields(value: object, keys: readonly string[], depth: number): void {
@@ -163,6 +173,11 @@ export class Packer {
       return true;
     });
   }
+}
+
+/** Shared memory crosses as it is. A browser may lack its class. */
+function isSharedMemory(value: object): value is SharedArrayBuffer {
+  return typeof SharedArrayBuffer === "function" && value instanceof SharedArrayBuffer;
 }
 
 /** Reads the values of a batch that a `Packer` has made. It trusts the batch. */
@@ -196,9 +211,7 @@ export class Unpacker {
         const bytes = this.#batch.at(-1);
         const start = this.#byteAt;
         this.#byteAt += this.next<number>();
-        return new Uint8Array(
-          typeof bytes === "object" ? (bytes?.subarray(start, this.#byteAt) ?? []) : [],
-        );
+        return new Uint8Array(ArrayBuffer.isView(bytes) ? bytes.subarray(start, this.#byteAt) : []);
       }
       case tags.map:
         return new Map(this.next<[unknown, unknown][]>());

@@ -111,6 +111,13 @@ export const commonShapes: readonly Maker[] = [
     max: items.next(),
     ttlMs: items.next(),
   }),
+  (items): Increment => ({
+    key: items.next(),
+    by: items.next(),
+    max: items.next(),
+    ttlMs: items.next(),
+    ticket: items.next(),
+  }),
   (items): Increment => ({ key: items.next(), by: items.next(), ttlMs: items.next() }),
   (items): Incremented => ({
     succeeded: items.next(),

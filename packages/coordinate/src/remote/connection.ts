@@ -14,7 +14,7 @@ import { silentSeconds } from "../link/watchdog.ts";
 import { RemoteFacts } from "./facts.ts";
 import { RemoteHolds } from "./holds.ts";
 import { RemoteMember } from "./member.ts";
-import type { ApplicationProtocol, LifeProtocol, Outline } from "./protocol.ts";
+import type { ApplicationProtocol, LifeProtocol, Outline, StoreProtocol } from "./protocol.ts";
 import { RemoteReplica } from "./replica.ts";
 import type { RemoteStoreDeps } from "./store.ts";
 import { SharedReads } from "./shared-reads.ts";
@@ -224,7 +224,16 @@ export class MemberConnection<Request> {
       this.#exitCalls[stage].add(call);
       return () => void this.#exitCalls[stage].delete(call);
     };
-    return { member, replica, hold: this.#hold, stopped: this.#stopping.signal, onExit };
+    const writeAfter: RunningMember["writeAfter"] = (...args) =>
+      link.remote<StoreProtocol>().call("writeAfter", args);
+    return {
+      member,
+      replica,
+      hold: this.#hold,
+      stopped: this.#stopping.signal,
+      onExit,
+      writeAfter,
+    };
   }
 
   /** Keeps the process alive, and lets the member tell others that want to close what goes on here. */

@@ -64,6 +64,7 @@ export class RemoteMember implements OwnMembers {
     this.elsewhere = {
       untilBumped: async (options) =>
         remote.call("untilBumped", [sentOptions(options)], options.signal),
+      counterMemory: (seed) => remote.waitFor("counterMemory", [seed]),
       glance: async (lease, options) =>
         remote.call("glance", [lease, sentOptions(options)], options.signal),
     };

@@ -24,6 +24,7 @@ import type {
   KvAnswer,
   KvQuery,
   LeaseId,
+  Operation,
   RawPage,
   Revision,
   ScanRequest,
@@ -124,6 +125,8 @@ export interface StoreProtocol extends PlainProtocol {
   /** Begins a scan, and answers with its first page. */
   scan(who: Who, options: SentOptions, request: ScanRequest, handle: Handle): RawPage | undefined;
   nextPage(handle: Handle): RawPage | undefined;
+  /** Carries out `operation` once the increments with `tickets` have all succeeded, and otherwise never. */
+  writeAfter(tickets: readonly number[], operation: Operation): void;
   /** Ends a watch or a scan, even one that is still beginning. */
   drop(handle: Handle): void;
 }
@@ -153,6 +156,7 @@ export interface MemberProtocol {
   readAdmin(options: SentOptions): void;
   glance(lease: LeaseId, options: SentOptions): Glance;
   untilBumped(options: SentOptions): void;
+  counterMemory(seed: number): ArrayBufferLike | undefined;
   /** Takes a view, whose snapshot is then read with `nextChunk` until `dropView`. */
   view(handle: Handle, options: SentOptions): void;
   nextChunk(handle: Handle): Uint8Array | undefined;

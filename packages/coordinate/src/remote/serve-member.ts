@@ -1,6 +1,7 @@
 import { none, RaftError } from "@quorate/core";
 import { lifeOf } from "@quorate/runtime";
 import {
+  counterMemoryOf,
   encodeStoreSnapshot,
   glanceAt,
   serveOtherThread,
@@ -73,6 +74,7 @@ function serveState(link: Link, member: StoreMember): void {
     readAdmin: async ([sent], call) => void (await member.readAdmin(servedOptions(sent, call))),
     glance: ([lease, sent], call) => glanceAt(member, servedOptions(sent, call), lease),
     untilBumped: ([sent], call) => untilBumped(member, servedOptions(sent, call)),
+    counterMemory: ([seed]) => counterMemoryOf(member, seed),
     view: async ([handle, sent], call) => {
       views.set(handle, undefined);
       const view = await member.view(servedOptions(sent, call));

@@ -21,6 +21,7 @@ import {
   type StoreProtocol,
   writeOptions,
 } from "./protocol.ts";
+import { Tickets } from "./tickets.ts";
 
 interface OpenWatch {
   /** Undefined while the watch is beginning. */
@@ -68,8 +69,17 @@ export class StoreServer {
         return Reflect.apply(store[name], store, args);
       };
     });
+    const tickets = new Tickets();
     link.serve<StoreProtocol>({
       ...plain,
+      increment: ([who, sent, increment], call) => {
+        const counted = storeOf(who).increment(increment, optionsFor.write(sent, call));
+        if (increment.ticket !== undefined) tickets.follow(increment.ticket, counted);
+        return counted;
+      },
+      writeAfter: async ([awaited, operation]) => {
+        if (await tickets.haveSucceeded(awaited)) await storeOf(undefined).write(operation);
+      },
       watch: ([who, sent, request, handle], call) =>
         this.#keep(handle, storeOf(who).watch(request, servedOptions(sent, call))),
       nextChanges: async ([handle]) => {

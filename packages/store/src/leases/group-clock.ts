@@ -135,6 +135,13 @@ export class GroupClock {
     return Math.min(lease.ttlMs, Math.max(0, Math.ceil(endsAt - now)));
   }
 
+  /** What to add to a time of the group's clock to get this member's time of day, if it can tell at once. */
+  wallOffsetMs(): number | undefined {
+    const { clock } = this.#parts.group;
+    const now = clock.now();
+    return this.#isKnown(now) ? clock.wall() - (now + this.#offsetMs) : undefined;
+  }
+
   /** Waits until `leftMs` can tell, unless the lease has ended or is no longer an implicit one. */
   async untilKnown(id: LeaseId, scope: Scope): Promise<void> {
     const { group, machine } = this.#parts;

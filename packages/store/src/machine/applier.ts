@@ -26,7 +26,7 @@ import {
 } from "../model/operations.ts";
 import { allHold, Execution } from "../state/execution.ts";
 import type { State } from "../state/state.ts";
-import { type Change, plainKey, tombstone } from "../state/version.ts";
+import { type Change, plainKey, tombstone, type Version } from "../state/version.ts";
 import {
   checkpointSince,
   checkRevision,
@@ -254,7 +254,8 @@ export class Applier {
     }
     if (this.#timeMs === Infinity) return;
     if (step.kind === "date") {
-      this.#slicer.add(state.implicit.date(step.first, step.last, step.startMs) / 8);
+      const onDated = (version: Version): void => this.#observer.onEndSet?.(version);
+      this.#slicer.add(state.implicit.date(step.first, step.last, step.startMs, onDated) / 8);
       this.#observer.onDated?.(step.last);
       return;
     }

@@ -1,8 +1,8 @@
 import type { LogIndex } from "@quorate/core";
 import type { Step } from "../format/command.ts";
-import type { ByteString } from "../model/bytes.ts";
 import { singleKeyCountMax } from "../model/limits.ts";
 import type { State } from "../state/state.ts";
+import type { Version } from "../state/version.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import type { MachineObserver } from "./observer.ts";
 
@@ -26,7 +26,7 @@ export function* endKeys(
   if (ended.length < Math.min(step.countMax, singleKeyCountMax)) {
     for (const version of ended) {
       state.expire(version, index);
-      if (slicer.spend(2 + report(state, state.history.end - 1, version.key, observer))) yield;
+      if (slicer.spend(2 + report(state, state.history.end - 1, version, observer))) yield;
     }
     return;
   }
@@ -35,25 +35,27 @@ export function* endKeys(
     let position = state.history.end;
     const { first, last } = state.expireInBulk(versions, index, isDrop ? -Infinity : step.untilMs);
     if (observer.isInterestedIn?.(first, last) === false) {
+      observer.onExpired?.(versions);
       state.revision += versions.length;
       observer.onRevision(state.revision);
       if (slicer.spend(versions.length / 8)) yield;
       continue;
     }
-    for (const { key } of versions) {
-      if (slicer.spend(0.25 + report(state, position++, key, observer))) yield;
+    for (const version of versions) {
+      if (slicer.spend(0.25 + report(state, position++, version, observer))) yield;
     }
   }
 }
 
-/** Makes a revision of the delete of `key` at `position`. Returns the effort of the observer. */
+/** Makes a revision of the delete of `version` at `position`. Returns the effort of the observer. */
 function report(
   state: State,
   position: number,
-  key: ByteString,
+  version: Version,
   observer: MachineObserver,
 ): number {
-  const isWanted = observer.isInterestedIn?.(key, key) !== false;
+  const isWanted = observer.isInterestedIn?.(version.key, version.key) !== false;
+  if (!isWanted) observer.onExpired?.([version]);
   const effort = isWanted ? 1 + observer.onChange(state.history.at(position)) : 0;
   observer.onRevision(++state.revision);
   return effort;

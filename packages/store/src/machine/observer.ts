@@ -1,6 +1,6 @@
 import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
-import type { Change } from "../state/version.ts";
+import type { Change, Version } from "../state/version.ts";
 import type { Checkpoint, ReplicatedLease } from "../state/view.ts";
 
 /**
@@ -20,6 +20,8 @@ export interface MachineObserver {
    * @internal
    */
   isInterestedIn?(first: ByteString, last: ByteString): boolean;
+  /** Called with the last versions of the keys for which `onChange` is left out. @internal */
+  onExpired?(versions: readonly Version[]): void;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   onGranted(lease: ReplicatedLease): void;
@@ -30,6 +32,8 @@ export interface MachineObserver {
   onEnded(lease: ReplicatedLease): void;
   /** Called for each implicit lease that has no end yet, in the order of their numbers. @internal */
   onUndated?(number: number, ttlMs: number): void;
+  /** Called for each key whose implicit lease gets its end later than it has begun. @internal */
+  onEndSet?(version: Version): void;
   /** Called when the implicit leases up to the number `last` have got their ends. @internal */
   onDated?(last: number): void;
   /** Called with each reading of the group's clock that counts. @internal */

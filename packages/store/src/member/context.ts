@@ -1,6 +1,7 @@
 import { assert, expected, RaftError } from "@quorate/core";
 import type { Companion, LibraryCompanion } from "@quorate/runtime";
 import { isFounding, restoreOf } from "../admin/restore.ts";
+import { CounterPublisher } from "../counters/publisher.ts";
 import { KeyTimes } from "../leases/key-times.ts";
 import { LeaseTimes } from "../leases/times.ts";
 import { type KvAnswer, type KvQuery, StoreMachine } from "../machine/machine.ts";
@@ -29,6 +30,7 @@ export class MemberContext {
   /** Divides the work of all reads, taken together, into slices. */
   readonly pace: TimeSlicer;
   readonly watches: WatchHub;
+  readonly counters: CounterPublisher;
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** The parts that need a replica. Undefined until the replica has started. */
   parts: MemberParts | undefined;
@@ -54,6 +56,13 @@ export class MemberContext {
     this.watches.hold = () => options.application?.activities.hold("waiting");
     const observer = this.#observer(times, keyTimes);
     this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), observer);
+    this.counters = new CounterPublisher({
+      machine: this.machine,
+      pace: this.pace,
+      untilSettled: () => this.running.views.fresh({ consistency: "local" }),
+      view: () => this.running.views.atHand({ consistency: "local" }),
+      wallOffsetMs: () => this.parts?.groupClock.wallOffsetMs(),
+    });
     const companion: LibraryCompanion<KvQuery, KvAnswer> = {
       awaitsCommits: true,
       start: (host) => {
@@ -71,9 +80,13 @@ export class MemberContext {
       }),
       answer: async (request) => this.running.answer(request),
       checkVoter: (id) => this.parts?.voters.check(id),
-      stop: () => this.watches.stop(this.running.stop()),
+      stop: () => {
+        this.counters.retire();
+        this.watches.stop(this.running.stop());
+      },
       onReplacing: () => {
         this.#former = { admin: this.admin, sizeBytes: this.sizeBytes, status: this.status() };
+        this.counters.retire();
         this.machine.rewind();
         this.watches.onReplacing();
         this.parts?.onReplacing();
@@ -126,7 +139,12 @@ export class MemberContext {
       this.parts?.checkpoints.onLease(lease.key);
     };
     return {
-      onChange: (change) => watches.onChange(change),
+      onChange: (change) => {
+        this.counters.onChange(change);
+        return watches.onChange(change);
+      },
+      onExpired: (versions) => this.counters.onExpired(versions),
+      onEndSet: (version) => this.counters.onEndSet(version),
       isInterestedIn: (first, last) => watches.isWatched(first, last),
       onRevision: (revision) => {
         if (this.#former === undefined) watches.onRevision(revision);
@@ -142,6 +160,7 @@ export class MemberContext {
       onClock: (checkpoint) => keyTimes.onClock(checkpoint, clock.now(), clock.wall()),
       onRestoring: () => {
         this.#isRestoring = true;
+        this.counters.retire();
         times.clear();
         keyTimes.clear();
         this.parts?.checkpoints.onRestoring();
@@ -171,6 +190,7 @@ export class MemberContext {
       this.#former = undefined;
       watches.onRevision(machine.figures().revision);
     }
+    this.counters.onSettled();
     watches.onSettled();
     parts?.views.onSettled();
     parts?.keyExpiry.onApplied();

@@ -22,6 +22,7 @@ export interface Glance extends Pick<View, "revision" | "compactedRevision"> {
 export interface MemberElsewhere {
   untilBumped(options: CallOptions): Promise<void>;
   glance(lease: LeaseId, options: StoreReadOptions): Promise<Glance>;
+  counterMemory(seed: number): Promise<ArrayBufferLike | undefined>;
 }
 
 /** Whether `store` only stands for a member that runs on another thread. */
@@ -150,6 +151,15 @@ export function serveOtherThread(member: StoreMember, whenRoom: (then: () => voi
   context.watches.backlogs = new BacklogBudget(options.clock, () =>
     Math.min(parts.group.memoryBytesMax, options.objectBytesMax),
   );
+}
+
+/** Resolves with the memory of a `CounterTable` that `member` keeps up to date, if it can have one. */
+export async function counterMemoryOf(
+  member: StoreMember,
+  seed: number,
+): Promise<ArrayBufferLike | undefined> {
+  if (isElsewhere(member)) return member.elsewhere.counterMemory(seed);
+  return (await contexts.get(member)?.counters.open(seed))?.memory;
 }
 
 /** Waits for a state of `member` as `view` does, and resolves with a few facts about that state. */

@@ -30,6 +30,12 @@ export interface Increment {
    * @internal
    */
   readonly restarts?: boolean | undefined;
+  /**
+   * The number under which a member on another thread remembers whether the increment has succeeded.
+   *
+   * @internal
+   */
+  readonly ticket?: number | undefined;
 }
 
 /** What an increment did. */

@@ -159,18 +159,20 @@ export class ImplicitLeases<Item extends Keyed> {
    * Lets the leases from the number `first` to `last` that have no end yet count from `startMs`.
    * Returns how many slots it has looked at.
    */
-  date(first: number, last: number, startMs: number): number {
+  date(first: number, last: number, startMs: number, onDated?: (item: Item) => void): number {
     let lookedCount = 0;
     for (let place = this.#placeFor(first); place < this.#chunks.length; place++) {
       const chunk = this.#own(place);
       for (let slot = slotFor(chunk, first); slot < chunk.items.length; slot++, lookedCount++) {
         if (numberAt(chunk, slot) > last) return lookedCount;
-        if (chunk.items[slot] === undefined || endAt(chunk, slot) !== Infinity) continue;
+        const item = chunk.items[slot];
+        if (item === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
         this.#count(chunk, slot, -1);
         chunk.fields[fieldCount * slot + 2] = endsAt;
         this.#count(chunk, slot, 1);
         this.#noteEnd(chunk, endsAt);
+        if (isAttached(item)) onDated?.(item);
       }
     }
     return lookedCount;

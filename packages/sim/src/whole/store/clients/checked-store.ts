@@ -126,7 +126,8 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
     increment: Increment,
     options: RawWriteOptions = {},
   ): ReturnType<RawStore["increment"]> {
-    return this.#write({ kind: "increment", ...increment }, options, () =>
+    // A ticket does not reach the log.
+    return this.#write({ kind: "increment", ...increment, ticket: undefined }, options, () =>
       this.#calls.increment(increment, options),
     );
   }
