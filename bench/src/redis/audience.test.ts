@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { at } from "@quorate/core";
-import { Audience, populationVisitCount } from "./audience.ts";
+import { Audience } from "./audience.ts";
+
+const populationVisitCount = 20_000;
 
 function visitsOfPopulation(audience: Audience): Map<string, number> {
   const counts = new Map<string, number>();
@@ -24,7 +26,7 @@ test("mixes a quarter of one-time visitors with 50,000 under a Zipf law", () => 
 });
 
 test("repeats the same visits with other visitors, so that speed does not change the mix", () => {
-  const audience = new Audience();
+  const audience = new Audience(populationVisitCount);
   const [first, second] = [visitsOfPopulation(audience), visitsOfPopulation(audience)];
   expect([...second.values()]).toEqual([...first.values()]);
   expect([...second.keys()].filter((path) => first.has(path))).toEqual([]);

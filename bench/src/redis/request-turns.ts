@@ -16,7 +16,7 @@ export interface Site {
   readonly limiter: LimiterName;
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
-  readonly audience: Pick<Audience, "nextPath" | "renew">;
+  readonly audience: Pick<Audience, "nextPath" | "renew" | "visitCountOf">;
 }
 
 /** What a site has reached in one turn: a value for each figure of the load. */
@@ -38,7 +38,7 @@ const floodLimit = 1000;
  */
 export const fullLoad: SiteLoad = async (site, ms) => {
   const beforeUs = spentUs(site);
-  const steady = await measureSteady(site, (request, onFailure) =>
+  const steady = await measureSteady(site, 1, (request, onFailure) =>
     callInLoops(() => request(site.audience.nextPath()), {
       clients,
       ms: site.lagMs + ms,
@@ -58,7 +58,7 @@ export const fullLoad: SiteLoad = async (site, ms) => {
 export function lightLoad(pageSize: number): SiteLoad {
   return async (site, ms) => {
     const isOver = (passedMs: number): boolean => passedMs >= site.lagMs + ms;
-    const steady = await measureSteady(site, (request, onFailure) => {
+    const steady = await measureSteady(site, pageSize, (request, onFailure) => {
       const page = (): Promise<unknown> => {
         const path = site.audience.nextPath();
         return Promise.all(Array.from({ length: pageSize }, () => request(path).catch(onFailure)));
@@ -106,10 +106,10 @@ interface Steady extends Summary {
 /**
  * Runs `load`, and measures it from `lagMs` after its start. So the measured part takes over as much work
  * from earlier requests as it leaves for later. Resolves when that work is done, too.
- * The measured part begins with new visitors, so it begins alike for all sites and in all turns.
  */
 async function measureSteady(
   site: Site,
+  pageSize: number,
   load: (
     request: (path: string) => Promise<void>,
     onFailure: (error: unknown) => void,
@@ -117,13 +117,11 @@ async function measureSteady(
 ): Promise<Steady> {
   const visitors = await visitorsOf(site.deployment.instances, site.limiter);
   const waits: number[] = [];
-  const sentCounts = new Map<string, number>();
   let [atOnceCount, refusedCount] = [0, 0];
   const request = async (path: string): Promise<void> => {
-    sentCounts.set(path, (sentCounts.get(path) ?? 0) + 1);
     const { allowed, isAtOnce, waitMs } = await visitors.visit(path);
     // Later requests may have overtaken this one, so all that were sent by now count.
-    if (!allowed && (sentCounts.get(path) ?? 0) <= usualLimit) {
+    if (!allowed && pageSize * site.audience.visitCountOf(path) <= usualLimit) {
       throw new Error("a visitor was refused below the limit");
     }
     if (!allowed) refusedCount++;
@@ -132,11 +130,9 @@ async function measureSteady(
   };
   const mark = () => ({ ms: performance.now(), us: spentUs(site), count: waits.length });
   const begin = () => {
-    site.audience.renew();
     [atOnceCount, refusedCount] = [0, 0];
     return mark();
   };
-  site.audience.renew();
   let [start, end] = [mark(), mark()];
   const answer = await summarize(async (onFailure) => {
     [start, end] = await Promise.all([

@@ -30,6 +30,8 @@ interface Part {
   readonly hasAllLimiters?: boolean;
   readonly isAfterDeploys?: boolean;
   readonly instanceCount?: number;
+  /** After how many visits all visitors are replaced, if not after those of a whole window. */
+  readonly populationVisitCount?: number;
 }
 
 /** A site with its results so far. */
@@ -70,6 +72,7 @@ const parts: Readonly<Record<string, Part>> = {
   "deployed-light": { ...deployed, ...light },
   six: { title: "six instances", instanceCount: 6, ...light },
   pages: { title: "pages of ten requests", load: lightLoad(10), columns: lightColumns },
+  churn: { title: "visitors who do not stay", populationVisitCount: 20_000, ...full },
   flood: { title: "a flood", load: flood, columns: [["a limit of 1,000 lets pass", "of 2,000"]] },
 };
 
@@ -115,6 +118,7 @@ async function startField(
     hasAllLimiters = false,
     isAfterDeploys = false,
     instanceCount = 3,
+    populationVisitCount,
   }: Part,
   { dir, redis, isQuick }: { dir: string; redis: string | undefined; isQuick: boolean },
 ): Promise<Entrant[]> {
@@ -123,7 +127,7 @@ async function startField(
     name: string,
     limiter: LimiterName,
     deployment: Site["deployment"],
-    audience = new Audience(),
+    audience = new Audience(populationVisitCount),
   ): Entrant => {
     // A flood does not measure the work that is left for later, and a quick look leaves it out.
     const lateMs = limiter === "tolerant" ? (load === flood ? 2000 : periodMs) : 0;
@@ -137,7 +141,7 @@ async function startField(
   };
   const fleet = await startGroup(processes, dir, build);
   if (instanceCount > 3) await fleet.start(instanceCount - 3);
-  const audience = new Audience();
+  const audience = new Audience(populationVisitCount);
   const failedCount = isAfterDeploys
     ? await deployThrice(fleet, audience, isQuick ? 100 : 1000)
     : 0;
