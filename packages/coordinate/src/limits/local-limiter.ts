@@ -74,10 +74,11 @@ export class LocalLimiter {
     // If a key's limit changes, its earlier calls must go on filling the share that has allowed them.
     if (uncounted > 0 && tally.kind !== share.kind) return undefined;
     if (tally.unsent === 0 && this.#outbox.isFull) return undefined;
+    if (tally.unsent === 0) tally.unsentSinceMs = nowMs;
     tally.unsent += cost;
     tally.excess = call.excess;
     tally.kind = share.kind;
-    this.#outbox.schedule(tally, delayOf(tally, room, leftMs));
+    this.#outbox.schedule(tally, delayOf(tally, room, nowMs));
     return answerTo(call, true, count, leftMs);
   }
 
@@ -204,9 +205,13 @@ export class LocalLimiter {
 }
 
 /** How many milliseconds the unsent calls of `tally` may wait. The bound does not depend on that. */
-function delayOf({ unsent, isEndKnown, windowMs }: Tally, share: number, leftMs: number): number {
-  if (unsent > share / 2) return 0;
+function delayOf(tally: Tally, share: number, nowMs: number): number {
+  const { unsent, isEndKnown, windowMs } = tally;
   // A new window begins only with its first count. Later counts should arrive before the window ends.
-  if (!isEndKnown) return Math.min(1000, windowMs / 100);
-  return Math.min(leftMs / 2, unsent > share / 10 ? 1000 : Infinity);
+  const latestMs = isEndKnown ? (tally.endMs - nowMs) / 2 : Math.min(1000, windowMs / 100);
+  if (unsent <= share / 2)
+    return Math.min(latestMs, unsent > Math.max(1, share / 10) ? 1000 : Infinity);
+  // Each batch costs the group a write, so a count is urgent only if its calls come quickly.
+  const gapMs = (nowMs - tally.unsentSinceMs) / Math.max(1, unsent - 1);
+  return Math.min(latestMs, gapMs * (share - unsent + 1 / 4));
 }

@@ -45,6 +45,8 @@ export class Tally {
   /** The cost of the allowed calls that have not been sent to the group, and of those on their way. */
   unsent = 0;
   sending = 0;
+  /** When the first of the calls in `unsent` was made. */
+  unsentSinceMs = 0;
   /** Within how many milliseconds the outbox has been asked to send `unsent`. */
   delayMs: number | undefined;
   /** Resolves once all that has been sent is answered. */
