@@ -135,7 +135,7 @@ export class CounterTable {
 
   /** Returns where the slot with this hash begins, or else the free slot that would take the hash. */
   #find(firstHash: number, secondHash: number): number {
-    for (let place = firstHash; ; place++) {
+    for (let place = homeOf(firstHash, secondHash); ; place++) {
       const at = this.#startOf(place);
       if (this.#load(at + slot.keyCount) === 0) return at;
       if (this.#load(at + slot.firstHash) !== firstHash) continue;
@@ -149,7 +149,8 @@ export class CounterTable {
     for (let place = gap + 1; ; place++) {
       const [from, to] = [this.#startOf(place), this.#startOf(gap)];
       if (this.#load(from + slot.keyCount) === 0) return to;
-      const displacement = (place - this.#load(from + slot.firstHash)) & (this.slotCount - 1);
+      const home = homeOf(this.#load(from + slot.firstHash), this.#load(from + slot.secondHash));
+      const displacement = (place - home) & (this.slotCount - 1);
       if (displacement < place - gap) continue;
       for (let word = 0; word < slot.size; word++) this.#store(to + word, this.#load(from + word));
       gap = place;
@@ -187,4 +188,9 @@ export class CounterTable {
     this.#store(at, halves[0] ?? 0);
     this.#store(at + 1, second);
   }
+}
+
+/** Where the search for a key begins. Some sets of keys have the same first hash whatever the seed is. */
+function homeOf(firstHash: number, secondHash: number): number {
+  return firstHash ^ secondHash;
 }
