@@ -14,7 +14,7 @@ import { type Moment, momentOf, msBetween, never } from "./moment.ts";
 import type { LimitCall } from "./rate-limit.ts";
 import { Share, type ShareRenewal, validMs } from "./share.ts";
 
-/** Further processes get no share of a kind, and further kinds none, which keeps the records cheap to read. */
+/** Further processes and further kinds get no share, so that the records stay cheap to read. */
 const shareCountMax = 100;
 const kindCountMax = 64;
 /** After how many milliseconds without a call of its kind a share is given back. */

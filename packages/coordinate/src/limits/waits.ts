@@ -82,7 +82,13 @@ function explain(samples: readonly WaitCause[]): string {
   const advice =
     excess > limit
       ? "No tolerance is large enough for that: allow more calls in a longer window"
-      : `A tolerance of ${Math.ceil((100 * excess) / limit) / 100} would be enough`;
+      : `A tolerance of ${toleranceFor(excess, limit)} would be enough`;
   const calls = cost === 1 ? "one call" : `the ${cost} calls that a visitor makes at once`;
   return `its share of the tolerance of a limit of ${limit} is less than ${calls}. ${advice}`;
+}
+
+/** The least tolerance in hundredths that gives `excess`. In floating point, 100 × 0.57 is less than 57. */
+function toleranceFor(excess: number, limit: number): number {
+  const percent = Math.ceil((100 * excess) / limit);
+  return (limit * (percent / 100) < excess ? percent + 1 : percent) / 100;
 }
