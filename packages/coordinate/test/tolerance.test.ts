@@ -1,69 +1,8 @@
 import { RaftError } from "@quorate/core";
-import type { RawStore } from "@quorate/store";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Members } from "../../store/test/members.ts";
-import type { RateLimitOptions } from "../src/limits/rate-limit.ts";
 import { storeOfMember } from "./member-store.ts";
-
-/** A share of a third is 10 calls. */
-const limit = { limit: 100, windowMs: 60_000, tolerance: 0.3 };
-
-/** One member, with any number of processes that call it as clients would. */
-async function group(options?: Parameters<Members["start"]>[1]) {
-  const members = new Members(undefined, [1]);
-  const member = (await members.start(1, options)).store;
-  let processCount = 0;
-  const start = async (first: RateLimitOptions = limit) => {
-    const raw = {
-      takesTtl: () => {},
-      range: vi.fn<RawStore["range"]>((...args) => member.range(...args)),
-      write: vi.fn<RawStore["write"]>((...args) => member.write(...args)),
-      increment: vi.fn<RawStore["increment"]>((...args) => member.increment(...args)),
-      lease: (id: string) => member.lease(id),
-      close: async () => {},
-    };
-    const warned: string[] = [];
-    const process = { id: 1e6 * ++processCount, store: raw as unknown as RawStore };
-    const store = storeOfMember(members, process, (error) => void warned.push(error.reason));
-    const take = (key = "ip", given: RateLimitOptions = limit) =>
-      members.done(store.rateLimit(key, given));
-    /** Makes calls one after the other, and returns how many were allowed. */
-    const passed = async (count: number, key = "ip"): Promise<number> => {
-      const work = async (): Promise<number> => {
-        let allowed = 0;
-        for (let at = 0; at < count; at++) {
-          if ((await store.rateLimit(key, limit).catch(() => {}))?.allowed === true) allowed += 1;
-        }
-        return allowed;
-      };
-      return members.done(work());
-    };
-    const cutOff = (code: RaftError["code"] = "deadline_exceeded"): void => {
-      const error = new RaftError(code, "cut off");
-      for (const call of [raw.range, raw.write, raw.increment]) call.mockRejectedValue(error);
-    };
-    await take("first", first);
-    await members.run(200);
-    for (const call of [raw.range, raw.write, raw.increment]) call.mockClear();
-    return { store, raw, warned, take, passed, cutOff };
-  };
-  const observer = storeOfMember(members, { id: 0, store: member });
-  const counted = async (key = "ip") => (await members.done(observer.get<number>(key)))?.value;
-  /** The recorded shares in twelfths, from the smallest. */
-  const shares = async (): Promise<number[]> => {
-    const records = await members.done(observer.list<number>("_quorate/limits/").toArray());
-    return records.map(({ value }) => value / 60_060).toSorted((one, other) => one - other);
-  };
-  /** Lets time pass while `processes` keep making calls. */
-  const run = async (ms: number, processes: { passed(count: number, key: string): unknown }[]) => {
-    for (let left = ms; left > 0; left -= 2000) {
-      for (const process of processes) await process.passed(1, "other");
-      await members.run(Math.min(left, 2000), 100);
-    }
-  };
-  return { members, member, observer, start, counted, shares, run };
-}
+import { group, limit } from "./tolerant-group.ts";
 
 test("calls are answered before they are counted, and many keys share an entry of the log", async () => {
   const { members, start, counted } = await group();

@@ -7,18 +7,18 @@ const local = { QUORATE_DISCOVER: "local" };
 
 describe.concurrent("a process with a tolerance", { timeout: 360_000 }, () => {
   test.for([
-    { how: "signal", thread: "1", shareCount: 0 },
-    { how: "signal", thread: "0", shareCount: 0 },
-    { how: "exit", thread: "1", shareCount: 1 },
+    { how: "signal", thread: "1" },
+    { how: "signal", thread: "0" },
+    { how: "exit", thread: "1" },
   ])(
-    "sends its counts at its $how, with QUORATE_THREAD=$thread",
-    async ({ how, thread, shareCount }, context) => {
+    "sends its counts and returns its share at its $how, with QUORATE_THREAD=$thread",
+    async ({ how, thread }, context) => {
       const { start } = await newMachine(context);
       const staying = await start(local, "calm").ready();
       const leaving = await start({ ...local, QUORATE_THREAD: thread }, "calm").ready();
       const allowed = await leaving.ask(`limitUntil ${how}`);
       await leaving.process.exited;
-      context.expect(await staying.ask("limited")).toBe(`${allowed} calls, ${shareCount} shares`);
+      context.expect(await staying.ask("limited")).toBe(`${allowed} calls, 0 shares`);
     },
   );
 
