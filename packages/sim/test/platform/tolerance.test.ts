@@ -175,6 +175,43 @@ longTest("a process that is cut off stops using its share", async () => {
   expect(await visitor.flood(apart)).toBe(0);
 });
 
+/** Three members that have their shares and their tables. */
+async function withMembers() {
+  const { platform, visitor } = await withClients(0, { instanceCount: 3 });
+  await keepBusy(platform, platform.running, 3000);
+  return { platform, visitor, apart: followersOf(platform).slice(0, 1) };
+}
+
+describe("a member that lags", () => {
+  longTest("allows only its share to a visitor whom its table lacks", async () => {
+    const { platform, visitor, apart } = await withMembers();
+    platform.split(apart);
+    await visitor.greet([platform.leader]);
+    await visitor.fill();
+    expect(await visitor.flood([...platform.running, ...apart])).toBe(10);
+  });
+
+  longTest("stops refusing by its table, which misses a reset", async () => {
+    const { platform, visitor, apart } = await withMembers();
+    await visitor.greet(apart);
+    await visitor.fill();
+    await platform.pass(200);
+    expect(await visitor.flood(apart)).toBe(0);
+    platform.split(apart);
+    await platform.done(storeOf(platform.leader).delete("visitor"));
+    await platform.pass(1100);
+    // The call fails. The checker would object to a refusal.
+    expect(await visitor.flood(apart)).toBe(0);
+  });
+});
+
+longTest("a window that has ended leaves the table", async () => {
+  const { platform, visitor } = await withClients(0);
+  await visitor.greet(platform.running);
+  await keepBusy(platform, platform.running, options.windowMs + 2000);
+  expect(await visitor.flood(platform.running)).toBe(options.limit);
+});
+
 longTest("a reset reaches a process that refuses by itself within a second", async () => {
   const { platform, clients, visitor } = await withClients(1);
   await visitor.fill();

@@ -15,6 +15,7 @@ import { type Disk, type FormingEvent, openReplica, type Replica } from "@quorat
 import type { KvAnswer, KvQuery, Operation, StoreMember } from "@quorate/store";
 import type { Draw } from "../../engine/draw.ts";
 import type { Boot } from "../computers/computer.ts";
+import { CheckedTable, checkReading } from "../store/checkers/counter-table.ts";
 import { platformOf } from "../store/clients/platform.ts";
 import { CheckedMember, type MemberOwner } from "./checked-member.ts";
 import { hasBackups, type PlatformContext, type Setup } from "./context.ts";
@@ -204,6 +205,20 @@ export class ProcessStore {
       };
     };
     this.server = this.checked;
-    return storeOn({ ...platform, hold }, new Relay(this.#world, this.#owner, own));
+    const open = platform.counterTable;
+    const counterTable = open && (() => this.#checkedTable(open));
+    return storeOn({ ...platform, hold, counterTable }, new Relay(this.#world, this.#owner, own));
+  }
+
+  async #checkedTable(
+    open: NonNullable<StorePlatform["counterTable"]>,
+  ): Promise<CheckedTable | undefined> {
+    const table = await open();
+    return (
+      table &&
+      new CheckedTable(table.memory, (key, reading) =>
+        this.#world.check(() => checkReading(this.#owner.group.reference, key, reading)),
+      )
+    );
   }
 }

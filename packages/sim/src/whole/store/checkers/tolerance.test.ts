@@ -2,6 +2,7 @@ import { newEntry, RaftError } from "@quorate/core";
 import { encodeStoreCommand, type Step } from "@quorate/store";
 import { beforeEach, describe, expect, test } from "vitest";
 import { ReferenceStore } from "../model/reference-store.ts";
+import { checkReading } from "./counter-table.ts";
 import { ToleranceChecker } from "./tolerance.ts";
 
 const options = { key: "visitor", limit: 10, windowMs: 5000, tolerance: 0.5 };
@@ -111,4 +112,23 @@ describe("the counter", () => {
       expect(() => answered(told)).toThrow("has counted 11, and allowed at most 10");
     },
   );
+});
+
+test("a table may show the count of its revision or of a later one, and no other", () => {
+  count(1);
+  count(1);
+  const { revision } = reference.state;
+  const read =
+    (value: number, ahead = 0) =>
+    () =>
+      checkReading(reference, options.key, {
+        revision: revision + ahead,
+        value,
+        endWallMs: Infinity,
+      });
+  count(1);
+  for (const right of [read(2), read(3)]) expect(right).not.toThrow();
+  for (const wrong of [read(0), read(1), read(4), read(3, 2)]) expect(wrong).toThrow("the table");
+  reset();
+  expect(read(0)).not.toThrow();
 });

@@ -1,5 +1,7 @@
 import { storeOn } from "@quorate/coordinate";
+import { counterMemoryOf } from "@quorate/store";
 import { usPerMs } from "../../ports/timeline.ts";
+import { CheckedTable, checkReading } from "../checkers/counter-table.ts";
 import type { Client } from "./client.ts";
 import { platformOf } from "./platform.ts";
 import { visit } from "./visitors.ts";
@@ -14,7 +16,17 @@ export async function limitVisitors(client: Client): Promise<void> {
   for (; !client.isLate; client.move()) {
     const { connection } = client.store;
     const { life, clock } = connection;
-    const store = storeOn(platformOf(clock.beside, draw), client.store);
+    const { member } = client.store;
+    const openTable = async (): Promise<CheckedTable | undefined> => {
+      const memory = await counterMemoryOf(member, draw.below(2 ** 16));
+      return (
+        memory &&
+        new CheckedTable(memory, (key, reading) => checkReading(context.reference, key, reading))
+      );
+    };
+    // A store without a table stands for a client.
+    const counterTable = draw.chance(600) ? openTable : undefined;
+    const store = storeOn({ counterTable, ...platformOf(clock.beside, draw) }, client.store);
     const closesAt = world.timeline.now + draw.between(5, 80) * electionMs * usPerMs;
     const isUp = (): boolean => life.isAlive && !connection.isCut;
     const sleep = (ms: number): Promise<void> =>
