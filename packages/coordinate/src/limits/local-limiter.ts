@@ -209,8 +209,9 @@ function delayOf(tally: Tally, share: number, nowMs: number): number {
   const { unsent, isEndKnown, windowMs } = tally;
   // A new window begins only with its first count. Later counts should arrive before the window ends.
   const latestMs = isEndKnown ? (tally.endMs - nowMs) / 2 : Math.min(1000, windowMs / 100);
-  if (unsent <= share / 2)
+  if (unsent <= share / 2) {
     return Math.min(latestMs, unsent > Math.max(1, share / 10) ? 1000 : Infinity);
+  }
   // Each batch costs the group a write, so a count is urgent only if its calls come quickly.
   const gapMs = (nowMs - tally.unsentSinceMs) / Math.max(1, unsent - 1);
   return Math.min(latestMs, gapMs * (share - unsent + 1 / 4));
