@@ -2,6 +2,7 @@
 export * from "./index.ts";
 
 export type { InnerHost, LibraryCompanion, LibraryHost } from "./api/companion.ts";
+export type { BufferPort } from "./api/buffers.ts";
 export { ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";

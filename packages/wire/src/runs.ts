@@ -136,6 +136,9 @@ const recordBytesMax = sharedBytesMax / 8 + 64;
 
 const nothing = new Uint8Array(0);
 
+/** Takes a buffer, and the number of commands in it. */
+type BufferListener = (buffer: ArrayBufferLike, count: number) => void;
+
 /**
  * Copies commands, since the originals belong to their callers, straight into the records of the entries that
  * they are about to become. Short ones share a buffer: one for each would take more memory than the command,
@@ -143,9 +146,13 @@ const nothing = new Uint8Array(0);
  */
 export class RunWriter {
   readonly #runs: Runs;
+  readonly #onDone: BufferListener | undefined;
   #shared: Uint8Array = nothing;
   #sharedBuffer: ArrayBufferLike = nothing.buffer;
   #usedBytes = 0;
+  /** How many copies the shared buffer has, and how many of them have become their entries. */
+  #copyCount = 0;
+  #appendedCount = 0;
   /** The latest copy, the entry that it was made for, and where its record is. */
   #data: Uint8Array = nothing;
   #term: Term = none;
@@ -154,7 +161,9 @@ export class RunWriter {
   #start = 0;
   #end = 0;
 
-  constructor(runs: Runs) {
+  /** `onDone` gets each buffer that takes no further copy, if all its copies have become their entries. */
+  constructor(runs: Runs, onDone?: BufferListener) {
+    this.#onDone = onDone;
     this.#runs = runs;
   }
 
@@ -170,7 +179,10 @@ export class RunWriter {
     // An array whose memory was given away is empty, and only `set` tells it from one that always was.
     if (length === 0) bytes.set(command, dataStart);
     this.#end = writeRaw(bytes, dataStart, command);
-    if (isShared) this.#usedBytes = this.#end;
+    if (isShared) {
+      this.#usedBytes = this.#end;
+      this.#copyCount += 1;
+    }
     this.#buffer = isShared ? this.#sharedBuffer : bytes.buffer;
     this.#start = start;
     this.#term = term;
@@ -183,11 +195,16 @@ export class RunWriter {
   onAppended(data: Uint8Array, term: Term, index: LogIndex): void {
     if (data !== this.#data || term !== this.#term || index !== this.#index) return;
     this.#runs.add(index, data, this.#buffer, this.#start, this.#end);
+    if (this.#buffer === this.#sharedBuffer) this.#appendedCount += 1;
+    else this.#onDone?.(this.#buffer, 1);
     this.#data = nothing;
     this.#buffer = this.#sharedBuffer;
   }
 
   #renew(recordBytes: number): void {
+    const count = this.#copyCount;
+    if (count > 0 && count === this.#appendedCount) this.#onDone?.(this.#sharedBuffer, count);
+    this.#copyCount = this.#appendedCount = 0;
     const wanted = Math.max(sharedBytesMin, 2 * this.#shared.length, recordBytes);
     this.#sharedBuffer = new ArrayBuffer(Math.min(wanted, sharedBytesMax));
     this.#shared = new Uint8Array(this.#sharedBuffer);

@@ -40,6 +40,7 @@ export const crossings: Readonly<Record<string, Crossing>> = {
   onMissing: "told",
   onMended: "told",
   onFunctionError: "replaced",
+  buffers: "replaced",
   backup: "target",
   onError: "replaced",
   signal: "replaced",

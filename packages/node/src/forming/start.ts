@@ -19,6 +19,7 @@ import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
 import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../replica/validate.ts";
+import { nodeBuffers } from "../network/buffers.ts";
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { warnOfLostSignal } from "../system/launchers.ts";
@@ -277,6 +278,7 @@ function newInstance<Query, Answer>(
     expectsReplacements: discovery?.isDynamic,
     stateMachine,
     disk: home.disk,
+    buffers: nodeBuffers(),
     clock: new NodeClock(),
     random: new NodeRandom(),
     endpoint,

@@ -105,6 +105,7 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
   memoryBytesMax: true,
   logCountMax: true,
   logTailBytes: true,
+  buffers: true,
   isMemoryFull: true,
   onMemoryUse: true,
   tls,

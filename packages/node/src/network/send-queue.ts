@@ -36,6 +36,9 @@ interface BulkFrame {
   readonly onSent: (() => void) | undefined;
 }
 
+/** The queues of this thread whose sockets have not closed. */
+const openQueues = new Set<SendQueue>();
+
 /**
  * Frames that wait to be sent on one connection, limited in bytes. Frames that are pushed in the same turn
  * of the event loop are sent in one write. A bulk frame starts only when no urgent frame waits, so an urgent
@@ -59,6 +62,8 @@ export class SendQueue {
   #isEnding = false;
   /** The bytes of each lane in the write that is in progress. */
   readonly #writing: Record<Lane, number> = { urgent: 0, bulk: 0 };
+  /** The chunks of that write. */
+  #batch: readonly Uint8Array[] | undefined;
   /** Whether the kernel accepted the last write at once. With TLS it never does. */
   #isSwift = false;
 
@@ -66,6 +71,26 @@ export class SendQueue {
     this.#socket = socket;
     this.#limits = limits;
     this.#pieceBytesMax = pieceBytesMax;
+    openQueues.add(this);
+    socket.once("close", () => openQueues.delete(this));
+  }
+
+  /** The buffers from which any socket of this thread has yet to send, even one that is being closed. */
+  static unsentBuffers(): Set<ArrayBufferLike> {
+    const buffers = new Set<ArrayBufferLike>();
+    for (const queue of openQueues) {
+      if (queue.bytes === 0) continue;
+      const bulk = queue.#bulk.map(({ chunks }) => chunks);
+      for (const chunks of [
+        queue.#batch ?? [],
+        queue.#urgent.chunks,
+        queue.#begun.chunks,
+        ...bulk,
+      ]) {
+        for (const { buffer } of chunks) buffers.add(buffer);
+      }
+    }
+    return buffers;
   }
 
   /** Bytes that the kernel has not accepted yet. At most the limits of both lanes together. */
@@ -160,6 +185,7 @@ export class SendQueue {
    */
   #write(batch: readonly Uint8Array[]): void {
     const socket = this.#socket;
+    this.#batch = batch;
     const bytes = this.#writing.urgent + this.#writing.bulk;
     const callback = this.#isSwift && bytes === this.bytes ? undefined : this.#onWritten;
     if (batch.length === 1) socket.write(batch[0], callback);
@@ -182,6 +208,7 @@ export class SendQueue {
     // The owner closes a failed connection, together with its queue.
     if (error !== null && error !== undefined) return;
     const writing = this.#writing;
+    this.#batch = undefined;
     this.#waiting.urgent -= writing.urgent;
     this.#waiting.bulk -= writing.bulk;
     this.#takenBytes += writing.urgent + writing.bulk;
@@ -217,6 +244,11 @@ class ChunkQueue {
   readonly #chunks: Uint8Array[] = [];
   /** How many of `#chunks` have been taken, counted from the first. */
   #takenCount = 0;
+
+  /** The chunks that have not been taken. */
+  get chunks(): readonly Uint8Array[] {
+    return this.#chunks.slice(this.#takenCount);
+  }
 
   get isEmpty(): boolean {
     return this.#takenCount === this.#chunks.length;

@@ -22,6 +22,7 @@ import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import type { DirectoryLock } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
+import { nodeBuffers } from "../network/buffers.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
@@ -108,6 +109,7 @@ async function start<Query, Answer>(
     address: advertise ?? own,
     clusterId,
     network,
+    buffers: nodeBuffers(),
     clock: mayEnd ? new GuestClock() : new NodeClock(),
   });
   if (mayEnd) network.unref();

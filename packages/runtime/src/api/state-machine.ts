@@ -19,6 +19,14 @@ export interface StateMachine<Query, Answer> {
    */
   apply(entries: readonly Entry[]): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   /**
+   * Set this to false if you use no bytes of a command after the call that was given them has ended, or its
+   * promise has settled. The replica then frees their memory itself, which is much faster for commands of
+   * kilobytes. An array that you have kept nevertheless becomes empty. A result may be a part of a command.
+   *
+   * @default true
+   */
+  readonly keepsCommands?: boolean | undefined;
+  /**
    * Answers a question about the current state, and changes nothing. The reader gets any error. If it returns
    * a promise, nothing is applied until that settles, even if the reader has given up: a query that takes
    * long holds up all writes on this replica, and makes a leader hand over after two election timeouts.

@@ -46,6 +46,8 @@ export interface ProposalsDeps extends Guards {
   readonly deadlines: Deadlines;
   /** Gets the records of the commands that are appended. */
   readonly runs: Runs;
+  /** Gets each full buffer of copies that have all been appended, and their number. */
+  readonly onBufferDone?: (buffer: ArrayBufferLike, count: number) => void;
   /** Why this replica accepts no command now; undefined if it does. */
   refusal(): RaftError | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */
@@ -106,7 +108,7 @@ export class Proposals {
   constructor(limits: ProposalLimits, deps: ProposalsDeps) {
     this.#deps = deps;
     this.#limits = limits;
-    this.#writer = new RunWriter(deps.runs);
+    this.#writer = new RunWriter(deps.runs, deps.onBufferDone);
     this.#held = new HeldProposals({
       memory: deps.memory,
       lag: deps.lag,

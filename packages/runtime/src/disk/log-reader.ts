@@ -97,6 +97,11 @@ export class LogReader {
     return this.#retries.length > 0;
   }
 
+  /** Whether any entries wait here for the disk. */
+  get isReading(): boolean {
+    return this.#reads.size > 0 || this.needsTicks;
+  }
+
   /** Counts applied entries, at least one. `evict` follows once the core knows of them. */
   onEntriesApplied(entries: readonly Entry[]): void {
     let bytes = entries.length * entryMemoryBytes;

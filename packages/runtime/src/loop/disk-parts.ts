@@ -15,6 +15,7 @@ import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { ApplyQueue } from "../state/apply-queue.ts";
+import { CommandBuffers } from "../state/command-buffers.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
@@ -74,6 +75,16 @@ export function newLogReader<Query, Answer>({
     onFailed: (error) => loop.fail(failureOf("storage_failed", error)),
     resume: (work) => loop.resume(work),
   });
+}
+
+/** Creates the part that frees the buffers of evicted commands, if that is allowed. */
+export function newCommandBuffers<Query, Answer>(
+  { options, opened: { node } }: Wiring<Query, Answer, unknown>,
+  logReader: LogReader,
+): CommandBuffers | undefined {
+  const { buffers: port, stateMachine } = options;
+  if (port === undefined || stateMachine.keepsCommands !== false) return undefined;
+  return new CommandBuffers({ node, port, isReading: () => logReader.isReading });
 }
 
 /** Creates the part that keeps the replica working on a disk that is full, or about to be. */

@@ -32,6 +32,7 @@ import type { Forwarding } from "../calls/forwarding.ts";
 import type { Proposals } from "../calls/proposals.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
+import type { CommandBuffers } from "../state/command-buffers.ts";
 import type { CommandGate } from "../versions/gate.ts";
 
 /**
@@ -53,6 +54,7 @@ export interface InboxDeps {
    * again.
    */
   readonly runs: Runs;
+  readonly buffers: CommandBuffers | undefined;
   readonly events: Events;
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
@@ -127,7 +129,7 @@ export class Inbox {
     const { proposals, calls, gate, sender, receiver } = this.#deps;
     switch (frame.type) {
       case "raft":
-        this.#onMessages(from, readBatch(frame.payload, this.#deps.runs));
+        this.#onMessages(from, frame.payload);
         break;
       case "forward":
         this.#checkMember(from);
@@ -176,7 +178,10 @@ export class Inbox {
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
   }
 
-  #onMessages(from: NodeId, messages: readonly Message[]): void {
+  #onMessages(from: NodeId, payload: Uint8Array): void {
+    const { node, runs, buffers } = this.#deps;
+    const messages = readBatch(payload, runs);
+    const { lastIndex } = node;
     for (let offset = 0; offset < messages.length; offset++) {
       try {
         this.#onMessage(from, at(messages, offset));
@@ -184,6 +189,7 @@ export class Inbox {
         this.#refuse(from, error);
       }
     }
+    if (node.lastIndex > lastIndex) buffers?.adoptFrame(payload, messages);
     this.#deps.wake();
   }
 

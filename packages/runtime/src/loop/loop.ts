@@ -403,6 +403,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (isOver(this.#state)) return;
     this.#pumping = "flushes";
     outbox.flush();
+    this.#parts.buffers?.sweep();
     diskQueue.flush();
     this.#parts.commitNotifier?.observe();
     if (!diskQueue.hasQueued) this.#parts.runs.forget();
@@ -422,6 +423,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     diskQueue.accept(ready);
     if (ready.snapshot !== undefined) {
       logReader.onInstall();
+      this.#parts.buffers?.giveUp();
       applyQueue.install(receiver.restorable(ready.snapshot));
     }
     if (!logReader.holdsCommitted(ready.committed)) applyQueue.push(ready.committed);

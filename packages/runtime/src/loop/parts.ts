@@ -7,12 +7,12 @@ import { CommitNotifier } from "../leadership/commit-notifier.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import type { FastFailover } from "../leadership/fast-failover.ts";
 import type { Bootstrap } from "../members/bootstrap.ts";
-import { isLearnerBehind } from "../snapshots/for-joiner.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
 import { ApplyBacklog } from "../state/apply-backlog.ts";
 import { ApplyQueue, type ExclusiveTask, type Restorable } from "../state/apply-queue.ts";
+import type { CommandBuffers } from "../state/command-buffers.ts";
 import { Calls, type CallsDeps, methods } from "../calls/calls.ts";
 import { CompanionLink } from "../calls/companion-link.ts";
 import { BackgroundTasks } from "../time/background.ts";
@@ -25,7 +25,8 @@ import { Events } from "../observe/events.ts";
 import type { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
 import { Forwarding } from "../calls/forwarding.ts";
 import type { LoopControl } from "./control.ts";
-import { Inbox } from "./inbox.ts";
+import type { Inbox } from "./inbox.ts";
+import { newInbox } from "./inbox-part.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
@@ -47,7 +48,7 @@ import { SessionSupport } from "../sessions/support.ts";
 import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
 import { type Entries, inMemoryOf, type LoopOptions, type Opened } from "./opened.ts";
-import { newDiskGuard, newDiskQueue, newLogReader } from "./disk-parts.ts";
+import { newCommandBuffers, newDiskGuard, newDiskQueue, newLogReader } from "./disk-parts.ts";
 import { newIdleGroup } from "./idle-parts.ts";
 import {
   newFastFailover,
@@ -86,6 +87,8 @@ export class ReplicaParts<Query, Answer> {
   readonly diskGuard: DiskGuard;
   readonly diskQueue: DiskQueue;
   readonly logReader: LogReader;
+  /** Present only if the state machine keeps no commands, and the platform can free buffers. */
+  readonly buffers: CommandBuffers | undefined;
   readonly applyQueue: ApplyQueue<Query, Answer>;
   readonly applyBacklog: ApplyBacklog;
   readonly state: StateParts;
@@ -165,6 +168,7 @@ export class ReplicaParts<Query, Answer> {
     this.diskGuard = newDiskGuard(wiring);
     this.diskQueue = newDiskQueue(wiring, this.#instrumentation);
     this.logReader = newLogReader(wiring);
+    this.buffers = newCommandBuffers(wiring, this.logReader);
     this.backups = newBackups(wiring);
     this.applyQueue = this.#newApplyQueue();
     this.applyBacklog = new ApplyBacklog(opened.node, options.unappliedBytesMax);
@@ -187,7 +191,7 @@ export class ReplicaParts<Query, Answer> {
     this.snapshotter = newSnapshotter(wiring, read);
     this.sender = newSender(wiring);
     this.receiver = newReceiver(wiring);
-    this.inbox = this.#newInbox();
+    this.inbox = newInbox(wiring, this.#schedule);
   }
 
   /** The number of pending calls of each kind. */
@@ -313,6 +317,7 @@ export class ReplicaParts<Query, Answer> {
           if (!this.#wereCommands) this.members.onEntriesApplied(entries);
           this.snapshotter.onEntriesApplied(entries);
           this.logReader.onEntriesApplied(entries);
+          this.buffers?.onResults(results);
           this.proposals.onEntriesApplied(entries, results);
           this.digests.onEntriesApplied(entries);
           this.gate?.onApplied(at(entries, entries.length - 1).term);
@@ -405,6 +410,7 @@ export class ReplicaParts<Query, Answer> {
       clock: this.#options.clock,
       deadlines: this.deadlines,
       runs: this.runs,
+      onBufferDone: (buffer, count) => this.buffers?.adopt(buffer, count),
       refusal: () => {
         this.idleGroup?.stir();
         return this.#loop.proposalRefusal();
@@ -433,44 +439,6 @@ export class ReplicaParts<Query, Answer> {
       hasTransferred: () => this.leadership.hasTransferred,
       wake: () => this.#loop.wake(),
       resume: (work) => this.#loop.resume(work),
-    });
-  }
-
-  #newInbox(): Inbox {
-    return new Inbox({
-      node: this.#opened.node,
-      runs: this.runs,
-      events: this.events,
-      forwarding: this.forwarding,
-      proposals: this.proposals,
-      calls: this.calls,
-      companions: this.companions,
-      gate: this.gate,
-      survey: this.state.survey,
-      digests: this.digests,
-      sender: this.sender,
-      receiver: this.receiver,
-      onMessage: (message) => {
-        this.observer.onMessage(message);
-        this.#schedule?.onMessage?.(message);
-      },
-      isBehind: () =>
-        this.diskQueue.unpersistedBytes > this.#options.unpersistedBytesMax ||
-        this.applyBacklog.bytes > this.#options.unappliedBytesMax ||
-        isLearnerBehind(
-          this.#opened.node,
-          this.applyBacklog.bytes,
-          this.#options.unappliedBytesMax,
-        ) ||
-        this.memory.isBehind,
-      isStalled: () => this.state.lag.isStalled,
-      isSilent: () => this.#loop.isSilent(),
-      isFutile: (message) => this.members.isFutile(message),
-      now: () => this.#options.clock.now(),
-      contradictionMsMax: 10 * this.#options.tickMs * this.#options.electionTimeoutTicks,
-      maySend: () => this.#loop.maySend(),
-      onLogLost: (error) => this.#loop.fail(error),
-      wake: () => this.#loop.wake(),
     });
   }
 }

@@ -1,3 +1,4 @@
+import type { BufferPort } from "../api/buffers.ts";
 import { entryMemoryBytes } from "@quorate/core";
 import { atLeast, atLeastOne, refuse } from "./check.ts";
 import type { CompleteSnapshotOptions } from "./snapshots.ts";
@@ -52,6 +53,14 @@ export interface MemoryOptions {
    * @internal
    */
   readonly logTailBytes?: number | undefined;
+
+  /**
+   * Frees the buffers of commands, if the state machine keeps none.
+   *
+   * @default all buffers are left to the garbage collector
+   * @internal
+   */
+  readonly buffers?: BufferPort | undefined;
 }
 
 /** The option `logTailBytes`, or its default. Throws `invalid_options`. */

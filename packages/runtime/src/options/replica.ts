@@ -286,6 +286,8 @@ export interface CompleteReplicaOptions<Query, Answer>
   readonly logCountMax: number | undefined;
   /** @internal */
   readonly logTailBytes: number;
+  /** @internal */
+  readonly buffers: MemoryOptions["buffers"];
   /** The largest accepted command, in bytes. */
   readonly commandBytesMax: number;
   /** How long a follower waits for its leader, in ticks: at least this long, and less than twice as long. */
@@ -367,6 +369,7 @@ export function validateWithoutNetwork<Query, Answer>(
     ...validateLogOptions(options),
     ...memory,
     logCountMax: memory.logCountMax,
+    buffers: options.buffers,
     logTailBytes: logTailBytesOf(options),
     ...withinMemory(validateSnapshotOptions(options), memory),
     ...validateDigestOptions(options),

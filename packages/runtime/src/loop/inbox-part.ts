@@ -1,0 +1,71 @@
+// This file creates the inbox, and connects it to the other parts.
+import type { MemoryGuard } from "../calls/memory-guard.ts";
+import type { DiskQueue } from "../disk/queue.ts";
+import type { Members } from "../members/members.ts";
+import type { Observer } from "../observe/observer.ts";
+import { isLearnerBehind } from "../snapshots/for-joiner.ts";
+import type { ApplyBacklog } from "../state/apply-backlog.ts";
+import type { TickSchedule } from "../time/idle.ts";
+import { Inbox, type InboxDeps } from "./inbox.ts";
+import type { StateParts } from "./state-parts.ts";
+import type { Wiring } from "./wiring.ts";
+
+type Recipient =
+  | "events"
+  | "forwarding"
+  | "proposals"
+  | "calls"
+  | "companions"
+  | "gate"
+  | "digests";
+
+interface Neighbours extends Pick<
+  InboxDeps,
+  Recipient | "sender" | "receiver" | "runs" | "buffers"
+> {
+  readonly state: StateParts;
+  readonly observer: Observer;
+  readonly diskQueue: DiskQueue;
+  readonly applyBacklog: ApplyBacklog;
+  readonly memory: MemoryGuard;
+  readonly members: Members;
+}
+
+/** Creates the part that takes the frames of other nodes. All other parts must exist. */
+export function newInbox<Query, Answer>(
+  { options, opened, loop, parts }: Wiring<Query, Answer, Neighbours>,
+  schedule: TickSchedule | undefined,
+): Inbox {
+  return new Inbox({
+    node: opened.node,
+    runs: parts.runs,
+    buffers: parts.buffers,
+    events: parts.events,
+    forwarding: parts.forwarding,
+    proposals: parts.proposals,
+    calls: parts.calls,
+    companions: parts.companions,
+    gate: parts.gate,
+    survey: parts.state.survey,
+    digests: parts.digests,
+    sender: parts.sender,
+    receiver: parts.receiver,
+    onMessage: (message) => {
+      parts.observer.onMessage(message);
+      schedule?.onMessage?.(message);
+    },
+    isBehind: () =>
+      parts.diskQueue.unpersistedBytes > options.unpersistedBytesMax ||
+      parts.applyBacklog.bytes > options.unappliedBytesMax ||
+      isLearnerBehind(opened.node, parts.applyBacklog.bytes, options.unappliedBytesMax) ||
+      parts.memory.isBehind,
+    isStalled: () => parts.state.lag.isStalled,
+    isSilent: () => loop.isSilent(),
+    isFutile: (message) => parts.members.isFutile(message),
+    now: () => options.clock.now(),
+    contradictionMsMax: 10 * options.tickMs * options.electionTimeoutTicks,
+    maySend: () => loop.maySend(),
+    onLogLost: (error) => loop.fail(error),
+    wake: () => loop.wake(),
+  });
+}

@@ -1,0 +1,91 @@
+import { type LogIndex, type Message, type RaftNode } from "@quorate/core";
+import type { BufferPort } from "../api/buffers.ts";
+
+/** How many bytes of buffers are owned at most. Further ones are left to the garbage collector. */
+const ownedBytesMax = 32 * 1024 * 1024;
+
+/** What the owner of the buffers works with. */
+export interface CommandBuffersDeps {
+  readonly node: Pick<RaftNode, "firstIndex" | "lastIndex" | "appliedIndex" | "evictedIndex">;
+  readonly port: BufferPort;
+  /** Whether entries wait for a read of the log, among which may be some that were still in memory. */
+  isReading(): boolean;
+}
+
+/**
+ * Owns the buffers of long commands, and frees each as soon as nobody needs it. Left to itself, V8 would
+ * collect the whole heap after every few megabytes of them. A buffer that anybody may still hold is given up
+ * instead, and so left to the garbage collector. docs/internals/log.md lists the holders.
+ */
+export class CommandBuffers {
+  readonly #deps: CommandBuffersDeps;
+  /** A buffer is due once the entry at its `index` is applied, and has left the core's memory. */
+  #owned: { readonly buffer: ArrayBufferLike; readonly index: LogIndex }[] = [];
+  #ownedBytes = 0;
+  /** The buffers of which a result is a part, and the latest of them. */
+  readonly #inResults = new WeakSet<ArrayBufferLike>();
+  #lastInResult: ArrayBufferLike | undefined;
+
+  constructor(deps: CommandBuffersDeps) {
+    this.#deps = deps;
+  }
+
+  /** Takes a buffer that holds nothing but `count` commands, which the core has been given. */
+  adopt(buffer: ArrayBufferLike, count: number): void {
+    const { node, port } = this.#deps;
+    const { byteLength } = buffer;
+    if (byteLength < port.bufferBytesMin || byteLength < count * port.commandBytesMin) return;
+    if (this.#ownedBytes + byteLength > ownedBytesMax) return;
+    this.#ownedBytes += byteLength;
+    // The disk writes in order. So when the next entry is applied, even replaced ones have been written.
+    this.#owned.push({ buffer, index: node.lastIndex + 1 });
+  }
+
+  /** Takes the buffer of a frame whose `messages` have added to the log, if nothing else is in it. */
+  adoptFrame(payload: Uint8Array, messages: readonly Message[]): void {
+    const { port } = this.#deps;
+    if (payload.length < port.bufferBytesMin || !port.isAlone(payload)) return;
+    let count = 0;
+    for (const message of messages) {
+      if (message.kind === "heartbeat" && message.context === undefined) continue;
+      // The core never evicts other entries than plain commands.
+      if (message.kind !== "append-entries") return;
+      if (message.entries.some((one) => one.kind !== "command" || one.encoded !== undefined))
+        return;
+      count += message.entries.length;
+    }
+    this.adopt(payload.buffer, count);
+  }
+
+  /** A state machine may return a part of a command, and the result then belongs to a caller. */
+  onResults(results: readonly (Uint8Array | undefined)[]): void {
+    for (const result of results) {
+      // To ask a short array for its buffer is slow, and no command begins with its buffer.
+      if (result === undefined || result.byteOffset === 0) continue;
+      const { buffer } = result;
+      if (buffer !== this.#lastInResult) this.#inResults.add((this.#lastInResult = buffer));
+    }
+  }
+
+  /** Gives up all buffers. A snapshot that replaces the log says nothing about who still has its entries. */
+  giveUp(): void {
+    this.#owned = [];
+    this.#ownedBytes = 0;
+  }
+
+  /** Frees the buffers that are due. The network must have been given all messages of the core. */
+  sweep(): void {
+    const owned = this.#owned;
+    if (owned.length === 0) return;
+    const { node, port } = this.#deps;
+    const doneIndex = Math.min(node.appliedIndex, Math.max(node.evictedIndex, node.firstIndex - 1));
+    let dueCount = 0;
+    while ((owned[dueCount]?.index ?? Infinity) <= doneIndex) dueCount++;
+    if (dueCount === 0) return;
+    const unsent = this.#deps.isReading() ? undefined : port.unsent();
+    for (const { buffer } of owned.splice(0, dueCount)) {
+      this.#ownedBytes -= buffer.byteLength;
+      if (unsent?.has(buffer) === false && !this.#inResults.has(buffer)) port.free(buffer);
+    }
+  }
+}
