@@ -13,6 +13,12 @@ const bufferBytesMin = 4096;
 const transfer: unknown =
   isBun() || isDeno() ? undefined : Reflect.get(ArrayBuffer.prototype, "transfer");
 
+/**
+ * How much of its buffer a chunk must fill to be the only one in it. Node.js 24 and 26 leave up to a quarter
+ * unused, and a later version might read into that part.
+ */
+const filledMin = Number.parseInt(process.versions.node, 10) <= 26 ? 3 / 4 : 1;
+
 /** Returns the port for a replica whose disk and network this package has created, if buffers can be freed. */
 export function nodeBuffers(): BufferPort | undefined {
   if (transfer === undefined) return undefined;
@@ -30,7 +36,7 @@ export function nodeBuffers(): BufferPort | undefined {
 export function freeIfCopied(chunk: Uint8Array, frames: readonly Frame[]): void {
   if (transfer === undefined || chunk.length < bufferBytesMin) return;
   const { buffer } = chunk;
-  if (buffer.byteLength > chunk.length) return;
+  if (chunk.byteOffset > 0 || chunk.length < filledMin * buffer.byteLength) return;
   if (frames.every(({ payload }) => payload.buffer !== buffer)) free(buffer);
 }
 
