@@ -205,10 +205,11 @@ export class MemberServer<Request> {
     exit.stageCount -= 1;
   }
 
-  /** Lets an instance leave its group, and a fixed member hand over its leadership. Never rejects. */
+  /** Lets an instance leave its group, and a member that leads hand over its leadership. Never rejects. */
   async #handOver(): Promise<void> {
     const instance = await new Scope(this.#clock).within(handOverMs, this.#instance);
-    if (instance !== undefined) return instance.finish();
+    // An instance whose directory lasts stays a voter, and so may still lead afterwards.
+    await instance?.finish();
     const replica = this.#running?.replica;
     const status = replica?.status();
     if (status?.role !== "leader" || status.voters.length < 2) return;

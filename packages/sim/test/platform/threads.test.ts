@@ -67,6 +67,12 @@ longTest("a fixed member that exits hands over its leadership", async () => {
   expect(platform.running.map(({ status }) => status?.role)).toContain("leader");
 });
 
+longTest("an instance whose directory lasts hands over its leadership when it exits", async () => {
+  const platform = await threaded({ options: { dataDirLasts: true } });
+  await crashOut(platform, platform.leader);
+  expect(platform.running.map(({ status }) => status?.role)).toContain("leader");
+});
+
 for (const stage of ["sent", "applied"] as const) {
   longTest(`a slot whose claim was ${stage} at an exit is run by another process`, async () => {
     const platform = await threaded({ jobs: [{ ...poll, periodMs: 5000 }] });
