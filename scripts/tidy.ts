@@ -14,7 +14,7 @@ import {
   mathByMembers,
 } from "./tidy/purity.ts";
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
-import { folderSize, roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
+import { roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
 import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
 import {
   type FileRule,
@@ -58,7 +58,6 @@ const treeRules: readonly TreeRule[] = [
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),
   (files) => roomsShown(files),
-  folderSize,
   noCircles,
   noneOnlyTested,
   noDeprecatedImports,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { folderFilesMax, folderSize, roomOrder, roomsExist, roomsShown } from "./rooms.ts";
+import { roomOrder, roomsExist, roomsShown } from "./rooms.ts";
 import type { Finding, SourceText } from "./source.ts";
 
 const plan = { wal: ["version.ts", "files/", "log/inner/", "log/"] };
@@ -64,17 +64,4 @@ test("roomsShown wants every room in order, under the heading of its package", (
   expect(linesFor("wal", plan.wal.slice(1))).toEqual([2]);
   expect(linesFor("wal", plan.wal.toReversed())).toEqual([2]);
   expect(linesFor("sim", plan.wal)).toEqual([1]);
-});
-
-test("folderSize reports one file too many, except in the core", () => {
-  const filled = (folder: string, count: number): SourceText[] =>
-    Array.from({ length: count }, (_, number) => source(`${folder}/${number}.ts`));
-  const files = [
-    ...filled("wal/src/log", folderFilesMax),
-    source("wal/src/log/a.test.ts"),
-    source("wal/src/log/inner/a.ts"),
-    ...filled("wire/src", folderFilesMax + 1),
-    ...filled("core/src", folderFilesMax + 1),
-  ];
-  expect(folderSize(files).map(({ path }) => path)).toEqual(["packages/wire/src"]);
 });

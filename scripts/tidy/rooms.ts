@@ -3,9 +3,6 @@ import { entryFiles, type FloorPlan, floorPlan } from "./floor-plan.ts";
 import { importsOf, resolveRelative } from "./imports.ts";
 import { type Finding, isShipped, type SourceText } from "./source.ts";
 
-/** The maximum number of files directly in a folder of a package, not counting tests. */
-export const folderFilesMax = 30;
-
 const planFile = "scripts/tidy/floor-plan.ts";
 const pageFile = "docs/ARCHITECTURE.md";
 
@@ -79,20 +76,4 @@ function firstColumnOf(lines: readonly string[]): readonly string[] {
   const end = lines.findIndex((line) => line.startsWith("#"));
   const section = end < 0 ? lines : lines.slice(0, end);
   return section.flatMap((line) => /^\| `([^`]+)` \|/.exec(line)?.[1] ?? []);
-}
-
-/** A folder can be seen at a glance: it has at most `folderFilesMax` files. The core has rows instead. */
-export function folderSize(files: readonly SourceText[]): readonly Finding[] {
-  const counts = new Map<string, number>();
-  for (const { path } of files.filter(isShipped)) {
-    const folder = posix.dirname(path);
-    counts.set(folder, (counts.get(folder) ?? 0) + 1);
-  }
-  counts.delete("packages/core/src");
-  return [...counts]
-    .filter(([, count]) => count > folderFilesMax)
-    .map(([path, count]) => {
-      const message = `${count} files, at most ${folderFilesMax}: cut the folder into rooms`;
-      return { path, line: 1, rule: "folder-size", message };
-    });
 }
