@@ -3,8 +3,8 @@ import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import { type Edit, edited } from "./edits.ts";
 
-// The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter. That
-// makes the package 200 kB larger, and what `quorate put` loads a seventh. Here such a name is a constant.
+// The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter, also
+// on hot paths. Here such a name is a constant.
 // That is the same program as long as no chunk changes a name that it exports, and no two import each other.
 
 /**

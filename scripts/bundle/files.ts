@@ -6,10 +6,10 @@ import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
+import { inAscii } from "./ascii.ts";
 import { bundle } from "./bundler.ts";
 import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
-import { inAscii, minified, withoutBlanks, withShortNames } from "./compact.ts";
 import { deprecatedIn, withDeprecations } from "./deprecations.ts";
 import {
   builtTexts,
@@ -48,8 +48,7 @@ function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       embed(texts),
       notices(texts),
       requireAnywhere(),
-      compact(),
-      withoutFacades(),
+      onlyAscii(),
       toCommonJs(),
       sharedTexts(texts),
     ],
@@ -72,7 +71,7 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       embed(texts),
       // A `require` that `createRequire` has made would not survive webpack.
       esmExternalRequirePlugin({ external: [...builtinModules] }),
-      compact(),
+      onlyAscii(),
       shakeable(),
       sharedTexts(texts),
     ],
@@ -140,38 +139,12 @@ function requireAnywhere(): Plugin {
   };
 }
 
-/** The chunks of the simulator, which no service runs, and the copy of etcd's API for bundlers. */
-const rarelyDebugged = /^(sim\.|sim-stage-|simulate-whole-|etcd\.js)/;
-
-/** Minifies the libraries. Our own code loses its blanks, and a few chunks the names of their variables. */
-function compact(): Plugin {
+function onlyAscii(): Plugin {
   return {
-    name: "compact",
-    transform: {
-      filter: { id: /node_modules.*\.js$/, code: /\bexports\b|^export /m },
-      handler: (text) => minified(text),
-    },
+    name: "only-ascii",
     generateBundle(_, files) {
       for (const file of Object.values(files)) {
-        if (file.type !== "chunk") continue;
-        const code = rarelyDebugged.test(file.fileName) ? withShortNames(file.code) : file.code;
-        file.code = inAscii(withoutBlanks(code));
-      }
-    },
-  };
-}
-
-/** For a late import of a module in a shared chunk, the bundler makes a file that only passes names on. */
-function withoutFacades(): Plugin {
-  return {
-    name: "without-facades",
-    generateBundle(_, files) {
-      const chunks = Object.values(files).filter((file) => file.type === "chunk");
-      for (const { code: text, fileName, isEntry } of chunks) {
-        const [, target] = /^export\{[\w,]+\}from("[^"]+");\s*$/.exec(text) ?? [];
-        if (isEntry || target === undefined) continue;
-        for (const chunk of chunks) chunk.code = chunk.code.replaceAll(`"./${fileName}"`, target);
-        Reflect.deleteProperty(files, fileName);
+        if (file.type === "chunk") file.code = inAscii(file.code);
       }
     },
   };
