@@ -40,6 +40,8 @@ export const settled: Place = { kind: "settled" };
 /** An accepted command whose outcome is not known yet. */
 export class Proposal {
   readonly command: Uint8Array;
+  /** The length of the command, whose buffer may be freed once another leader has cut it from the log. */
+  readonly bytes: number;
   /**
    * Reports that the command was applied. Either `resolve` or `reject` is called, and only once.
    */
@@ -67,6 +69,7 @@ export class Proposal {
     remote: boolean,
   ) {
     this.command = command;
+    this.bytes = command.length;
     this.resolve = resolve;
     this.reject = reject;
     this.remote = remote;

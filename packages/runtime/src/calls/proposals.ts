@@ -444,7 +444,7 @@ export class Proposals {
     this.#leave(proposal);
     proposal.place = settled;
     this.#count--;
-    this.#bytes -= proposal.command.length;
+    this.#bytes -= proposal.bytes;
     proposal.deadline?.leave();
     this.#deps.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
