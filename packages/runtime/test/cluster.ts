@@ -3,6 +3,7 @@ import {
   type Answered,
   type Applied,
   openReplica,
+  type OverwritingBuffers,
   type ReadOptions,
   type Replica,
   type ReplicaEvent,
@@ -63,6 +64,7 @@ export interface Member {
   readonly journal: Journal;
   readonly memory: MemoryDisk;
   readonly disk: HoldingDisk;
+  readonly buffers: OverwritingBuffers;
   readonly events: ReplicaEvent[];
 }
 
@@ -148,7 +150,7 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     given: MemoryDisk | undefined,
     options: ClusterOptions,
   ): Promise<Member> {
-    const { id, serial, disks } = process;
+    const { id, serial, buffers, disks } = process;
     const memory = (disks.main = given ?? new MemoryDisk({ delaysRemovals: true }));
     const journal = new Journal();
     const disk = new HoldingDisk(memory);
@@ -166,6 +168,6 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     });
     const events: ReplicaEvent[] = [];
     replica.subscribe((event) => events.push(event));
-    return { id, replica, journal, memory, disk, events };
+    return { id, replica, journal, memory, disk, buffers, events };
   }
 }

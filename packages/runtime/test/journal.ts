@@ -9,6 +9,7 @@ export type JournalQuery = "all" | "throw";
  * With `holds`, applies and queries are asynchronous, and wait for `release`.
  */
 export class Journal implements StateMachine<JournalQuery, readonly string[]> {
+  readonly keepsCommands = false;
   readonly commands: string[] = [];
   /** The length of each call of `apply`. */
   readonly batches: number[] = [];

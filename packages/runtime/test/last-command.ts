@@ -8,6 +8,7 @@ import { bytesOf, type JournalQuery, textOf } from "./journal.ts";
  */
 export class LastCommand implements StateMachine<JournalQuery, readonly string[]> {
   word = "";
+  readonly keepsCommands = false;
   stateBytes = 0;
   readonly snapshots: MemorySnapshots = {
     kind: "memory",

@@ -1,5 +1,5 @@
 import { assert, type NodeId } from "@quorate/core";
-import type { Network, ReplicaStatus } from "@quorate/runtime";
+import { type Network, OverwritingBuffers, type ReplicaStatus } from "@quorate/runtime";
 import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { MemoryDisks } from "./memory-disks.ts";
@@ -14,6 +14,8 @@ export interface MemoryProcess {
   readonly clock: ProcessClock;
   readonly network: Network;
   readonly random: SeededRandom;
+  /** Overwrites the commands of a state machine that keeps none, once the replica is done with them. */
+  readonly buffers: OverwritingBuffers;
   /** What the previous process of this node has left. */
   readonly disks: MemoryDisks;
 }
@@ -108,7 +110,9 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
   launch(id: NodeId, ...args: Args): Promise<Node> {
     const serial = ++this.#processCount;
     const clock = new ProcessClock(this.clock);
-    const network = dispatchedBy(clock, this.hub.network(id));
+    const buffers = new OverwritingBuffers();
+    buffers.detaches = serial % 2 === 0;
+    const network = dispatchedBy(clock, holdingChunks(buffers, this.hub.network(id)));
     const random = new SeededRandom(1000 * (this.#options.seed ?? 0) + serial);
     const disks = this.#disks.get(id) ?? new MemoryDisks();
     this.#clocks.set(id, clock);
@@ -117,7 +121,7 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
       this.#nodes.set(id, node);
       return node;
     };
-    const opened = this.#open({ id, serial, clock, network, random, disks }, ...args);
+    const opened = this.#open({ id, serial, clock, network, random, buffers, disks }, ...args);
     return opened instanceof Promise ? opened.then(keep) : Promise.resolve(keep(opened));
   }
 
@@ -233,8 +237,8 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
 }
 
 /** The options with which a replica runs on `process`. */
-export function replicaOptionsOf({ id, clock, network, random, disks }: MemoryProcess) {
-  return { id, clock, network, random, disk: disks.main, clusterId: "test" };
+export function replicaOptionsOf({ id, clock, network, random, buffers, disks }: MemoryProcess) {
+  return { id, clock, network, random, buffers, disk: disks.main, clusterId: "test" };
 }
 
 /** The options with which `id` founds a group if it is one of `founders`, and otherwise waits to be added. */
@@ -246,6 +250,22 @@ function ofStarted<T>(byId: ReadonlyMap<NodeId, T>, id: NodeId): T {
   const value = byId.get(id);
   assert(value !== undefined, `node ${id} was started`);
   return value;
+}
+
+/** How many frames a process sends before its network lets go of an earlier one. */
+const heldFrameCount = 8;
+
+/** Makes `network` keep the chunks of its latest frames, and throw if they change meanwhile. */
+function holdingChunks(buffers: OverwritingBuffers, network: Network): Network {
+  const releases: ((() => void) | undefined)[] = [];
+  const send: Network["send"] = (to, chunks, onSent) => {
+    if (!network.send(to, chunks, onSent)) return false;
+    // A frame in one chunk is a copy.
+    releases.push(chunks.length > 1 ? buffers.hold(chunks) : undefined);
+    if (releases.length > heldFrameCount) releases.shift()?.();
+    return true;
+  };
+  return { ...network, send };
 }
 
 /** Makes the events of `network` wait while the process of `clock` is paused. */

@@ -30,6 +30,7 @@ export interface KvQuery {
 
 /** Values are numbers, where 0 means none. Commands and results consist of these, in big-endian order. */
 class KvMachine implements StateMachine<KvQuery, number> {
+  readonly keepsCommands = false;
   readonly values = new Map<number, number>();
   /** An alteration that no command makes and no query sees. */
   stray = 0;
@@ -72,7 +73,7 @@ class KvMachine implements StateMachine<KvQuery, number> {
 export const kvApp: App<KvQuery, number> = {
   stateMachine: () => {
     const machine = new KvMachine();
-    const whole = exactlyOnce(machine);
+    const whole = Object.assign(exactlyOnce(machine), { keepsCommands: machine.keepsCommands });
     machines.set(whole, machine);
     return whole;
   },

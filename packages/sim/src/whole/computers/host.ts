@@ -97,6 +97,7 @@ export class Host<Query, Answer> extends Computer {
       ...this.#world.newProgram(life, clock),
       disk,
       network: network.network(life),
+      buffers: network.buffers,
       clock,
       random,
       onMended: ({ lent }) => this.rotCase?.repaired(lent !== undefined),

@@ -94,6 +94,7 @@ export class Platform
     this.checkers = new PlatformCheckers(plan, this.conditions);
     this.origins = this.checkers.origins;
     this.network = this.#newNetwork();
+    this.network.buffers.detaches = plan.seed % 2 === 0;
     this.addresses = new Addresses(this.timeline, this.network, plan.delayUs);
     this.dns = new Dns(plan.dns, new Draw(plan.seed, 52), this.now);
     this.backupTarget = this.newTarget();

@@ -162,6 +162,7 @@ export class ProcessStore {
       disk,
       clock,
       random,
+      buffers: world.network.buffers,
       tickMs: plan.tickMs,
       raft: { electionTimeoutTicks: 1000 / plan.tickMs },
       snapshotEveryCount: plan.snapshotEveryCount,

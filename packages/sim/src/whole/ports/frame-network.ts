@@ -1,5 +1,5 @@
 import { assert, type NodeId } from "@quorate/core";
-import { type Network, PeerBook } from "@quorate/runtime";
+import { type Network, OverwritingBuffers, PeerBook } from "@quorate/runtime";
 import { decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkDeps } from "./network-deps.ts";
@@ -23,6 +23,8 @@ import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline
  * replica has the id of its computer and needs no address, unless it is given an `Identity`.
  */
 export class FrameNetwork {
+  /** The port with which the replicas on this network free their buffers. */
+  readonly buffers: OverwritingBuffers = new OverwritingBuffers();
   readonly #timeline: Timeline;
   readonly #deps: NetworkDeps;
   readonly #ports = new Map<NodeId, Port>();
@@ -241,17 +243,21 @@ export class FrameNetwork {
       return true;
     }
     const delay = this.#deps.delay(route, number, frame);
-    const arrive = (copy: Frame) => () => this.#arrive(route, connection, copy, number);
+    // A frame in one chunk is a copy.
+    const release = chunks.length > 1 ? this.buffers.hold(chunks) : undefined;
+    const arrive = (): void => {
+      release?.();
+      this.#arrive(route, connection, { type: frame.type, payload: frame.payload.slice() }, number);
+    };
     if (fate?.kind === "late") {
       this.#deps.happened("frame-late", route);
-      this.#timeline.add(delay + fate.late, "frame", arrive(frame));
+      this.#timeline.add(delay + fate.late, "frame", arrive);
       return true;
     }
-    this.#timeline.add(delay, "frame", arrive(frame));
+    this.#timeline.add(delay, "frame", arrive);
     if (fate?.kind !== "twice") return true;
     this.#deps.happened("frame-duplicated", route);
-    const copy = { type: frame.type, payload: frame.payload.slice() };
-    this.#timeline.add(delay + fate.late, "frame", arrive(copy));
+    this.#timeline.add(delay + fate.late, "frame", arrive);
     return true;
   }
 

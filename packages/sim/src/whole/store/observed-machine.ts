@@ -13,11 +13,13 @@ export function observedMachine(
 ): StateMachine<KvQuery, KvAnswer> {
   return {
     ...digestOf(machine),
+    keepsCommands: false,
     snapshots: machine.snapshots,
     mayGoBack: () => machine.mayGoBack?.() === true,
     query: (query) => machine.query(query),
     apply: (entries) => {
-      const afterApply = beforeApply(entries);
+      // The model keeps parts of the commands, whose buffers the replica may free.
+      const afterApply = beforeApply(entries.map((one) => ({ ...one, data: one.data.slice() })));
       const finish = (results: readonly Uint8Array[]): readonly Uint8Array[] => {
         const last = entries.at(-1);
         if (last !== undefined) afterApply(last.index);

@@ -116,6 +116,7 @@ export class WholeWorld<Query, Answer> {
     this.connectUs = plan.connectMs * usPerMs;
     this.lookupUs = plan.lookupMs * usPerMs;
     this.network = new FrameNetwork(this.timeline, this);
+    this.network.buffers.detaches = plan.seed % 2 === 0;
     this.log = new OneLog(app, (error) => this.broken(error));
     this.otherLog = new OneLog(app, (error) => this.broken(error));
     this.callers = new Callers({
@@ -235,7 +236,8 @@ export class WholeWorld<Query, Answer> {
     const planned = asPlanned(this, log.machine(node, onApplied, own), life, host.durable);
     const intercept = this.#interceptorOf?.(life);
     const machine = intercept === undefined ? planned : intercepted(planned, intercept);
-    return { ...program, stateMachine: withChecksOf(own, machine) };
+    const { keepsCommands } = own;
+    return { ...program, stateMachine: withChecksOf(own, { keepsCommands, ...machine }) };
   }
 
   started(id: NodeId, status: ReplicaStatus): void {
