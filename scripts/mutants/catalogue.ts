@@ -1,4 +1,5 @@
 import { bootstrapMutants } from "./bootstrap-mutants.ts";
+import { bufferMutants } from "./buffer-mutants.ts";
 import { campaignMutants } from "./campaign-mutants.ts";
 import { changeMutants } from "./change-mutants.ts";
 import { readMutants, writeMutants } from "./client-mutants.ts";
@@ -65,6 +66,7 @@ export const catalogue: readonly Mutant[] = [
   ...logMutants,
   ...recyclingMutants,
   ...evictionMutants,
+  ...bufferMutants,
   ...doubtMutants,
   ...repairMutants,
   ...snapshotMutants,

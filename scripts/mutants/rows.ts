@@ -91,6 +91,7 @@ const storage: readonly Row[] = [
   row("D15", "a state that is not the group's is served, or one that is stops its node"),
   row("D16", "a disk that is full of log stays full, or takes more than it has room for"),
   row("D17", "groups that began apart become one, and one loses its log"),
+  row("D18", "a buffer is freed while somebody still reads it"),
 ];
 
 const snapshots: readonly Row[] = [

@@ -19,7 +19,7 @@ const transfer: unknown =
  */
 const filledMin = Number.parseInt(process.versions.node, 10) <= 26 ? 3 / 4 : 1;
 
-/** Returns the port for a replica whose disk and network this package has created, if buffers can be freed. */
+/** Returns the port for a replica whose disk and network this package created, if buffers can be freed. */
 export function nodeBuffers(): BufferPort | undefined {
   if (transfer === undefined) return undefined;
   return {
