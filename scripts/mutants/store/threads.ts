@@ -19,7 +19,7 @@ export const threadMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${remote}/server.ts`,
-        find: "if (instance !== undefined) return instance.finish();",
+        find: "await instance?.finish();",
         replace: "if (instance !== undefined) return;",
       },
     ],
