@@ -10,6 +10,7 @@ const chunkBytes = 1 << 20;
  * its bytes are generated while they are read.
  */
 export class BulkState implements StateMachine<undefined, number> {
+  readonly keepsCommands = false;
   readonly snapshots: MemorySnapshots | DurableSnapshots;
   readonly #bytes: number;
   readonly #noise = randomFillSync(new Uint8Array(chunkBytes));

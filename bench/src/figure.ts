@@ -3,7 +3,7 @@ export interface Figure extends CallCosts {
   /**
    * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
    * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
-   * servers with a rate limit, keys that expire together, or the replicated SQLite.
+   * servers with a rate limit, keys that expire together, large commands, or the replicated SQLite.
    */
   readonly group:
     | "elections"
@@ -17,6 +17,7 @@ export interface Figure extends CallCosts {
     | "redis"
     | "requests"
     | "expiry"
+    | "large"
     | "sqlite";
   /** What was measured, in which setting. */
   readonly name: string;

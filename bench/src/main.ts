@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseArgs } from "node:util";
+import { parseArgs, type ParseArgsConfig } from "node:util";
 import { fullCatchUp, measureCatchUp, quickCatchUp } from "./catch-up/measure-catch-up.ts";
 import { measureCoreCatchUp } from "./core-catch-up.ts";
 import { measureCoreThroughput } from "./core-throughput.ts";
@@ -17,6 +17,7 @@ import { fullGrowth, measureGrowth, quickGrowth } from "./growth/measure-growth.
 import { measureHttp } from "./http/measure-http.ts";
 import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureSpread } from "./hosts/measure-spread.ts";
+import { formatLarge, measureLarge } from "./large/measure-large.ts";
 import { measureMessages } from "./messages.ts";
 import { measureCatchUpPeers } from "./peers/catch-up-peers.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
@@ -30,6 +31,7 @@ import { measureRedis, type RedisPlan, redisRows } from "./redis/measure-redis.t
 import { buildIn } from "./redis/systems.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
+import { isOldRuntime, rerunOnNode24 } from "./runtime.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
 import { formatSqlite, measureSqlite } from "./sqlite/measure-sqlite.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
@@ -46,6 +48,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
                             [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
                             [--arbiter [--against DIR]] [--whole --against DIR] [--sqlite]
+                            [--large [--against DIR]] [--catch-up --against DIR] [--own-runtime]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
@@ -58,6 +61,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                Redis, and HTTP servers that limit their requests; starts redis-server from the PATH, or the
                program in REDIS_BIN
   --catch-up   followers that are up to 10,000,000 entries, 200 terms or a snapshot of 1 GiB behind
+  --large      commands of 4 KiB, with an empty and a live heap: rate, collections, memory, new buffers
   --growth     cost per entry as the log and the group grow, and memory as time goes by
   --store      the store beside a bare replica; its reads and watches; 1,000,000 keys and leases
   --locks      locks and leaders; beside redlock, if redis-server is installed
@@ -76,8 +80,8 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
   --seconds N  how long one measurement of --redis takes (4; with --quick 0.5)
   --keys N     how many keys expire together in --redis (1000000; with --quick 10000)
   --alone      with --redis: only Quorate's side, with the processor time of a call
-  --against DIR with --redis or --arbiter: only Quorate, in turns with the built checkout of Quorate in DIR
-               with --whole: the loads of --peers, in turns with that checkout after npm run build there
+  --against DIR with --redis, --large or --arbiter: only Quorate, in turns with the built checkout of Quorate in DIR
+               with --whole or --catch-up: the loads of --peers, in turns with that checkout after npm run build there
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
                --hosts: builds the others first, and takes turns with them
@@ -87,6 +91,7 @@ const usage = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover]
                with --redis: only these of ${redisRows.join(",")}
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
+  --own-runtime measures on this Node.js even if it is older than 24, instead of installing 24
   --json FILE  where the figures go for machines (bench/results/latest.json)
   --dir DIR    the disk to measure on (bench/results)`;
 
@@ -124,6 +129,7 @@ interface Choice {
   readonly arbiter: boolean;
   readonly thread: boolean;
   readonly skeleton: boolean;
+  readonly large: boolean;
   readonly sqlite: boolean;
   readonly http: boolean;
   readonly hosts: boolean;
@@ -140,45 +146,47 @@ interface Choice {
   readonly dir: string;
 }
 
+const options = {
+  quick: { type: "boolean", default: false },
+  core: { type: "boolean", default: false },
+  whole: { type: "boolean", default: false },
+  failover: { type: "boolean", default: false },
+  store: { type: "boolean", default: false },
+  locks: { type: "boolean", default: false },
+  jobs: { type: "boolean", default: false },
+  counts: { type: "boolean", default: false },
+  "catch-up": { type: "boolean", default: false },
+  growth: { type: "boolean", default: false },
+  typed: { type: "boolean", default: false },
+  forming: { type: "boolean", default: false },
+  arbiter: { type: "boolean", default: false },
+  backup: { type: "boolean", default: false },
+  thread: { type: "boolean", default: false },
+  skeleton: { type: "boolean", default: false },
+  large: { type: "boolean", default: false },
+  "own-runtime": { type: "boolean", default: false },
+  sqlite: { type: "boolean", default: false },
+  http: { type: "boolean", default: false },
+  hosts: { type: "boolean", default: false },
+  spread: { type: "boolean", default: false },
+  redis: { type: "boolean", default: false },
+  seconds: { type: "string" },
+  keys: { type: "string" },
+  alone: { type: "boolean", default: false },
+  against: { type: "string" },
+  minutes: { type: "string", default: "1" },
+  peers: { type: "boolean", default: false },
+  server: { type: "boolean", default: false },
+  etcd: { type: "boolean", default: false },
+  only: { type: "string" },
+  charts: { type: "boolean", default: false },
+  json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
+  dir: { type: "string", default: "bench/results" },
+  help: { type: "boolean", default: false },
+} satisfies ParseArgsConfig["options"];
+
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      quick: { type: "boolean", default: false },
-      core: { type: "boolean", default: false },
-      whole: { type: "boolean", default: false },
-      failover: { type: "boolean", default: false },
-      store: { type: "boolean", default: false },
-      locks: { type: "boolean", default: false },
-      jobs: { type: "boolean", default: false },
-      counts: { type: "boolean", default: false },
-      "catch-up": { type: "boolean", default: false },
-      growth: { type: "boolean", default: false },
-      typed: { type: "boolean", default: false },
-      forming: { type: "boolean", default: false },
-      arbiter: { type: "boolean", default: false },
-      backup: { type: "boolean", default: false },
-      thread: { type: "boolean", default: false },
-      skeleton: { type: "boolean", default: false },
-      sqlite: { type: "boolean", default: false },
-      http: { type: "boolean", default: false },
-      hosts: { type: "boolean", default: false },
-      spread: { type: "boolean", default: false },
-      redis: { type: "boolean", default: false },
-      seconds: { type: "string" },
-      keys: { type: "string" },
-      alone: { type: "boolean", default: false },
-      against: { type: "string" },
-      minutes: { type: "string", default: "1" },
-      peers: { type: "boolean", default: false },
-      server: { type: "boolean", default: false },
-      etcd: { type: "boolean", default: false },
-      only: { type: "string" },
-      charts: { type: "boolean", default: false },
-      json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
-      dir: { type: "string", default: "bench/results" },
-      help: { type: "boolean", default: false },
-    },
-  });
+  const { values } = parseArgs({ options });
   if (values.help) {
     console.log(usage);
     return;
@@ -187,6 +195,10 @@ async function main(): Promise<void> {
     // The plotting library is loaded only here, to keep it out of a process that measures.
     const { drawCharts } = await import("./charts/draw-charts.ts");
     await drawCharts(values.json.map(readReport), chartsPath, console.log);
+    return;
+  }
+  if (isOldRuntime() && !values["own-runtime"]) {
+    process.exitCode = await rerunOnNode24();
     return;
   }
   const parts = await measureChosen(values);
@@ -209,6 +221,7 @@ function formatAlone(figures: readonly Figure[]): string {
     redis: formatRedis,
     requests: formatRequests,
     expiry: formatExpiry,
+    large: formatLarge,
     sqlite: formatSqlite,
   };
   const tables = [
@@ -251,8 +264,8 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
 }
 
 /** Whether the engine takes turns with other systems, or with another checkout. */
-function isBeside({ peers, whole, against }: Values): boolean {
-  return peers || (whole && against !== undefined);
+function isBeside({ peers, whole, "catch-up": catchUp, against }: Values): boolean {
+  return peers || ((whole || catchUp) && against !== undefined);
 }
 
 /** Decides what to measure: by default, the core, the whole product, the counts and Redis. */
@@ -261,19 +274,28 @@ function choiceOf(values: Values): Choice {
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
   const isService =
     store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
-  const isAlone =
-    counts || growth || typed || skeleton || spread || values.sqlite || values.redis || isService;
+  const isAlone = [
+    counts,
+    growth,
+    typed,
+    skeleton,
+    spread,
+    values.sqlite,
+    values.large,
+    values.redis,
+    isService,
+  ].includes(true);
   if (values.peers && isAlone) {
     throw new Error(
       "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
     );
   }
   if (
-    whole &&
+    (whole || catchUp) &&
     values.against !== undefined &&
-    (core || failover || catchUp || values.hosts || values.peers || isAlone)
+    (core || failover || values.hosts || values.peers || isAlone)
   ) {
-    throw new Error("--whole --against takes no other part");
+    throw new Error("with --against, --whole and --catch-up take no other part");
   }
   if (server && !values.peers) throw new Error("--server needs --peers");
   const only = onlyOf(values);
@@ -295,8 +317,9 @@ function choiceOf(values: Values): Choice {
 function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
   const { redis, seconds, keys, alone, against } = values;
   if (!redis && alone) throw new Error("--alone needs --redis");
-  if (!redis && !values.arbiter && !values.whole && against !== undefined) {
-    throw new Error("--against needs --redis, --arbiter or --whole");
+  const comparable = [redis, values.arbiter, values.whole, values.large, values["catch-up"]];
+  if (!comparable.includes(true) && against !== undefined) {
+    throw new Error("--against needs --redis, --arbiter, --whole, --large or --catch-up");
   }
   if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
     throw new Error("--seconds and --keys need --redis");
@@ -356,6 +379,7 @@ async function measureAlone(choice: Choice): Promise<PeerFigures> {
     [choice.arbiter, (dir) => measureArbiter(dir, isQuick, choice.redisPlan.against)],
     [choice.thread, (dir) => measureThread(dir, isQuick ? quickThread : fullThread, choice.only)],
     [choice.skeleton, (dir) => measureSkeleton(dir, isQuick)],
+    [choice.large, (dir) => measureLarge(dir, isQuick, choice.redisPlan.against)],
     [choice.sqlite, (dir) => measureSqlite(dir, isQuick)],
     [choice.http, (dir) => measureHttp(dir, isQuick)],
     [choice.hosts, async (dir) => (await measureHosts(dir, isQuick, { only: [], log })).figures],
@@ -379,7 +403,7 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
     [choice.whole, (dir) => measureWholePeers(dir, effort, peers, choice.against)],
     [choice.server, (dir) => measureServerPeers(dir, effort, peers)],
     [choice.failover, (dir) => measureFailoverPeers(dir, effort.elections, peers)],
-    [choice["catch-up"], (dir) => measureCatchUpPeers(dir, effort.rounds, peers)],
+    [choice["catch-up"], (dir) => measureCatchUpPeers(dir, effort.rounds, peers, choice.against)],
     [choice.hosts, (dir) => measureHosts(dir, choice.quick, peers)],
   ]);
 }

@@ -55,6 +55,9 @@ export type Command =
   | { readonly kind: "watch-allocations" }
   | { readonly kind: "allocations" }
   | { readonly kind: "reach"; readonly index: number }
+  /** Ends `watch-allocations` in a replica for large commands. */
+  | { readonly kind: "buffers" }
+  | { readonly kind: "collections" }
   | { readonly kind: "events" }
   | { readonly kind: "snapshot" }
   | { readonly kind: "usage" }
@@ -103,6 +106,8 @@ export type Reply =
   | { readonly kind: "events"; readonly timesMs: Readonly<Record<string, readonly number[]>> }
   | { readonly kind: "snapshot"; readonly bytes: number }
   | { readonly kind: "usage"; readonly usage: Usage }
+  | { readonly kind: "buffers"; readonly allocatedBytes: number; readonly leftBytes: number }
+  | { readonly kind: "collections"; readonly fullCount: number }
   | { readonly kind: "collected" }
   | { readonly kind: "served"; readonly atMs: number }
   /** The groups that a host leads, numbered from 1. The product also tells how many frames it has sent. */

@@ -12,6 +12,7 @@ const nothing = new Uint8Array(0);
 export function counter(keepsLog: boolean): StateMachine<undefined, number> {
   let count = 0;
   return {
+    keepsCommands: false,
     apply(entries: readonly Entry[]): Uint8Array[] {
       count += entries.length;
       return entries.map(() => nothing);

@@ -5,7 +5,7 @@ import { type ReplicaGroup, withGroup } from "../replica-group.ts";
 import { Competitors } from "./competitors.ts";
 import { buildPeers, chosenOf, type PeerChoice } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures } from "./peer-figures.ts";
-import { peerSystem } from "./turns.ts";
+import { checkoutSystem, peerSystem } from "./turns.ts";
 import { hashicorp } from "./whole-peers.ts";
 
 const gap = { count: 100_000, bytes: 16 };
@@ -24,9 +24,10 @@ export async function measureCatchUpPeers(
   dir: string,
   rounds: number,
   { only, log }: PeerChoice,
+  checkout?: string,
 ): Promise<PeerFigures> {
-  const chosen = chosenOf([hashicorp], only);
-  if (chosen.length === 0) return { figures: [], missing: [] };
+  const chosen = checkout === undefined ? chosenOf([hashicorp], only) : [];
+  if (chosen.length === 0 && checkout === undefined) return { figures: [], missing: [] };
   const { built, missing } = await buildPeers(chosen, log);
   const product: System = {
     name: "Quorate",
@@ -38,6 +39,10 @@ export async function measureCatchUpPeers(
     const { name, start } = peerSystem(peer.name, program);
     return { name, start, time: timePeer, samples: [] };
   });
+  if (checkout !== undefined) {
+    const { name, start } = checkoutSystem(checkout, { keepsLog: true });
+    peers.push({ name, start, time: timeProduct, samples: [] });
+  }
   const field = new Competitors(product);
   for (let round = 1; round <= rounds; round++) {
     log(`catching up, round ${round} of ${rounds}`);

@@ -7,7 +7,7 @@ import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import { reportShare } from "../progress.ts";
-import type { LoadResult } from "../replica-protocol.ts";
+import type { LoadResult, ReplicaSettings } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
 import { Competitors } from "./competitors.ts";
 import type { PeerProgram } from "./peer-builds.ts";
@@ -64,14 +64,14 @@ export function librarySystem(): System {
 }
 
 /** The product as it was built in another checkout. */
-export function checkoutSystem(path: string): System {
+export function checkoutSystem(path: string, settings?: ReplicaSettings): System {
   const program = resolve(path, "bench/dist/replica-process.js");
   if (!existsSync(program)) {
     throw new Error(`there is no ${program}: run npm run build in that checkout of Quorate`);
   }
   const tickMs = electionMs / 10;
   const launch: Launch = (processes, id, cluster, dataDir) =>
-    channelTo(processes.fork(["--expose-gc", program]), { id, cluster, dataDir, tickMs });
+    channelTo(processes.fork(["--expose-gc", program]), { id, cluster, dataDir, tickMs, settings });
   return newSystem("the other checkout", (at) => ReplicaGroup.launch(launch, voters, at));
 }
 

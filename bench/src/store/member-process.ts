@@ -13,6 +13,7 @@ const options = {
 };
 const nothing = new Uint8Array(0);
 const stateMachine: StateMachine<never, undefined> = {
+  keepsCommands: false,
   apply: (entries) => entries.map(() => nothing),
   query: () => undefined,
   snapshots: { kind: "memory", save: () => [], restore: async () => {} },

@@ -1,0 +1,91 @@
+import { constants, PerformanceObserver } from "node:perf_hooks";
+import type * as Quorate from "@quorate/app";
+import { BufferMeter } from "../counts/buffer-meter.ts";
+import type { Command, Reply, ReplicaConfig } from "../replica-protocol.ts";
+import { type Counted, counter, load } from "../workload.ts";
+
+/** How to set up a replica for large commands. Its process loads no other build than `library`. */
+export interface LargeConfig extends Omit<ReplicaConfig, "settings"> {
+  readonly library: string;
+  readonly keepsCommands: boolean;
+  /** The size of the objects that stand for an application's heap. */
+  readonly liveBytes: number;
+}
+
+const live: object[] = [];
+let fullCount = 0;
+let freedBytes = 0;
+let meter: BufferMeter | undefined;
+
+function fillHeap(bytes: number): void {
+  const usedBytes = (): number => {
+    globalThis.gc?.();
+    return process.memoryUsage().heapUsed;
+  };
+  const grow = (): number =>
+    live.push(Array.from({ length: 20_000 }, (_, id) => ({ id, name: `user ${id}`, tags: [id] })));
+  grow();
+  const before = usedBytes();
+  grow();
+  const count = Math.round(bytes / (usedBytes() - before));
+  while (live.length < count) grow();
+}
+
+function countCollections(): void {
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const detail: unknown = Reflect.get(entry, "detail");
+      const isKnown = typeof detail === "object" && detail !== null && "kind" in detail;
+      if (isKnown && detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) fullCount += 1;
+    }
+  }).observe({ entryTypes: ["gc"] });
+}
+
+/** The library frees buffers with `transfer`, which it looks up when it is loaded. */
+function countFreedBytes(): void {
+  const transfer: unknown = Reflect.get(ArrayBuffer.prototype, "transfer");
+  if (typeof transfer !== "function") return;
+  Reflect.set(ArrayBuffer.prototype, "transfer", function (this: ArrayBuffer, length?: number) {
+    const { byteLength } = this;
+    const result: unknown = Reflect.apply(transfer, this, [length]);
+    if (length === 0) freedBytes += byteLength;
+    return result;
+  });
+}
+
+async function handle(replica: Counted, command: Command): Promise<Reply> {
+  if (command.kind === "load") return { kind: "load", result: await load([replica], command) };
+  if (command.kind === "collections") return { kind: "collections", fullCount };
+  if (command.kind === "watch-allocations") {
+    meter = new BufferMeter();
+    freedBytes = 0;
+    return { kind: "watching" };
+  }
+  if (command.kind === "buffers" && meter !== undefined) {
+    const leftBytes = meter.stop();
+    return { kind: "buffers", allocatedBytes: leftBytes + freedBytes, leftBytes };
+  }
+  const { role, appliedIndex, commitIndex, leader } = replica.status();
+  return { kind: "status", role, appliedIndex, commitIndex, leader };
+}
+
+async function main(config: LargeConfig): Promise<void> {
+  const { library, keepsCommands, liveBytes, isCounted, ...options } = config;
+  if (liveBytes > 0) fillHeap(liveBytes);
+  if (isCounted === true) countFreedBytes();
+  countCollections();
+  // oxlint-disable-next-line typescript/no-unsafe-assignment -- every build has this function
+  const { startReplica }: typeof Quorate = await import(library);
+  const stateMachine = { ...counter(false), keepsCommands };
+  const replica = await startReplica({ ...options, stateMachine });
+  process.on("message", (command: Command & { id: number }) => {
+    handle(replica, command).then(
+      (reply) => process.send?.({ ...reply, id: command.id }),
+      (error: unknown) => process.send?.({ kind: "failed", reason: String(error), id: command.id }),
+    );
+  });
+  process.send?.({ kind: "started", id: 0 });
+}
+
+process.on("disconnect", () => process.exit(0));
+process.once("message", (config: LargeConfig) => void main(config));
