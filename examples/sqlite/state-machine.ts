@@ -22,6 +22,9 @@ const statementErrors = /^SQLITE_(ERROR|CONSTRAINT|MISMATCH|TOOBIG)/;
 export class SqliteMachine implements DurableStateMachine<Statement, unknown[]> {
   readonly #files: DatabaseFiles;
 
+  /** Commands are parsed into strings and numbers, so the replica may free their bytes. */
+  readonly keepsCommands = false;
+
   readonly commandFlaw = commandFlaw;
 
   readonly snapshots: DurableSnapshots = {

@@ -75,7 +75,14 @@ export {
 } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
-export { checkStateMachine, isMaker, type StateMachineMaker } from "./options/state-machine.ts";
+export {
+  checkStateMachine,
+  isMaker,
+  machineFrom,
+  makersKeepingNoCommands,
+  type StateMachineMaker,
+} from "./options/state-machine.ts";
+export { applyAsPromised } from "./state/lent-commands.ts";
 export { Envelope, stampOf } from "./sessions/command.ts";
 export {
   InstanceLife,

@@ -207,3 +207,19 @@ longTest("what only the backlog after a fault shows is found, with a scenario", 
   const again = await failureOf({ ...options, seeds: 0, scenarios: [scenario] });
   expect(again.message).toContain("apply gives 30 results");
 });
+
+test("a state machine that keeps commands against its promise is found", async () => {
+  const stateMachine = (): StateMachine<number, number> => {
+    let kept: Uint8Array | undefined;
+    return {
+      keepsCommands: false,
+      apply(entries) {
+        if (kept?.[0] === 0xdd) throw new Error("the command is gone");
+        return entries.map(({ data }) => (kept = data));
+      },
+      query: () => 0,
+    };
+  };
+  const failure = await failureOf({ ...boxOffice, stateMachine, shrinkRunsMax: 1 });
+  expect(failure.message).toContain("the command is gone");
+});

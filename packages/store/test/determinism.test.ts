@@ -169,7 +169,10 @@ test("results, digests and snapshots depend neither on restores nor on slices no
       }
       if (place % 3 === 0) restored.prune(size);
       const entries = [entryOf(place + 1, command)];
-      const results = await restored.apply(entries);
+      const lent = command.slice();
+      const results = await restored.apply([entryOf(place + 1, lent)]);
+      // The machine must keep no bytes of a command.
+      lent.fill(0xdd);
       expect(await textOf(results)).toBe(await textOf(steady.applyNow(entries)));
       expect(summaryOf(restored)).toEqual(summaryOf(steady));
     }
@@ -187,3 +190,19 @@ test("a snapshot is restored whose records are as long as they can be", async ()
   await other.snapshots.restore(cut(one.snapshots.save(), 50_001));
   expect(summaryOf(other)).toEqual(summaryOf(one));
 });
+
+test.each([20, 300, 2000])(
+  "values of %d bytes outlast their commands, also in the history",
+  async (length) => {
+    const [steady, overwritten] = [new StoreMachine(), new StoreMachine()];
+    const log = unchecked([
+      { kind: "upgrade", limits: { countMax: 9, bytesMax: 1e6 } },
+      { kind: "write", operation: put("k", "a".repeat(length)) },
+      { kind: "write", operation: when([], [put("k", "b".repeat(length))]) },
+    ]);
+    steady.applyNow([entryOf(1, log.slice())]);
+    overwritten.applyNow([entryOf(1, log)]);
+    log.fill(0xdd);
+    expect(await textOf(overwritten.snapshots.save())).toBe(await textOf(steady.snapshots.save()));
+  },
+);

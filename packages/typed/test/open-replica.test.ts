@@ -1,4 +1,5 @@
-import { openReplica } from "@quorate/runtime";
+import { openReplica, machineFrom } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import {
   MemoryGroup,
@@ -73,4 +74,25 @@ test.for([
   await expect(groupWith({ [name]: value }).start(1)).rejects.toThrow(
     `invalid_options: ${name} must`,
   );
+});
+
+test("typed state keeps no commands, but says so only where no program can wrap it", async () => {
+  const clock = new ManualClock();
+  const files = replicatedOn(
+    { clock, isDevelopment: false, findImpurity, warn() {} },
+    {
+      initial: () => ({ all: [] as Uint8Array[] }),
+      commands: { add: (state, bytes: Uint8Array) => state.all.push(bytes) },
+      queries: { all: (state) => state.all },
+    },
+  );
+  expect(files.newStateMachine(clock).keepsCommands).toBeUndefined();
+  const wrapping = { ...files, newStateMachine: () => files.newStateMachine() };
+  expect(machineFrom(wrapping, clock).keepsCommands).toBeUndefined();
+  const machine = machineFrom(files, clock);
+  expect(machine.keepsCommands).toBe(false);
+  const { command: data } = files.calls.add(Uint8Array.of(1, 2));
+  await machine.apply([{ kind: "command", term: 1, index: 1, data }]);
+  data.fill(0xdd);
+  expect(machine.query(files.calls.all().query)).toEqual([Uint8Array.of(1, 2)]);
 });

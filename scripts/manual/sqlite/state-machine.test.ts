@@ -32,7 +32,10 @@ function apply(machine: SqliteMachine, index: number, ...commands: Statement[][]
     { key: `${index - 1}`, value: undefined },
     { key: `${index}`, value: Uint8Array.of(index) },
   ];
-  return machine.apply(entries, { index, sessionChanges: () => changes }).map(decodeResult);
+  const results = machine.apply(entries, { index, sessionChanges: () => changes });
+  // The machine says that it keeps no commands.
+  for (const { data } of entries) data.fill(0xdd);
+  return results.map(decodeResult);
 }
 
 async function stateOf(machine: SqliteMachine): Promise<object> {

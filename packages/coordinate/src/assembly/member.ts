@@ -5,6 +5,7 @@ import {
   type KvQuery,
   StoreMember,
   type StoreMemberOptions,
+  StoreMachine,
 } from "@quorate/store";
 import { CloseHooks, type HookedRawStore } from "../front/close-hooks.ts";
 import { Connection } from "../front/connection.ts";
@@ -81,11 +82,22 @@ export function assembleMember(ports: MemberPorts): MemberAssembly {
     whenAborted(stopping.signal, () => watch.cancel());
   };
   const program = {
-    stateMachine: member.stateMachine,
+    stateMachine: keepingNoCommands(member),
     companion: { ...member.companion, stop },
     isMemoryFull: () => member.machine.objectBytes > objectBytesMax,
   };
   return { member, program, activities, stopped: stopping.signal, abort, attach };
+}
+
+/**
+ * The store copies whatever it keeps of a command. A program can reach both machines through `store.raw`,
+ * though, so the promise holds only while neither has another `apply`.
+ */
+function keepingNoCommands({ machine, stateMachine }: StoreMember): MemberProgram["stateMachine"] {
+  const apply: unknown = Reflect.get(stateMachine, "apply");
+  return Object.defineProperty(stateMachine, "keepsCommands", {
+    get: () => stateMachine.apply !== apply || StoreMachine.isPatched(machine),
+  });
 }
 
 /** A member for which leaving the group is one of several steps in closing. */

@@ -1,5 +1,6 @@
 import { openReplica, whenAborted } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { StoreMachine } from "@quorate/store";
+import { expect, test, vi } from "vitest";
 import {
   MemoryGroup,
   type MemoryProcess,
@@ -106,4 +107,17 @@ test.each([
   await process.done(job.stop());
   await process.run(150_000, 500);
   expect(process.log).toEqual(log);
+});
+
+test("the store says that it keeps no commands, unless a program patches it", async () => {
+  const process = new Process();
+  const { member } = await process.open();
+  for (const patched of [member.stateMachine, member.machine, StoreMachine.prototype]) {
+    expect(process.program?.stateMachine.keepsCommands).toBe(false);
+    const spy = vi.spyOn(patched, "apply");
+    const keepsCommands = process.program?.stateMachine.keepsCommands;
+    spy.mockRestore();
+    expect(keepsCommands).toBe(true);
+  }
+  expect(new StoreMachine()).not.toHaveProperty("keepsCommands");
 });

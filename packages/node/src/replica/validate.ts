@@ -4,6 +4,7 @@ import {
   isMaker,
   type StateMachine,
   type StateMachineMaker,
+  machineFrom,
 } from "@quorate/runtime";
 import { formatAddress } from "../addresses/address.ts";
 import { parsePeerAddress } from "../network/options.ts";
@@ -61,7 +62,7 @@ export function validateDataDir(dataDir: string): void {
 export function stateMachineOf<Query, Answer>(
   given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
 ): StateMachine<Query, Answer> {
-  const machine = isMaker(given) ? given.newStateMachine(new NodeClock()) : given;
+  const machine = isMaker(given) ? machineFrom(given, new NodeClock()) : given;
   checkStateMachine(machine);
   return machine;
 }

@@ -27,6 +27,8 @@ export interface Clock {
    * context of any caller.
    */
   captureContext?(): <Result>(work: () => Result) => Result;
+  /** Whether this is the clock of a test, in which a replica makes costly checks. @internal */
+  readonly isForTests?: boolean;
 }
 
 /** A timer that can be cancelled. */

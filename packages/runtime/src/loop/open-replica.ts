@@ -33,7 +33,12 @@ import {
 } from "../options/replica.ts";
 import { keptWithinMemory } from "../options/memory.ts";
 import { refuse } from "../options/check.ts";
-import { checkStateMachine, isMaker, type StateMachineMaker } from "../options/state-machine.ts";
+import {
+  checkStateMachine,
+  isMaker,
+  type StateMachineMaker,
+  machineFrom,
+} from "../options/state-machine.ts";
 import { restoreAtStart } from "../snapshots/restore.ts";
 import { type DiskLockOptions, withDiskLock } from "../start/disk-lock.ts";
 import { StartDisk } from "../start/disk.ts";
@@ -84,7 +89,7 @@ export async function openReplica<Query, Answer>(
     }
   }
   const { stateMachine: given, clock } = options;
-  const stateMachine = isMaker(given) ? given.newStateMachine(clock) : given;
+  const stateMachine = isMaker(given) ? machineFrom(given, clock) : given;
   // Here a state machine that is never read may lack `query`. Every function has an `apply`.
   if (typeof stateMachine !== "object" || typeof stateMachine?.apply !== "function") {
     checkStateMachine(stateMachine);

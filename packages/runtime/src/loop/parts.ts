@@ -59,6 +59,7 @@ import {
 import { newBackups, newReceiver, newSender, newSnapshotter } from "./snapshot-parts.ts";
 import { newBootstrap, newMembers } from "./member-parts.ts";
 import { newStateParts, type StateParts, stopStateMachine } from "./state-parts.ts";
+import { appliedMachineOf } from "../state/lent-commands.ts";
 
 /**
  * Creates the parts of a replica and connects them, so that each part knows only what it may ask of
@@ -307,7 +308,7 @@ export class ReplicaParts<Query, Answer> {
 
   #newApplyQueue(): ApplyQueue<Query, Answer> {
     const { node } = this.#opened;
-    const { stateMachine } = this.#options;
+    const stateMachine = appliedMachineOf(this.#options);
     const machine = this.#instrumentation?.machine(stateMachine) ?? stateMachine;
     return new ApplyQueue(
       this.backups.guard(this.#sessionSupport.surviving(machine)),
@@ -318,6 +319,8 @@ export class ReplicaParts<Query, Answer> {
           this.snapshotter.onEntriesApplied(entries);
           this.logReader.onEntriesApplied(entries);
           this.buffers?.onResults(results);
+          // The store takes its promise back when a program patches its `apply`.
+          if (stateMachine.keepsCommands !== false) this.buffers?.giveUp();
           this.proposals.onEntriesApplied(entries, results);
           this.digests.onEntriesApplied(entries);
           this.gate?.onApplied(at(entries, entries.length - 1).term);

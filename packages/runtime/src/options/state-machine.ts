@@ -18,6 +18,22 @@ export function isMaker(given: unknown): given is { readonly newStateMachine: un
   );
 }
 
+/**
+ * Our own `newStateMachine` functions whose machines keep no commands. The machines do not say so
+ * themselves, because a program that makes one may wrap it, and keep commands in the wrapper.
+ */
+export const makersKeepingNoCommands: WeakSet<object> = new WeakSet();
+
+/** Makes a state machine that goes straight to a replica, so that no program can wrap it. */
+export function machineFrom<Query, Answer>(
+  maker: StateMachineMaker<Query, Answer>,
+  clock: Clock,
+): StateMachine<Query, Answer> {
+  const machine = maker.newStateMachine(clock);
+  if (!makersKeepingNoCommands.has(maker.newStateMachine)) return machine;
+  return Object.assign(machine, { keepsCommands: false });
+}
+
 /** Refuses what would otherwise fail only when it is first used: on every replica, at the same command. */
 export function checkStateMachine<Query, Answer>(
   machine: Partial<StateMachine<Query, Answer>> | null | undefined,

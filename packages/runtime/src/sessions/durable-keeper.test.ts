@@ -221,3 +221,26 @@ test("a machine whose applied index is behind its sessions fails", async () => {
   await exactlyOnce(database).apply(log);
   await expect(exactlyOnce(database).apply(log.slice(1))).rejects.toThrow("must save batch.index");
 });
+
+test.each(["memory", "durable"])("%s sessions keep no bytes of a command", async (kind) => {
+  const echo = {
+    apply: (entries: readonly Entry[]) => entries.map(({ data }) => data),
+    query() {},
+  };
+  const database = new Database();
+  database.resultOf = (text) => bytesOf(text);
+  const promise = { keepsCommands: false };
+  expect(exactlyOnce(echo)).not.toHaveProperty("keepsCommands");
+  const machine =
+    kind === "memory"
+      ? exactlyOnce({ ...echo, ...promise })
+      : exactlyOnce(Object.assign(database, promise));
+  expect(machine.keepsCommands).toBe(false);
+  const results: Uint8Array[] = [];
+  for (const entry of logOf([open, numbered(1), keyed(1), numbered(1), keyed(1)])) {
+    results.push(...(await machine.apply([entry])));
+    entry.data.fill(0xdd);
+  }
+  const replayed = { kind: "replayed", result: bytesOf("a") };
+  expect(results.slice(3).map(decodeSessionResult)).toMatchObject([replayed, replayed]);
+});

@@ -78,6 +78,8 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   /** Present if the inner machine has it, too. */
   memoryBytes?: () => number;
   frees?: (command: Uint8Array) => boolean;
+  /** Present if the inner machine keeps none. The sessions keep only copies and checksums. */
+  declare readonly keepsCommands?: boolean;
   readonly #inner: Omit<StateMachine<Query, Answer>, "apply">;
   readonly #keeper: SessionKeeper;
   #isClaimed = false;
@@ -87,6 +89,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     this.#inner = inner;
     sessionTraces.wrapped.add(inner);
     this.snapshots = keeper.snapshots;
+    if (inner.keepsCommands === false) this.keepsCommands = false;
     if (inner.digest !== undefined) this.digest = () => this.#digest(inner.digest?.() ?? nothing);
     if (inner.memoryBytes !== undefined) {
       this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;

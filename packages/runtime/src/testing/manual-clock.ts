@@ -15,6 +15,8 @@ const wallStartMs = 1_700_000_000_000;
  * after each of them: the same calls always give the same run.
  */
 export class ManualClock implements Clock {
+  /** See `Clock`. @internal */
+  readonly isForTests?: boolean = true;
   #now = 0;
   /** How far the time of day is ahead of `#now`. */
   #wallAhead = wallStartMs;

@@ -41,6 +41,13 @@ export type KvAnswer = KvValue | undefined;
  * applies an entry that says so.
  */
 export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
+  static readonly #ownApply: unknown = Reflect.get(this.prototype, "apply");
+
+  /** Whether a program has replaced `apply`, in `machine` or in this class. @internal */
+  static isPatched(machine: StoreMachine): boolean {
+    return machine.apply !== this.#ownApply;
+  }
+
   readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
   #applier: Applier;

@@ -5,6 +5,7 @@ import {
   type ReadOptions,
   type StateMachineMaker,
   withRegistry,
+  makersKeepingNoCommands,
 } from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
 import { Caller, ownArguments, type ReplicatedReplica } from "./caller.ts";
@@ -117,7 +118,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
   const names = [...definition.commands.keys(), ...definition.queries.keys()];
   const methods = (call: (name: string, args: unknown[]) => unknown): object =>
     Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)]));
-  return {
+  const replicated: Replicated<State, Commands, Queries> = {
     newStateMachine(clock) {
       const pause = (): Promise<void> =>
         new Promise((resolve) => (clock === undefined ? resolve() : clock.defer(resolve)));
@@ -151,6 +152,8 @@ export function replicatedWith<State extends object, Commands, Queries>(
       }),
     ),
   };
+  makersKeepingNoCommands.add(replicated.newStateMachine);
+  return replicated;
 }
 
 function checked(replica: ReplicatedReplica): ReplicatedReplica {

@@ -12,6 +12,7 @@ import {
   type MemorySnapshots,
   registryOf,
   type StateMachine,
+  applyAsPromised,
 } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { App } from "../apps/app.ts";
@@ -151,7 +152,7 @@ export class OneLog<Query, Answer> {
           }),
       apply: (entries) => {
         this.#watch(() => this.#checkPlaces(node, count, entries));
-        const results = this.#watch(() => machine.apply(entries));
+        const results = this.#watch(() => applyAsPromised(machine, entries));
         if (!("then" in results)) {
           this.#watch(() => check(entries, results));
           return results;
