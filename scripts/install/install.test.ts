@@ -16,7 +16,7 @@ import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf } from "../child.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { testProcesses } from "../processes/of-test.ts";
-import { linksResolve } from "../tidy/links.ts";
+import { shippedLinksResolve } from "../tidy/links.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
@@ -48,9 +48,10 @@ describe("a project that installs the tarball of quorate", () => {
     await newProject(folder, [tarball]);
   });
 
-  test("runs the first program of the README", async () => {
+  test("runs the job of the README", async () => {
     const readme = readFileSync(join(installed, "README.md"), "utf8");
-    writeFileSync(join(folder, "job.mjs"), /```ts\n([^]*?)```/.exec(readme)?.[1] ?? "");
+    const [, code = ""] = /```ts\n(import \{ schedule \}[^]*?)```/.exec(readme) ?? [];
+    writeFileSync(join(folder, "job.mjs"), code);
     const job = testProcesses().node(["job.mjs"], {
       cwd: folder,
       env: { QUORATE_DISCOVER: "local" },
@@ -77,13 +78,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(pages.filter((page) => !existsSync(join(folder, "node_modules", page)))).toEqual([]);
   });
 
-  test("can follow every link and anchor, and see every picture, without the repository", () => {
+  test("can see every picture, and follow all links but the README's, without the repository", () => {
     const pages = readdirSync(installed, { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".md"))
       .map((path) => path.replaceAll("\\", "/"))
       .map((path) => ({ path, text: readFileSync(join(installed, path), "utf8") }));
     expect(pages.map(({ path }) => path)).toContain("docs/guides/deploy.md");
-    expect(linksResolve(pages, (path) => existsSync(join(installed, path)))).toEqual([]);
+    expect(shippedLinksResolve(pages, (path) => existsSync(join(installed, path)))).toEqual([]);
   });
 
   test("gets the licences of what is bundled, also of what that depends on", () => {

@@ -83,7 +83,7 @@ async function trySystem(folder: string, system: System): Promise<void> {
   const text = readFileSync(join(root, "README.md"), "utf8");
   const programs = examplesIn({ path: "README.md", text }).filter(isProgram);
   const address = `127.0.0.1:${await freeRange(1)}`;
-  for (const [at, name] of ["job", "store", "typed", "core"].entries()) {
+  for (const [at, name] of ["core", "typed", "job", "store"].entries()) {
     const { code } = transformSync(`${name}.ts`, programs[at]?.code ?? "");
     const moved = code.replace(/127\.0\.0\.1:\d+/, address).replace("data/store", longPath);
     writeFileSync(join(folder, `${name}.mjs`), moved);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { linksResolve, pathsExist } from "./links.ts";
+import { linksResolve, pathsExist, shippedLinksResolve } from "./links.ts";
 
 const other = [
   "# Set-up",
@@ -75,4 +75,14 @@ test("pathsExist refuses a missing path, and passes over keys, patterns, links a
     "6: examples/gone is not in the repository",
     "6: packages/core/gone.ts is not in the repository",
   ]);
+});
+
+test("in the package, only the README may link to what is not shipped, but not to a picture", () => {
+  const text = '[a](a.md#b)\n![c](c.svg)\n<img src="d.png">\n![e](shipped.png)';
+  const linesFound = (path: string): readonly unknown[] =>
+    shippedLinksResolve([{ path, text }], (file) => file.endsWith("shipped.png")).map(
+      ({ line }) => line,
+    );
+  expect(linesFound("README.md")).toEqual([2, 3]);
+  expect(linesFound("docs/README.md")).toEqual([1, 2, 3]);
 });

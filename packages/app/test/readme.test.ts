@@ -10,7 +10,7 @@ import { until } from "../../node/test/until.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const readme = await readFile(join(root, "README.md"), "utf8");
 const programs = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code = ""]) => code);
-const [job = "", store = "", typed = "", core = ""] = programs;
+const [core = "", typed = "", job = "", store = ""] = programs;
 
 /** Saves `code` in a project of its own, with free ports and its data there. Resolves with its path. */
 async function saved(code: string): Promise<string> {
