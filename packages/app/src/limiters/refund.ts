@@ -8,15 +8,15 @@ import {
   type StorePlatform,
 } from "@quorate/coordinate";
 import { RaftError, shown } from "@quorate/core";
-import { storePlatform, UnfakedClock } from "@quorate/node";
+import { UnfakedClock } from "@quorate/node";
 import type { CallOptions } from "@quorate/runtime";
 import { counterIn } from "@quorate/store";
 import { countersOf, unlessTooOld } from "./counters.ts";
 
 const fields = { cost: "positive", signal: "other", timeoutMs: "other" } as const;
 
-/** A store does not show its platform, so refunds share one of their own. */
-let platform: StorePlatform | undefined;
+/** A store does not show its platform, and a whole new one would bring the parser of cron into bundles. */
+let platform: Pick<StorePlatform, "clock" | "encodeText"> | undefined;
 
 /**
  * Takes back a call that `store.rateLimit` has allowed, and resolves with whether it did. Pass the
@@ -35,7 +35,10 @@ export async function refundRateLimit(
   }
   checkFields("the options of refundRateLimit", options, fields);
   const { cost = 1 } = options;
-  platform ??= storePlatform({ clock: new UnfakedClock() });
+  platform ??= {
+    clock: new UnfakedClock(),
+    encodeText: (text) => Buffer.from(text).toString("latin1"),
+  };
   const bytes = keyOf(platform, key);
   const scope = new CallScope(platform, options);
   const counters = countersOf(store.raw);

@@ -213,7 +213,7 @@ export class Connection {
 export class CallScope extends Scope {
   readonly #hasTimeout: boolean;
 
-  constructor({ clock }: StorePlatform, { signal, timeoutMs }: CallOptions) {
+  constructor({ clock }: Pick<StorePlatform, "clock">, { signal, timeoutMs }: CallOptions) {
     const refusal = checkCallOptions({ signal, timeoutMs: timeoutMs ?? callMs });
     if (refusal !== undefined) throw refusal;
     super(clock, signal, timeoutMs ?? callMs);

@@ -32,7 +32,7 @@ export const selectionFields: Fields = {
 };
 
 /** The bytes of a key, or of a part of one. Throws `invalid_argument`. */
-export function keyOf(platform: StorePlatform, key: unknown): ByteString {
+export function keyOf(platform: Pick<StorePlatform, "encodeText">, key: unknown): ByteString {
   if (typeof key === "string") return byteStringOf(utf8Of(platform, key));
   if (key instanceof Uint8Array) return byteStringOf(key);
   throw invalid(`a key must be a string or a Uint8Array: got ${shown(key)}`);
