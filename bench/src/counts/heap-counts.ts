@@ -1,6 +1,5 @@
 import type { ReplicaGroup } from "../replica-group.ts";
 import type { Usage } from "../replica-protocol.ts";
-import { Samples } from "../samples.ts";
 import { loadOnce } from "../whole-figures.ts";
 import { Counted } from "./counted.ts";
 
@@ -30,23 +29,27 @@ export async function countLogMemory(group: ReplicaGroup, writes: number): Promi
 /**
  * The bytes of heap that a lone write of 16 B allocates, including its client. The replicas of `group` need
  * `collectionFlags`: while nothing is collected, the heap grows by just what is allocated. Unlike the
- * profiler, this slows nothing down. It is the median of several rounds: the compiler allocates in some.
+ * profiler, this slows nothing down. It is the least of many rounds, since a busy machine only adds: it
+ * optimizes the code later, and has more ticks and heartbeats for each write.
  */
 export async function countLoneHeap(group: ReplicaGroup): Promise<RoleBytes> {
   const writes = 200;
   await write(group, 1, 1000);
   await collectGarbage(group);
+  // All rounds together allocate far less than would cause a collection.
   const rounds: Counted<Usage>[] = [];
-  for (let round = 0; round < 5; round++) {
+  for (let round = 0; round < 15; round++) {
     const leader = await group.leader();
     const before = await readUsage(group);
     await loadOnce(group, leader, { clients: 1, bytes: 16, writes, seconds: 600 });
+    // A follower that lags would count the writes of this round in the next one.
+    await group.settled();
     rounds.push(new Counted({ leader, before, after: await readUsage(group), per: writes }));
   }
   const used = ({ heapUsedBytes }: Usage): number => heapUsedBytes;
   return {
-    leader: new Samples(rounds.map((round) => round.leader(used))).median,
-    follower: new Samples(rounds.map((round) => round.follower(used))).median,
+    leader: Math.min(...rounds.map((round) => round.leader(used))),
+    follower: Math.min(...rounds.map((round) => round.follower(used))),
   };
 }
 
