@@ -85,7 +85,7 @@ async function main(names: readonly string[]): Promise<number> {
   } finally {
     rmSync(folder, { recursive: true });
   }
-  console.log(`${chosen.length - failedCount} of ${chosen.length} checks passed.`);
+  console.log(`${chosen.length - failedCount} passed, ${failedCount} failed`);
   return failedCount === 0 ? 0 : 1;
 }
 

@@ -48,7 +48,10 @@ async function release(args: readonly string[]): Promise<void> {
 }
 
 async function testAndPack(): Promise<readonly string[]> {
-  await outputOf("npm", ["run", "test:all"], { show: true });
+  // Each stage has its own deadline, so this one only needs to be longer than all of those.
+  const options = { show: true, timeoutMs: 24 * 3_600_000 };
+  await outputOf("npm", ["run", "test:all", "--", "--first"], options);
+  await outputOf("npm", ["run", "test:all"], options);
   const folder = join(root, "tarballs");
   rmSync(folder, { recursive: true, force: true });
   return pack([".", ...aliasFolders], folder);

@@ -76,7 +76,10 @@ export function counted(stages: readonly Stage[], progress: Progress): readonly 
 /**
  * The stages that the command line selects: all, or the named ones. Throws `RangeError` for an unknown name.
  */
-export function chosenStages(stages: readonly Stage[], args: readonly string[]): readonly Stage[] {
+export function chosenStages<Named extends Pick<Stage, "name">>(
+  stages: readonly Named[],
+  args: readonly string[],
+): readonly Named[] {
   if (args.length === 0) return stages;
   const [flag, ...names] = args;
   const known = stages.map((stage) => stage.name);

@@ -1,7 +1,6 @@
-import { join } from "node:path";
 import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
-import { runScript, runTool } from "./child.ts";
+import { runTool } from "./child.ts";
 import { checkDeadCode } from "./dead-code.ts";
 import { checkExamples } from "./examples.ts";
 import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
@@ -57,24 +56,12 @@ export const checks: readonly Stage[] = [
       return verdictOn(await checkExamples(readTree()));
     },
   },
-];
-
-/** What `npm run test:all` checks besides. */
-export const longChecks: readonly Stage[] = [
   {
-    name: "platforms",
+    name: "tiers",
     async run() {
-      // Loaded late: it brings a bundler and the driver of a browser.
-      const { platforms, runPlatforms } = await import("./platforms/stages.ts");
-      const lines: string[] = [];
-      const tests = await runPlatforms(platforms, (line) => lines.push(line));
-      return { ok: tests.failures.length === 0, details: lines.join("\n"), tests };
-    },
-  },
-  {
-    name: "docs",
-    async run() {
-      return verdictOf([await runScript(join(root, "scripts/dist/docs.js"), [])]);
+      // This is loaded late, since the platforms bring a bundler and the driver of a browser.
+      const { checkTiers } = await import("./tiers/coverage.ts");
+      return verdictOn(checkTiers(checks.map(({ name }) => name)));
     },
   },
 ];

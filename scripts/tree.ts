@@ -14,15 +14,18 @@ function packageFolder(): URL {
 
 const skipped = new Set(["node_modules", "dist", "target", "coverage", "results", "data"]);
 
-/** The hand-written text files of the repository, by path: code, manifests, documentation and licenses. */
-export function readTree(folder: string = root): readonly SourceText[] {
+/** The text files of the repository, by path. By default: code, manifests, documentation and licenses. */
+export function readTree(
+  folder: string = root,
+  isWanted: (path: string) => boolean = isText,
+): readonly SourceText[] {
   const files: SourceText[] = [];
   const visit = (below: string): void => {
     for (const entry of readdirSync(join(folder, below), { withFileTypes: true })) {
       const path = below === "" ? entry.name : `${below}/${entry.name}`;
       if (entry.isDirectory()) {
         if (!skipped.has(entry.name) && !entry.name.startsWith(".")) visit(path);
-      } else if (isText(path)) {
+      } else if (isWanted(path)) {
         files.push({ path, text: readFileSync(join(folder, path), "utf8") });
       }
     }

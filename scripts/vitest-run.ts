@@ -5,7 +5,6 @@ import { type Ended, runTool } from "./child.ts";
 import { at, listOf, parseJson, textAt } from "./json.ts";
 import type { Progress } from "./progress.ts";
 import type { Tally, Verdict } from "./stage.ts";
-import type { Choice } from "./suite/choice.ts";
 import { root } from "./tree.ts";
 
 /** The argument that makes Vitest print the lines that `followProgress` reads. */
@@ -27,17 +26,17 @@ export function followProgress(
   };
 }
 
-/** Runs the chosen tests in `paths`. The details tell what failed or was left out. */
+/** Runs the quick tests in `paths`, or only the long ones. The details tell what failed or was left out. */
 export async function runVitest(
   paths: readonly string[],
-  { isLong, tag }: Choice,
   progress: Progress,
+  tag?: "long",
 ): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-test-"));
   try {
     const report = join(folder, "report.json");
     const lines: string[] = [];
-    const env = isLong ? { LONG: "1" } : {};
+    const env = tag === "long" ? { LONG: "1" } : {};
     const ended = await runTool(
       "vitest",
       [

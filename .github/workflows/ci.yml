@@ -10,8 +10,8 @@ concurrency:
   cancel-in-progress: true
 jobs:
   linux:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
@@ -22,7 +22,15 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+      - name: Allow the user namespaces that tests need
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: .tiers
+          include-hidden-files: true
   # The tests that are left out here send signals, mount disks or read /proc, as only Linux allows.
   elsewhere:
     runs-on: ${{ matrix.os }}
@@ -43,13 +51,3 @@ jobs:
         run: >-
           npm test -- core wire wal runtime typed store coordinate sim client etcd server
           node/test/conformance.test.ts node/test/start-replica.test.ts app/test/store.test.ts
-  git:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: "24"
-          cache: npm
-      - run: npm ci && npm run platforms -- --only git

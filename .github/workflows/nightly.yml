@@ -6,15 +6,23 @@ on:
 permissions:
   contents: read
 jobs:
-  # All platforms, also the `morePlatforms` that `.ci/run` has no time for.
-  platforms:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
+  # The second tier installs its tools with the apt-get, conda and pip that the runner has.
+  all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
           node-version: "20"
           cache: npm
-      - run: sudo apt-get update && sudo apt-get install --yes wine wine64
-      - run: npm ci && npm run platforms
+      - name: Allow the user namespaces that tests need
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: npm ci
+      - run: npm run test:all
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: logs
+          path: .tiers
+          include-hidden-files: true

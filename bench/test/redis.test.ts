@@ -1,17 +1,10 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { condaProgram } from "../../scripts/processes/installed.ts";
+import { condaProgram, redis } from "../../scripts/processes/installed.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { longTest } from "../../scripts/suite/effort.ts";
 import { readReport } from "../src/report.ts";
-
-const redis = {
-  name: "redis-server",
-  version: "8.8.0",
-  program: "redis-server",
-  variable: "REDIS_BIN",
-};
 
 /** Runs the built benchmark with `--redis` and `args`. Without `server`, there is no Redis. */
 async function bench(args: readonly string[], server?: string) {

@@ -44,8 +44,11 @@ const deno: Runtime = {
   v8Words: (flags) => [`--v8-flags=${flags.join()}`],
 };
 
+/** The newest release of Node.js with long-term support. */
+export const newestLts: Runtime = node("26.15.1");
+
 /** The newest version of each runtime that is supported. */
-export const newestRuntimes: readonly Runtime[] = [node("26.15.1"), deno, bun];
+export const newestRuntimes: readonly Runtime[] = [newestLts, deno, bun];
 
 /** The benchmarks measure on this version, unless they are started on one that is as new. */
 export const node24: Runtime = node("24.24.0");

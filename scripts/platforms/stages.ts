@@ -36,27 +36,19 @@ import { anywhere, threadTrials, type Trial, trials } from "./trials.ts";
 const here = join(root, "scripts/platforms");
 const timeoutMs = 300_000;
 
-/** Webpack and Rollup take seconds for each program. The first shows that they can drop the main entry. */
-const sampleOfLimits = sizeLimits.slice(0, 1);
-
 const next15 = "next@15.5.31";
+const turbopack = { version: next15, flags: ["--turbopack"] };
+const webpack = { flags: ["--webpack"] };
 
 /** Each installs the package outside the repository, and tries it in one place where it should work. */
 export const platforms: readonly Stage[] = [
   // These begin by installing, and so come first.
   tool("next-16-build", (folder) => tryNextBuild(folder, {})),
   tool("nest", tryNest),
-  tool("bundlers", (folder) => tryBundlers(folder, sampleOfLimits)),
+  tool("bundlers", (folder) => tryBundlers(folder, sizeLimits)),
   tool("next-16-dev", (folder) => tryNextDev(folder, {})),
   ...newestRuntimes.map(inRuntime),
   stage("browser", fromTarball, tryBrowser),
-];
-
-const turbopack = { version: next15, flags: ["--turbopack"] };
-const webpack = { flags: ["--webpack"] };
-
-/** Those that `npm run test:all` has no time for. A workflow runs them every night. */
-export const morePlatforms: readonly Stage[] = [
   // The last commit, which npm builds by itself.
   stage(
     "git",
@@ -70,7 +62,6 @@ export const morePlatforms: readonly Stage[] = [
   tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
   tool("next-16-build-webpack", (folder) => tryNextBuild(folder, webpack)),
   tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
-  tool("every-size", (folder) => tryBundlers(folder, sizeLimits)),
   tool("jest-29", (folder) => tryNest(folder, "jest@29.7.0")),
   tool("bundled-threads", tryBundledThreads),
   tool("vitest-and-tsx", tryVitestAndTsx),

@@ -29,7 +29,7 @@ export const trials: readonly Trial[] = [
   { file: "stalled.mjs", line: "heard 5 heartbeats, then written", stallsDisk: true },
 ];
 
-/** More about the store's thread, for which `npm run test:all` has no time. */
+/** These try the store's thread further, in a stage of their own for each runtime. */
 export const threadTrials: readonly Trial[] = [
   { file: "starts.mjs", line: "a thread at each start" },
   { file: "confined.mjs", line: "warned once, and confined" },

@@ -18,6 +18,14 @@ export interface CondaPackage {
   readonly variable: string;
 }
 
+/** The Redis that benchmarks are tested with. */
+export const redis: CondaPackage = {
+  name: "redis-server",
+  version: "8.8.0",
+  program: "redis-server",
+  variable: "REDIS_BIN",
+};
+
 /** Resolves with the path of the program. */
 export async function condaProgram({
   name,

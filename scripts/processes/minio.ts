@@ -5,9 +5,10 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf } from "../child.ts";
 import type { ProcessGroup } from "./group.ts";
-import { condaProgram, installed } from "./installed.ts";
+import { type CondaPackage, condaProgram, installed } from "./installed.ts";
 
-const minio = {
+/** The server that stands in for S3. */
+export const minio: CondaPackage = {
   name: "minio-server",
   version: "2025.01.20.14.49.07",
   program: "minio",

@@ -16,19 +16,12 @@ test("every test file that there is lies in a folder that the suite runs", () =>
 });
 
 test.each([
-  [[], compilers, testFolders, false],
-  [["--only", "tests"], [], testFolders, false],
-  [["--only", "lint"], stages.slice(2, 3), [], false],
-  [["wal", "server/src"], compilers, ["packages/wal", "packages/server/src"], false],
-  [["--all"], stages, testFolders, true],
-  [["--all", "wal"], compilers, ["packages/wal"], true],
-])("choiceOf takes the stages and tests for %j", (args, chosen, paths, isLong) => {
-  expect(choiceOf(stages, args)).toEqual({ stages: chosen, paths, isLong });
-});
-
-test("after npm test, all checks run, and only the long tests", () => {
-  const all = choiceOf(stages, ["--all"]);
-  expect(choiceOf(stages, ["--all", "--after-test"])).toEqual({ ...all, tag: "long" });
+  [[], compilers, testFolders],
+  [["--only", "tests"], [], testFolders],
+  [["--only", "lint"], stages.slice(2, 3), []],
+  [["wal", "server/src"], compilers, ["packages/wal", "packages/server/src"]],
+])("choiceOf takes the stages and tests for %j", (args, chosen, paths) => {
+  expect(choiceOf(stages, args)).toEqual({ stages: chosen, paths });
 });
 
 test.each(["wall", "wal/nowhere", "--wal"])(

@@ -7,7 +7,7 @@ const isLong = isThorough || process.env["LONG"] === "1";
 
 /**
  * The size of something: in `npm test`, in `npm run test:all`, and with `THOROUGH=1`. Throws unless the test
- * file has the tag `long`, without which `--after-test` would never run the long size.
+ * file has the tag `long`, without which `test:all` would never run the long size.
  */
 export function sized<Size>(quick: Size, long: Size, thorough: Size = long): Size {
   const { name, tags = [] } = TestRunner.getCurrentSuite().file;

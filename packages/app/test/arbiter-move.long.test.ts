@@ -3,7 +3,6 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { FormingStatus } from "quorate";
 import { describe, test, type TestContext } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { allReady } from "./instances.ts";
 import { expectOneGroup, Platform, type Pod, type PodOptions } from "./platform.ts";
@@ -89,7 +88,6 @@ async function movesWithBackup(context: TestContext): Promise<void> {
 
 describe.concurrent("a group moves to another backup target", { timeout: 360_000 }, () => {
   test("while its pods are replaced one by one", (context) => movesInTurns("replaced", context));
-  if (sized(true, true, false)) return;
 
   test("while its pods restart one by one", (context) => movesInTurns("restarted", context));
   test("if all pods restart together with their directories", movesWithDirectories);

@@ -1,9 +1,8 @@
 // Real processes whose discovery is stale, split or broken, and whose backup target only some of them reach.
-// Most of these tests show that something does not happen, which takes long, so they need `THOROUGH=1`.
+// Most of these tests show that something does not happen, which takes long.
 import { readdirSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, test, type TestContext } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
 import { until } from "../../node/test/until.ts";
 import { allReady } from "./instances.ts";
@@ -294,7 +293,6 @@ describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
     "is continued by one pod if two are cut off from it and the target, and those stop first",
     pairLosesTarget,
   );
-  if (sized(true, true, false)) return;
 
   const withAndWithout: Setting[] = ["a target", "no target"];
   const alsoWithStop: Setting[] = ["a target", "a target and stop"];

@@ -7,7 +7,6 @@ import { describe, type TestContext, test } from "vitest";
 import { confinedTo, installedClient, startMinio } from "../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
-import { sampled } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { allReady, type App, newMachine } from "./instances.ts";
 
@@ -85,8 +84,7 @@ describe.for(["a directory", "MinIO"] as const)("with %s", { timeout: 360_000 },
       .toHaveLength(1);
   });
 
-  const threads = kind === "MinIO" ? ["1", "0"] : ["0", "1"];
-  test.concurrent.for(sampled(threads, 1, 1))(
+  test.concurrent.for(["0", "1"])(
     "instances that are all signalled lose nothing, and one carries on, with QUORATE_THREAD=%s",
     async (QUORATE_THREAD, context) => {
       const { launch } = await newService(context, kind);

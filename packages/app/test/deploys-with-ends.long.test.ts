@@ -66,7 +66,7 @@ test("rolling deploys lose no write and no slot, however their instances end", a
   }
   const endMs = Date.now();
   await until("the job goes on", () => service.lines("ran").some(({ slot }) => slot > endMs));
-  if (sized(false, false, true)) process.stdout.write(figuresOf(service, exits, endMs));
+  if (deployCount >= 100) process.stdout.write(figuresOf(service, exits, endMs));
 
   await expectWhole(service);
   expectGrowingFences(service);

@@ -30,13 +30,26 @@ export async function copyOfReleased(release: string, part: string): Promise<str
 
 /**
  * The commit and the path of each packed program to upgrade from, if its code contains `word`: those of all
- * releases, or the one that `npm run upgrade` has packed.
+ * releases, or the one that `npm run upgrade` has packed. The two tiers share the releases between them
+ * with `RELEASES=last` and `RELEASES=older`.
  */
 export function earlierPrograms(word = ""): readonly (readonly [string, string])[] {
+  const last = lastRelease();
   const given = process.env["UPGRADE_FROM"];
-  const all = readdirSync(released).map((name) => join(released, name));
+  const all = readdirSync(released)
+    .filter((name) => process.env["RELEASES"] !== (name.startsWith(last) ? "older" : "last"))
+    .map((name) => join(released, name));
   return (given === undefined ? all : [given])
     .filter((path) => path.endsWith(".mjs.br"))
     .filter((path) => brotliDecompressSync(readFileSync(path)).includes(word))
     .map((path) => [basename(path, ".mjs.br"), path]);
+}
+
+/** The commit of the last release. The page beside the data introduces the releases in their order. */
+function lastRelease(): string {
+  const page = readFileSync(join(released, "README.md"), "utf8");
+  const commits = page.match(/(?<=`)[\da-f]{7}(?=` is \d+\.\d+\.\d+)/g) ?? [];
+  const last = commits.at(-1);
+  if (last !== undefined && commits.length === releasesWith("node-1").length) return last;
+  throw new Error("released/README.md must say once of each release: `COMMIT` is VERSION");
 }

@@ -2,7 +2,7 @@
 // Holds the table in docs/reference/callbacks.md. The page says what to expect, and this file where to try.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { longTest, sized } from "../../../../scripts/suite/effort.ts";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import {
   brokenReplica,
@@ -190,15 +190,6 @@ async function hold({ name, context, stage, fault, cell }: Case): Promise<void> 
   expect(context.split(" or ")).toEqual(expect.arrayContaining([...new Set(trial.tenants)]));
 }
 
-/** Blocking and hanging depend little on the stage, so only a thorough run tries them on every one. */
-function isWorthwhile({ name, stage, fault }: Case): boolean {
-  return (
-    sized(false, false, true) ||
-    stage === stages[name]?.[0] ||
-    ["throws", "rejects"].includes(fault)
-  );
-}
-
 function isQuick({ name, stage, fault }: Case): boolean {
   const quick = [replica, fullReplica, typed, member, byDefault, ports];
   return fault === "throws" && stage === stages[name]?.[0] && quick.includes(stage);
@@ -209,7 +200,4 @@ test("the page and this test list the same functions", () => {
 });
 
 test.for(cases.filter(isQuick))("$name $fault in $where", hold);
-longTest.for(cases.filter((one) => !isQuick(one) && isWorthwhile(one)))(
-  "$name $fault in $where",
-  hold,
-);
+longTest.for(cases.filter((one) => !isQuick(one)))("$name $fault in $where", hold);

@@ -4,7 +4,6 @@ import { Client, connectStore, type NodeStatus } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
-import { sized } from "../../../../scripts/suite/effort.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
@@ -28,14 +27,12 @@ async function namesOf(group: Instances, context: TestContext) {
   };
 }
 
-const isExhaustive = sized(false, false, true) || process.env["UPGRADE_FROM"] !== undefined;
 const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 
-/** `test:all` gives a target to just those releases that have backups. */
 const cases = earlierPrograms("QUORATE_DISCOVER").flatMap(([commit, packed]) =>
-  ["a list", "a name", "a name, with a target,"]
-    .filter((setting) => isExhaustive || setting.includes("target") === withBackups.has(commit))
-    .map((setting) => [commit, setting, packed] as const),
+  ["a list", "a name", "a name, with a target,"].map(
+    (setting) => [commit, setting, packed] as const,
+  ),
 );
 
 /** Makes a target, and returns the variables with which its claim is renewed every 2 s. */
@@ -147,7 +144,7 @@ test.for(cases)(
     if (hasTarget) await group.status(2, namesThree).then(saved);
 
     // The whole group goes back, with new and with old directories, and is then upgraded again.
-    for (const version of isExhaustive && withBackups.has(commit) ? [earlier, present] : []) {
+    for (const version of withBackups.has(commit) ? [earlier, present] : []) {
       await replace(3, 1, version);
       await load.progress(3);
       await running.get(2)?.kill();
@@ -176,7 +173,7 @@ test.for(cases)(
   },
 );
 
-test.for(isExhaustive ? [...withBackups] : [])(
+test.for([...withBackups])(
   "%s and the present version begin from each other's backups",
   async ([, packed], context) => {
     const [earlier, present] = [{ program: await unpack(packed) }, {}];
@@ -217,7 +214,7 @@ const slowListing = `--import=data:text/javascript,${encodeURIComponent(`
 
 /** How many of three instances are upgraded, and the version of their leader. */
 const halfWays = [...withBackups].flatMap(([commit, packed]) =>
-  (isExhaustive ? [1, 2] : [2]).flatMap((count) =>
+  [1, 2].flatMap((count) =>
     ["earlier", "present"].map((leader) => [commit, count, leader, packed] as const),
   ),
 );

@@ -41,7 +41,7 @@ function hasAllTerms({ status, terms }: SceneNode): boolean {
   return isGapless && term === status.last.term && index === status.last.index;
 }
 
-test.each(sampled(readdirSync(folder), 1, 4))(
+test.each(sampled(readdirSync(folder), 1))(
   "wholeScenarioRun shows %s",
   { timeout: 0 },
   async (name) => {

@@ -1,0 +1,101 @@
+import { delimiter, dirname, join } from "node:path";
+import { outputOf, run } from "../child.ts";
+import { condaProgram, installed, redis } from "../processes/installed.ts";
+import { minio } from "../processes/minio.ts";
+
+/** What a stage may need besides Node.js. */
+export type Tool =
+  | "namespaces"
+  | "minio"
+  | "redis"
+  | "spin"
+  | "gcc"
+  | "wine"
+  | "go"
+  | "schemas"
+  | "docker"
+  | "compose"
+  | "systemd";
+
+type Variables = Record<string, string>;
+
+/** Each installs its tool if that is missing, and adds to `env` what a command needs to find the tool. */
+const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> = {
+  minio: () => condaProgram(minio),
+  redis: () => condaProgram(redis),
+  spin: () => fromSystem("spin -V", ["spin"]),
+  gcc: () => fromSystem("gcc --version", ["gcc", "libc6-dev"]),
+  wine: () => fromSystem("wine --version", ["wine", "wine64"]),
+  systemd: () => fromSystem("systemd-analyze --version", ["systemd"]),
+  go: (env) => fromConda("go version", "go-nocgo", "1.26", env),
+  docker: (env) => fromConda("docker --version", "docker-cli", "29.5.2", env),
+  compose: (env) => fromConda("docker-compose --version", "docker-compose", "5.5.1", env),
+  async schemas(env) {
+    await fromSystem("python3 -m pip --version", ["python3-pip"]);
+    const wanted = ["kubernetes-validate==1.37.0", "botocore==1.45.11"];
+    const place = await installed(wanted.join("-"), async (folder) => {
+      const target = join(folder, "libraries");
+      await outputOf("python3", ["-m", "pip", "install", "--target", target, ...wanted]);
+      return target;
+    });
+    env["PYTHONPATH"] = place;
+    addToPath(join(place, "bin"), env);
+  },
+  async namespaces() {
+    if (process.platform !== "linux") return;
+    await fromSystem("ip -V", ["iproute2"]);
+    if (await succeeds("unshare --user --map-root-user true")) return;
+    throw new Error(
+      "these tests need the right to run `unshare --user`. On Ubuntu, an administrator grants it with: " +
+        "sysctl kernel.apparmor_restrict_unprivileged_userns=0",
+    );
+  },
+};
+
+let lastTurn: Promise<unknown> = Promise.resolve();
+
+/** Resolves with the variables under which a command finds `tools`, or rejects with what to install. */
+export function provide(tools: readonly Tool[]): Promise<Variables> {
+  // Calls take turns, since a package manager refuses to run twice at a time.
+  const turn = lastTurn.then(async () => {
+    const env: Variables = {};
+    for (const tool of new Set(tools)) await installers[tool](env);
+    return env;
+  });
+  lastTurn = turn.catch(() => {});
+  return turn;
+}
+
+async function succeeds(line: string): Promise<boolean> {
+  const [program = "", ...args] = line.split(" ");
+  return (await run(program, args)).ok;
+}
+
+async function fromSystem(probe: string, packages: readonly string[]): Promise<void> {
+  if (await succeeds(probe)) return;
+  const asRoot = process.getuid?.() === 0 ? [] : ["sudo", "--non-interactive", "env"];
+  const apt = [...asRoot, "DEBIAN_FRONTEND=noninteractive", "apt-get", "--yes"];
+  console.log(`installing ${packages.join(" and ")} with apt-get`);
+  await run("env", [...apt, "update"]);
+  const { output } = await run("env", [...apt, "install", "--no-install-recommends", ...packages]);
+  if (await succeeds(probe)) return;
+  throw new Error(
+    `\`${probe}\` fails. On Debian or Ubuntu, run: sudo apt-get install ${packages.join(" ")}\n${output}`,
+  );
+}
+
+async function fromConda(
+  probe: string,
+  name: string,
+  version: string,
+  env: Variables,
+): Promise<void> {
+  if (await succeeds(probe)) return;
+  const [program = ""] = probe.split(" ");
+  const variable = `${program.toUpperCase().replace("-", "_")}_BIN`;
+  addToPath(dirname(await condaProgram({ name, version, program, variable })), env);
+}
+
+function addToPath(folder: string, env: Variables): void {
+  env["PATH"] = [folder, env["PATH"] ?? process.env["PATH"]].join(delimiter);
+}
