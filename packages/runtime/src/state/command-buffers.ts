@@ -1,4 +1,4 @@
-import { type LogIndex, type Message, type RaftNode } from "@quorate/core";
+import type { LogIndex, Message, RaftNode } from "@quorate/core";
 import type { BufferPort } from "../api/buffers.ts";
 
 /** How many bytes of buffers are owned at most. Further ones are left to the garbage collector. */
@@ -50,8 +50,9 @@ export class CommandBuffers {
       if (message.kind === "heartbeat" && message.context === undefined) continue;
       // The core never evicts other entries than plain commands.
       if (message.kind !== "append-entries") return;
-      if (message.entries.some((one) => one.kind !== "command" || one.encoded !== undefined))
+      if (message.entries.some((one) => one.kind !== "command" || one.encoded !== undefined)) {
         return;
+      }
       count += message.entries.length;
     }
     this.adopt(payload.buffer, count);
