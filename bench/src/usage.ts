@@ -3,7 +3,8 @@ import { redisRows } from "./redis/measure-redis.ts";
 import { threadParts } from "./thread/measure-thread.ts";
 
 /** What `--help` prints. */
-export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts] [--catch-up]
+export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts]
+                            [--catch-up]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
