@@ -73,7 +73,7 @@ class KvMachine implements StateMachine<KvQuery, number> {
 export const kvApp: App<KvQuery, number> = {
   stateMachine: () => {
     const machine = new KvMachine();
-    const whole = Object.assign(exactlyOnce(machine), { keepsCommands: machine.keepsCommands });
+    const whole = exactlyOnce(machine);
     machines.set(whole, machine);
     return whole;
   },
