@@ -183,7 +183,7 @@ async function withMembers() {
 }
 
 describe("a member that lags", () => {
-  longTest("allows only its share to a visitor whom its table lacks", async () => {
+  test("allows only its share to a visitor whom its table lacks", async () => {
     const { platform, visitor, apart } = await withMembers();
     platform.split(apart);
     await visitor.greet([platform.leader]);
