@@ -7,9 +7,10 @@ export interface TierStage {
   readonly name: string;
   /**
    * The `build` comes first. Then one stage that `waits` for real processes runs beside one that only
-   * `computes`, which has a lower priority, and whose result depends on no clock. The others run `alone`.
+   * `computes`, which has a lower priority, and whose result depends on no clock. Before those that compute,
+   * a few short stages run `beside` it at the usual priority. The others run `alone`.
    */
-  readonly lane: "build" | "waits" | "computes" | "alone";
+  readonly lane: "build" | "waits" | "beside" | "computes" | "alone";
   readonly command: readonly string[];
   /** This ends a stage that hangs, so it is several times what the stage takes on two cores. */
   readonly deadlineMinutes: number;
@@ -53,8 +54,8 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
       ...stage("last-upgrade", "waits", 20, long(matching(files, upgrades))),
       env: { RELEASES: "last" },
     },
-    stage("lts-tests", "waits", 15, onLts),
-    stage("lts-package", "waits", 15, onPlatforms(/^node-26$/)),
+    stage("lts-tests", "beside", 15, onLts),
+    stage("lts-package", "beside", 15, onPlatforms(/^node-26$/)),
     stage("package", "computes", 15, long(matching(files, installation))),
     stage("checks", "computes", 20, script("check", "--only", ...checks)),
     stage("test", "alone", 30, ["npm", "test"]),

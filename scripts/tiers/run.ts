@@ -56,7 +56,7 @@ export async function runTier(
 
   const built = await runLane("build");
   if (built.failures.length > 0) return built;
-  await Promise.all([runLane("waits"), runLane("computes")]);
+  await Promise.all([runLane("waits"), runLane("beside").then(() => runLane("computes"))]);
   await runLane("alone");
   return totalOf(stages.map(({ name }) => results.get(name) ?? { passed: 0, failures: [name] }));
 }
