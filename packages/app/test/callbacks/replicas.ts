@@ -207,7 +207,14 @@ export const ports: Stage = async (trial) => {
   const [clock, random, disk] = [new NodeClock(), new NodeRandom(), new MemoryDisk()];
   const network = new LoopbackHub(clock).network(1);
   network.setPeers = trial.fn("Network", network.setPeers.bind(network));
-  clock.defer = trial.fn("Clock", clock.defer.bind(clock));
+  let deferredCount = 0;
+  clock.defer = trial.fn("Clock", (callback) => {
+    deferredCount += 1;
+    setImmediate(() => {
+      deferredCount -= 1;
+      callback();
+    });
+  });
   random.uint32 = trial.fn("Random", random.uint32.bind(random));
   for (const name of ["create", "open"] as const) {
     const openFile = disk[name].bind(disk);
@@ -223,7 +230,13 @@ export const ports: Stage = async (trial) => {
   if (["Random", "lockDisk"].includes(trial.name)) return { act: () => trial.as("start", open) };
   const opened = await open();
   const add = () => opened.members.add({ id: 2, address: "2", as: "learner" });
-  return { ...sceneOf(trial, opened), ...(trial.name === "Network" && { act: add }) };
+  const scene = sceneOf(trial, opened);
+  // While a pump is due, a proposal defers nothing. A timer would then get the fault, and not catch it.
+  const serve: Scene["serve"] = async (given) => {
+    await scene.serve?.(given);
+    await until("nothing is deferred", () => deferredCount === 0);
+  };
+  return { ...scene, serve, ...(trial.name === "Network" && { act: add }) };
 };
 
 /** A counter as typed state. */
