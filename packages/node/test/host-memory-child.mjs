@@ -1,9 +1,13 @@
 // Three hosts in one process. Prints how many bytes a copy of an idle group of typed state keeps.
+import { readdir, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { replicated, startHost } from "quorate";
 
 const { cluster, directory } = JSON.parse(process.argv[2]);
+// Chance decides how many logs count as busy for a while. Their memory for direct writes stays in a pool of
+// the process, and belongs to no copy.
+process.env.QUORATE_DIRECT_WRITES = "0";
 const groupCount = 60;
 const patience = { timeoutMs: 240_000 };
 const cart = replicated({
@@ -26,7 +30,19 @@ async function memoryWith(name) {
   await Promise.all(
     shards.flatMap(({ all }) => all).map((group) => cart.on(group, patience).size()),
   );
+  while (await hasBusyLog()) await delay(250);
   return settledMemory();
+}
+
+/** On Linux, a busy log has its file open more than once. */
+async function hasBusyLog() {
+  if (process.platform !== "linux") return false;
+  const numbers = await readdir("/proc/self/fd");
+  const paths = await Promise.all(
+    numbers.map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => "")),
+  );
+  const logs = paths.filter((path) => path.endsWith(".wal"));
+  return new Set(logs).size < logs.length;
 }
 
 /**
