@@ -47,7 +47,7 @@ export interface ProposalsDeps extends Guards {
   /** Gets the records of the commands that are appended. */
   readonly runs: Runs;
   /** Gets each full buffer of copies that have all been appended, and their number. */
-  readonly onBufferDone?: (buffer: ArrayBufferLike, count: number) => void;
+  readonly onBufferDone?: ((buffer: ArrayBufferLike, count: number) => void) | undefined;
   /** Why this replica accepts no command now; undefined if it does. */
   refusal(): RaftError | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */

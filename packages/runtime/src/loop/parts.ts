@@ -413,7 +413,7 @@ export class ReplicaParts<Query, Answer> {
       clock: this.#options.clock,
       deadlines: this.deadlines,
       runs: this.runs,
-      onBufferDone: (buffer, count) => this.buffers?.adopt(buffer, count),
+      onBufferDone: this.buffers?.adopt.bind(this.buffers),
       refusal: () => {
         this.idleGroup?.stir();
         return this.#loop.proposalRefusal();
