@@ -14,7 +14,7 @@ async function bench(args: readonly string[], server?: string) {
   const main = new URL("../dist/main.js", import.meta.url);
   const env = { REDIS_BIN: server ?? join(dir, "no-redis") };
   const run = processes.node(
-    [main, "--redis", "--seconds", "0.1", "--dir", dir, "--json", json, ...args],
+    [main, "--own-runtime", "--redis", "--seconds", "0.1", "--dir", dir, "--json", json, ...args],
     { env },
   );
   const { status } = await run.exited;

@@ -168,7 +168,7 @@ function rewrite(path: string, change: (text: string) => string): void {
 }
 
 function withBug(code: string): string {
-  const stale = /(?<=else if\()(\w+)\.term<\w+\.term(?=\))/g;
+  const stale = /(?<=else if ?\()(\w+)\.term ?< ?\w+\.term(?=\))/g;
   expect(code.match(stale)).toHaveLength(1);
   return code.replace(stale, "$&&&$1.kind!==`request-vote-response`");
 }

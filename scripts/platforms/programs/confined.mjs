@@ -37,14 +37,15 @@ async function check(command, reason, env) {
   return stderr;
 }
 
-// The limit on the memory of the process is the same on either thread. In Bun, it is the only one.
+// The store's thread knows the limit on the memory of the process, and takes off 80 % of its own 32 MiB.
 const limits = [];
 for (const thread of [false, true]) {
   const store = await openStore({ dataDir: mkdtempSync("data-"), thread });
   limits.push(store.replica.status().memory.bytesMax);
   await store.close();
 }
-assert(limits[0] > 0 && limits[1] === limits[0], `the limits are ${limits.join(" and ")}`);
+const isRight = Math.abs(limits[0] - limits[1] - 0.8 * 32 * 2 ** 20) <= 1;
+assert(limits[1] > 0 && isRight, `the limits are ${limits.join(" and ")}`);
 
 await check([...runtime, "two-stores.mjs", "unshared"], /SharedArrayBuffer/);
 
