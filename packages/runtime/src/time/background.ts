@@ -58,6 +58,7 @@ export class BackgroundTasks implements Background {
   readonly #clock: Pick<Clock, "now">;
   readonly #failures = new Map<string, Failures>();
   readonly #waits = new Set<Trouble & { readonly key: string; readonly limitMs: number }>();
+  #isSweeping = false;
 
   constructor(clock: Pick<Clock, "now">) {
     this.#clock = clock;
@@ -116,11 +117,18 @@ export class BackgroundTasks implements Background {
     }
   }
 
+  /** `isWanted` may read the replica's status, which asks for the failing tasks, and so leads here again. */
   #sweep(now: number): void {
-    for (const [key, { name, lastAt, isWanted }] of this.#failures) {
-      if (now - lastAt >= ruleOf(name).forgetMs || isWanted?.() === false) {
-        this.#failures.delete(key);
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    try {
+      for (const [key, { name, lastAt, isWanted }] of this.#failures) {
+        if (now - lastAt >= ruleOf(name).forgetMs || isWanted?.() === false) {
+          this.#failures.delete(key);
+        }
       }
+    } finally {
+      this.#isSweeping = false;
     }
   }
 }
