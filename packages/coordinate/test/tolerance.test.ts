@@ -276,3 +276,14 @@ longTest("calls wait once the group falls behind in counting", async () => {
   await members.settle();
   expect(answered).toBe(4096);
 });
+
+longTest("a process that only waits for the living to make room blames no tolerance", async () => {
+  const { start, run } = await group();
+  const all = [await start(), await start(), await start()];
+  const late = await start();
+  for (let key = 0; key < 30; key++) await late.passed(1, `${key}`);
+  await run(32_000, [...all, late]);
+  // This call has to read its count, and so ends the period in which the calls are judged.
+  await late.passed(1, "new");
+  expect(late.warned).toEqual([]);
+});

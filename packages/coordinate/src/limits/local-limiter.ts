@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import { type ByteString, counterIn, noLease, type Operation, type Revision } from "@quorate/store";
 import type { CallScope, Connection } from "../front/connection.ts";
+import { excessFor } from "./division.ts";
 import { type Moment, momentOf } from "./moment.ts";
 import { Outbox } from "./outbox.ts";
 import { answerTo, type LimitCall, type RateLimit } from "./rate-limit.ts";
@@ -184,8 +185,11 @@ export class LocalLimiter {
     const cost = tally.uncounted(now.nowMs) + (tally.callCount + 1) * call.cost;
     const isCurrent = tally.isCurrent(share.grownAt, now.nowMs);
     if (isCurrent && (tally.value ?? limit) + cost > limit) return undefined;
-    if (cost > share.of(call)) return { kind: "share", limit, cost, division: share.division };
-    return isCurrent ? undefined : { kind: "read" };
+    if (cost <= share.of(call)) return isCurrent ? undefined : { kind: "read" };
+    // A new process has less than an even share until the others have made room, whatever the tolerance.
+    const { division } = share;
+    const needed = division && excessFor(cost, division.livingCount, division.deadFraction);
+    return (needed ?? 0) > call.excess ? { kind: "share", limit, cost, division } : undefined;
   }
 
   /** Reads a counter without asking the leader. Resolves with undefined if that fails. */
