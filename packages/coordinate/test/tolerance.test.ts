@@ -261,7 +261,8 @@ longTest("a process warns if killed ones hold the whole tolerance", async () => 
   const { start, run } = await group();
   for (const killed of [await start(), await start(), await start()]) killed.cutOff();
   const process = await start();
-  await run(34_000, [process]);
+  // The others count as killed after six seconds, and then the calls of half a minute are judged.
+  await run(42_000, [process]);
   expect(process.warned).toEqual([
     expect.stringContaining("other processes hold the whole tolerance"),
   ]);
