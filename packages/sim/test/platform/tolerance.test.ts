@@ -261,5 +261,7 @@ longTest.each<[string, Partial<PlatformPlan>]>([
     expect([platform.now(), visitor.checker.uncountedCost]).toEqual([beganMs, 8]);
     await platform.stop(followersOf(platform).slice(0, 1));
     await visitor.counted();
+    // The release of its shares must be applied no more often than the instance has asked for it.
+    platform.leader.group.writes.finish();
   },
 );

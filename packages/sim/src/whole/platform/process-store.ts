@@ -208,7 +208,19 @@ export class ProcessStore {
     this.server = this.checked;
     const open = platform.counterTable;
     const counterTable = open && (() => this.#checkedTable(open));
-    return storeOn({ ...platform, hold, counterTable }, new Relay(this.#world, this.#owner, own));
+    const writeAfter = platform.writeAfter && this.#checkedWriteAfter(platform.writeAfter);
+    const relay = new Relay(this.#world, this.#owner, own);
+    return storeOn({ ...platform, hold, counterTable, writeAfter }, relay);
+  }
+
+  /** Such a write does not pass the relay, and its caller never learns whether it was applied. */
+  #checkedWriteAfter(
+    writeAfter: NonNullable<StorePlatform["writeAfter"]>,
+  ): StorePlatform["writeAfter"] {
+    return (tickets, operation) => {
+      this.#owner.group.writes.called({ kind: "write", operation });
+      return writeAfter(tickets, operation);
+    };
   }
 
   async #checkedTable(
