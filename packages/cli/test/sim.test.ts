@@ -157,6 +157,20 @@ longTest("a campaign that is interrupted says what it has seen", async () => {
   }
 });
 
+longTest("a campaign of new seeds names its first seed before it ends", async () => {
+  const options = ["--minutes", "60", "--failures", join(directory, "new.jsonl")];
+  const command = startCommand(["sim", ...options], { cwd: directory });
+  try {
+    await until("it has begun", () => command.stderr.includes("\n"));
+    command.signal("SIGINT");
+    await command.exited;
+    const [, first] = /seeds from (\d+) in/.exec(command.stdout) ?? [];
+    expect(command.stderr).toContain(`the campaign begins with seed ${first}\n`);
+  } finally {
+    await command.kill();
+  }
+});
+
 longTest("a run whose reader goes away ends quietly", async () => {
   needs("a POSIX shell");
   const command = ["sim", "--seed", "3", "--print"];

@@ -114,6 +114,8 @@ async function campaign(settings: SimSettings): Promise<number> {
     progress.clear();
     print(text);
   });
+  // Without this line, a campaign that hangs or is killed could not be repeated.
+  if (range === anywhere) process.stderr.write(`the campaign begins with seed ${range.first}\n`);
   try {
     const failing = await tryAgain(subject, list, stop.signal);
     const tally = await runCampaign({
