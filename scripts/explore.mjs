@@ -43,6 +43,7 @@ function main() {
     ? "complete: every schedule within the bound keeps every invariant"
     : `not complete: every schedule of up to ${report.depth} steps keeps every invariant`;
   console.log(covered);
+  if (!report.complete) process.exitCode = 3;
 }
 
 /** The number of states is unknown until the search ends, so the time left is that until their limit. */

@@ -115,10 +115,15 @@ function platformStages(): readonly TierStage[] {
 }
 
 function campaigns(): readonly TierStage[] {
-  const swarm = ["node", "bin/quorate.js", "sim", "--minutes", "1", "--jobs", "2"];
+  // Shrinking the scenario of a failed seed can take longer than the stage may.
+  const swarm = ["node", "bin/quorate.js", "sim", "--minutes=1", "--jobs=2", "--no-shrink"];
+  const services = ["registers", "store", "deploys", "forming", "hosts", "state-machines"];
   return [
     stage("etcd-compare", "alone", 20, ["node", "conformance/dist/etcd-compare/main.js"], ["go"]),
-    stage("swarm", "alone", 15, swarm),
+    stage("swarm-core", "alone", 15, swarm),
+    ...services.map((name) =>
+      stage(`swarm-${name}`, "alone", 15, [...swarm, "--level=whole", `--service=${name}`]),
+    ),
     stage("fuzz", "alone", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
     stage("mutants", "alone", 90, script("mutants", "--after-test")),
   ];

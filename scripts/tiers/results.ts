@@ -42,10 +42,10 @@ export class Results {
   /** A row of the table of stages. */
   lineOf(name: string): string {
     const result = this.get(name);
-    if (result === undefined) return `     ${name.padEnd(15)} has not run`;
+    if (result === undefined) return `     ${name.padEnd(20)} has not run`;
     const verdict = result.failures.length === 0 ? "ok  " : "FAIL";
     const seconds = String(result.seconds).padStart(5);
-    return `${verdict} ${name.padEnd(15)} ${seconds} s  ${result.commit}  ${summary(result)}`;
+    return `${verdict} ${name.padEnd(20)} ${seconds} s  ${result.commit}  ${summary(result)}`;
   }
 
   #read(): Result[] {
