@@ -51,7 +51,7 @@ const settings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
  *
  * We verified from the outside that every system syncs what it acknowledges, by counting the calls of fsync
  * and fdatasync of its three processes while one client was writing, with
- * `strace -f -c -e trace=fsync,fdatasync,sync_file_range -p PID`. docs/performance.md has the counts.
+ * `strace -f -c -e trace=fsync,fdatasync,sync_file_range -p PID`. bench/README.md has the counts.
  */
 export async function measureWholePeers(
   dir: string,
