@@ -7,6 +7,7 @@ import { freePorts } from "@quorate/node";
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { ProcessGroup, type Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
+import { hashedPassword } from "../../etcd/test/hashed-password.ts";
 import { Authority, type Certified } from "../../node/test/certificates.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -286,7 +287,7 @@ describe.concurrent("clients of a server that demands a certificate and a token"
   });
 });
 
-test.concurrent("clients, and a node that joins, log in", async (context) => {
+test("clients, and a node that joins, log in", async (context) => {
   const { expect } = context;
   const processes = testProcesses(context);
   const [etcd] = await addresses(1);
@@ -298,12 +299,13 @@ test.concurrent("clients, and a node that joins, log in", async (context) => {
   const [, put = []] = clients;
   await run(put, { QUORATE_ENDPOINTS: endpoints }, processes);
   for (const [path, body] of [
-    ["user/add", { name: "root", password: "secret" }],
+    ["user/add", { name: "root", hashedPassword }],
     ["user/grant", { user: "root", role: "root" }],
     ["enable", {}],
   ] as const) {
     const request = { method: "POST", body: JSON.stringify(body) };
-    expect((await fetch(`http://${etcd}/v3/auth/${path}`, request)).status).toBe(200);
+    const response = await fetch(`http://${etcd}/v3/auth/${path}`, request);
+    expect(response.status, `${path}: ${await response.text()}`).toBe(200);
   }
   const right = { QUORATE_ENDPOINTS: endpoints, QUORATE_USER: "root", QUORATE_PASSWORD: "secret" };
   for (const client of clients) {

@@ -1,15 +1,13 @@
 import { freePorts } from "@quorate/node";
 import { Etcd3, EtcdPermissionDeniedError, type IOptions } from "etcd3";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { hashedPassword } from "../../../etcd/test/hashed-password.ts";
 import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { until } from "../../../node/test/until.ts";
 import { plainRequest } from "../../../server/test/plain-request.ts";
 import { connected } from "../../../server/test/served-store.ts";
 import { Cluster } from "../cluster.ts";
-
-/** Of `secret`, at the lowest cost: the nodes of tests do not optimize their code. */
-const hashedPassword = btoa("$2a$04$HcN8jvODqs1Bwq6yRfdsl.1WS81TyH9sPo0S6lPUSSJIKmTTqMmRq");
 
 test("roles hold at three nodes and both APIs, for passwords and for certificates", async () => {
   const [authority, files] = [await Authority.create(), await SecretFiles.create()];
