@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -95,7 +95,7 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     if (!hasEnded && child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
   };
   const timer = setTimeout(kill, timeoutMs);
-  process.once("exit", kill);
+  const watchdog = child.pid === undefined ? undefined : startWatchdog(child.pid);
   const app: App = {
     origin: `http://127.0.0.1:${port}`,
     output: () => output,
@@ -124,10 +124,19 @@ export async function withApp(start: Start, use: (app: App) => Promise<void>): P
     });
   } finally {
     clearTimeout(timer);
-    process.off("exit", kill);
     kill();
+    watchdog?.kill();
     await ended;
   }
+}
+
+/** Starts a shell that kills the process group `id` when this process ends, even if it ends by SIGKILL. */
+function startWatchdog(id: number): ChildProcess {
+  // The shell's input ends together with this process.
+  return spawn("sh", ["-c", `read line; kill -s KILL -- -${id}`], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
 }
 
 /** Only connects: for a request, `next dev` would compile a page. */
