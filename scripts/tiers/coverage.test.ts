@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { services } from "../../packages/cli/src/campaigns/settings.ts";
 import { conditionalTests } from "./conditions.ts";
 import { outsideOf } from "./coverage.ts";
 import { tiersOf } from "./plan.ts";
@@ -20,6 +21,11 @@ test("files, platforms and checks that no stage runs are found", () => {
 test("an upgrade must run from the older releases too", () => {
   const files = [upgrade];
   expect(outsideOf(tiersOf(files).first, { files, platforms: [], checks: [] })).toHaveLength(1);
+});
+
+test("every service of the simulator gets new seeds in the second tier", () => {
+  const args = tiersOf([]).second.flatMap(({ command }) => command);
+  expect(services.filter((name) => !args.includes(`--service=${name}`))).toEqual([]);
 });
 
 test.each([
