@@ -7,12 +7,23 @@ import type { TierStage } from "./plan.ts";
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
+ * Linux can divide the processors equally among the autogroups, of which each detached command has its own.
+ * Since `nice` then counts only within a stage, the priority of its autogroup is lowered too. See sched(7).
+ */
+const atLowPriority = [
+  "sh",
+  "-c",
+  'echo 10 2>/dev/null >/proc/self/autogroup; exec nice "$@"',
+  "sh",
+];
+
+/**
  * Runs the command of a stage, with its output in the file `log`. The command has a process group of its own,
  * so that a deadline or an interruption also ends the processes that the command has started.
  */
 export async function runCommand(stage: TierStage, log: string): Promise<Ended> {
   const [program = "", ...args] = [
-    ...(stage.lane === "computes" ? ["nice"] : []),
+    ...(stage.lane === "computes" ? atLowPriority : []),
     ...stage.command,
   ];
   const file = openSync(log, "w");

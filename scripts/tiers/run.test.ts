@@ -1,4 +1,5 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { getPriority } from "node:os";
 import { expect, test } from "vitest";
 import { testProcesses } from "../processes/of-test.ts";
 import { needs } from "../suite/needs.ts";
@@ -46,4 +47,17 @@ test("a stage fails at its deadline, and by its status whatever it has printed",
   ];
   const { failures } = await runTier(stages, new Results(testProcesses().directory()), anew);
   expect(failures).toEqual(["a: missed its deadline of 0.001 minutes", "b: ended with status 3"]);
+});
+
+test("a stage that computes has a lower priority, also as an autogroup of Linux", async () => {
+  needs("Linux");
+  const results = new Results(testProcesses().directory());
+  await runTier(
+    [shell("a", "nice; cat /proc/self/autogroup", { lane: "computes" })],
+    results,
+    anew,
+  );
+  const [ofProcess, ofGroup] = readFileSync(results.logOf("a"), "utf8").split("\n");
+  expect(Number(ofProcess)).toBe(Math.min(getPriority() + 10, 19));
+  expect(ofGroup?.endsWith(" nice 10")).toBe(existsSync("/proc/self/autogroup"));
 });
