@@ -66,6 +66,8 @@ const projects: readonly Options[] = [
     pool: "forks",
     execArgv: [...v8Flags],
     isolate: false,
+    // The second tier runs these at a low priority, at which they can take ten times as long.
+    testTimeout: timeoutMs * (isLong ? 5 : 1),
     // Each worker compiles the same hot code, which is a large part of what the quick tests cost.
     maxWorkers: Math.ceil(availableParallelism() / (isLong ? 1 : 2)),
   },

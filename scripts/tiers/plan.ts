@@ -56,7 +56,7 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
     },
     stage("lts-tests", "beside", 15, onLts),
     stage("lts-package", "beside", 15, onPlatforms(/^node-26$/)),
-    stage("package", "computes", 15, long(matching(files, installation))),
+    stage("package", "beside", 15, long(matching(files, installation))),
     stage("checks", "computes", 20, script("check", "--only", ...checks)),
     stage("test", "alone", 30, ["npm", "test"]),
   ];
@@ -76,8 +76,8 @@ function longTests(files: readonly string[]): readonly TierStage[] {
       env: { RELEASES: "older" },
     },
     ...real,
-    stage("long-sim", "computes", 40, long(sim)),
-    stage("long-pure", "computes", 40, long(pure.filter((path) => !sim.includes(path)))),
+    stage("long-sim", "computes", 90, long(sim)),
+    stage("long-pure", "computes", 90, long(pure.filter((path) => !sim.includes(path)))),
   ];
 }
 
