@@ -127,15 +127,18 @@ export class Host<Query, Answer> extends Computer {
       if (this.#process !== process) return;
       const { clock, disk } = process;
       const { pinCount } = this.durable;
-      if (clock.timerCount + disk.callCount + disk.openCount + pinCount > 0) {
-        const left =
-          `${clock.timerCount} timers, ${disk.callCount} disk calls, ${disk.openCount} open files and ` +
-          `${pinCount} pinned states`;
-        this.#world.broken(new Violation("contract", `node ${this.id} closed, and left ${left}`));
-      }
-      this.#end(process, this.#world.plan.connectMs);
-      this.#memory = this.#memory.afterKill();
-      done();
+      const { callCount, openCount } = disk;
+      clock.countLeftTimers((timerCount) => {
+        if (timerCount + callCount + openCount + pinCount > 0) {
+          const left =
+            `${timerCount} timers, ${callCount} disk calls, ${openCount} open files and ` +
+            `${pinCount} pinned states`;
+          this.#world.broken(new Violation("contract", `node ${this.id} closed, and left ${left}`));
+        }
+        this.#end(process, this.#world.plan.connectMs);
+        this.#memory = this.#memory.afterKill();
+        done();
+      });
     };
     process.replica.close().then(closed, (error: unknown) => {
       this.#world.broken(

@@ -172,8 +172,7 @@ export class HostComputer extends Computer {
     const process = this.#process;
     if (process?.host === undefined || process.isClosing) return;
     const { timeline, plan } = this.#world;
-    const closed = (): void => {
-      const { timerCount } = process.clock;
+    const closed = (timerCount: number): void => {
       const { useCount } = process.disks;
       if (timerCount + useCount > 0) {
         this.#blame(`closed, and left ${timerCount} timers, and ${useCount} files or disk calls`);
@@ -190,7 +189,7 @@ export class HostComputer extends Computer {
           this.#blame(`closed during a call of the state machine of group ${busy}`);
         }
         // The calls that closing has rejected need a moment to settle.
-        timeline.add(1, "call", closed, process.life);
+        timeline.add(1, "call", () => process.clock.countLeftTimers(closed), process.life);
       },
       (error: unknown) => this.#blame(`does not close: ${String(error)}`),
     );

@@ -38,6 +38,20 @@ for (const ratePerMille of [1000, 250, 4000]) {
   );
 }
 
+test("a forgotten timer counts as left, and one that promise jobs will cancel does not", async () => {
+  const timeline = new Timeline(new Trace(undefined));
+  const clock = new SkewedClock(timeline, aliveOn(1), 20);
+  clock.setTimer(0.001, () => {});
+  const timer = clock.setTimer(100, () => {});
+  let chain = Promise.resolve();
+  for (let count = 0; count < 500; count++) chain = chain.then(() => {});
+  void chain.then(() => timer.cancel());
+  const counts: number[] = [];
+  clock.countLeftTimers((count) => counts.push(count));
+  await untilOf(timeline)(() => counts.length > 0);
+  expect(counts).toEqual([1]);
+});
+
 randomConformance(test, () => new SeededRandom(1, 2));
 
 const calmHost: NetworkDeps = {

@@ -17,6 +17,9 @@ interface SkewedTimer {
 /** The time of day when a world starts, in milliseconds since 1970. */
 const wallStartMs = 1_700_000_000_000;
 
+/** So many events give thousands of queued calls the promise jobs to be rejected one after another. */
+const settlingEventCountMax = 1000;
+
 /**
  * The clock of one process. It may run fast or slow, and jump ahead, but never goes back. It counts whole
  * microseconds, so that rounding is the same on every platform. Deferred work runs a moment later, in order.
@@ -60,6 +63,20 @@ export class SkewedClock implements Clock {
   /** The number of active timers. */
   get timerCount(): number {
     return [...this.#timers].filter(({ isCounted }) => isCounted).length;
+  }
+
+  /**
+   * Reports how many timers are left when the pending promise jobs have run, and does so at once if there are
+   * no timers. A real process runs all such jobs before its next event, but here a long chain of them takes
+   * many events. No time passes meanwhile, so a forgotten timer does not run out.
+   */
+  countLeftTimers(report: (timerCount: number) => void): void {
+    const look = (eventCount: number): void => {
+      const { timerCount } = this;
+      if (timerCount === 0 || eventCount === settlingEventCountMax) report(timerCount);
+      else this.#timeline.add(0, "world", () => this.#life.isAlive && look(eventCount + 1));
+    };
+    look(0);
   }
 
   /**

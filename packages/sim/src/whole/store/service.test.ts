@@ -86,6 +86,10 @@ test.each([new TypeError("oops"), new RaftError("invalid_options", "oops")])(
   },
 );
 
+longTest("a node that closes while many writes wait for a leader leaves no timers", async () => {
+  await expect(simulateWhole(708_235_739_293, { service: "store" })).resolves.toBeDefined();
+});
+
 longTest("a watch that starves fails the run", async () => {
   vi.spyOn(StoreMember.prototype, "watch").mockReturnValue(new Promise(() => {}));
   const { failure } = await replay({ plan, decisions }, setup);
