@@ -1,5 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { watchFileName } from "@quorate/forming";
 import { expect, test } from "vitest";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { emptyStartWarning, fleetingMountOf } from "./empty-start.ts";
@@ -20,6 +21,8 @@ test("only a deployed member without data is warned", async () => {
   expect(await warning({}, "localhost,127.0.0.1", directory)).toBeUndefined();
   expect(await warning({ ...kubernetes, CI: "1" }, "localhost", directory)).toBeUndefined();
   expect(await warning({ NODE_ENV: "test" }, "a,b,c", directory)).toBeUndefined();
+  await writeFile(join(directory, watchFileName), "");
+  expect(await warning({}, "a,b,c", directory)).toMatch("QUORATE_DATA_DIR to a volume");
   await writeFile(join(directory, "log"), "");
   expect(await warning(kubernetes, "a,b,c", directory)).toBeUndefined();
 });

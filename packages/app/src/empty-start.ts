@@ -4,6 +4,7 @@ import { readdir, readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isLoopback } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
+import { watchFileName } from "@quorate/forming";
 import { unlessRefused } from "@quorate/node";
 import type { MemberConfig } from "./environment.ts";
 import { hostIn, misconfigured, type ProcessEnvironment } from "./variables.ts";
@@ -32,7 +33,8 @@ export async function emptyStartWarning(
   const isLocal = [...cluster.values()].every((address) => isLoopback(hostIn("CLUSTER", address)));
   if (isLocal && platform === undefined) return undefined;
   const names = await readdir(dataDir).catch(() => []);
-  if (names.some((name) => !name.startsWith(".") && name !== "lost+found")) return undefined;
+  const harmless = ["lost+found", watchFileName];
+  if (names.some((name) => !name.startsWith(".") && !harmless.includes(name))) return undefined;
   const place = await fleetingPlaceOf(dataDir);
   const fleeting = `${dataDir} is in ${place ?? ""}, which a deploy or a restart empties`;
   if (platform !== undefined && join !== true && (isLocal || cluster.size === 1)) {

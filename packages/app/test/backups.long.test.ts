@@ -1,6 +1,7 @@
 // Services with a backup target, whose instances all end together and lose their directories.
 import { copyFile, readdir, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
 import { describe, type TestContext, test } from "vitest";
@@ -112,6 +113,29 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
     await old?.ask("put a");
     await old?.end();
     context.expect(await (await allReady(await launch(1)))[0]?.ask("keys")).toBe("a");
+  });
+
+  test("comes back although a probe restarts it before each wait for the claim is over", async (context) => {
+    const { launch, directory } = await newService(context, "a directory");
+    const waitMs = 12_000;
+    const often = {
+      ...alone,
+      QUORATE_BACKUP_INTERVAL_MS: "1000",
+      QUORATE_LOSS_WAIT_MS: `${waitMs}`,
+    };
+    const [lost] = await allReady(await launch(1, often));
+    await lost?.ask("put a");
+    await untilSaved(lost);
+    await lost?.process.kill();
+    let next: App | undefined;
+    const isBack = async (): Promise<boolean> => {
+      await next?.process.kill();
+      [next] = await launch(1, { ...often, QUORATE_DATA_DIR: join(directory, "next") });
+      await delay(waitMs - 1000);
+      return next?.origins.length === 1;
+    };
+    await until("a replacement has restored the backup", isBack, 180_000);
+    context.expect(await (await next?.ready())?.ask("keys")).toBe("a");
   });
 
   test("begins from its backup in a local group too", async (context) => {

@@ -89,7 +89,7 @@ export class Backups<Query, Answer> {
     const formatUsed = (): number => formatsOf(options).used;
     this.restorer = new Restorer({ claims, formatNewest, ...common });
     this.setting = crc32c(encodeUtf8(options.backupSetting ?? "", Infinity));
-    const file = (this.watchFile = new WatchFile(disk, this.setting, deps.signal));
+    const file = (this.watchFile = new WatchFile(disk, this.setting, deps));
     this.watcher = new Watcher({ clock, claims, restorer: this.restorer, policy, file });
     this.survey = () => claims.survey();
     this.#options = options;

@@ -5,8 +5,16 @@ import { crc32c, encodeUtf8 } from "@quorate/wire";
 import { lastNumberIn } from "./layout.ts";
 import type { Survey } from "./rights.ts";
 
-/** The name of the file. A fixed member that finds only hidden files knows that it has no data. */
-export const watchFileName = ".watched";
+/** The name of the file. A directory that has only this file counts as empty. */
+export const watchFileName = "instance.watched";
+
+/** What the file needs from its instance. */
+interface WatchFileDeps {
+  /** Once it aborts, no change is accepted. */
+  readonly signal: AbortSignalLike;
+  /** Called if a write fails for another reason than the disk. */
+  onBroken(error: unknown): void;
+}
 
 /** How many digits each number in the file has, so that a line covers the one that it overwrites. */
 const digitCount = 16;
@@ -18,17 +26,17 @@ const digitCount = 16;
 export class WatchFile {
   readonly #disk: Disk;
   readonly #setting: number;
-  readonly #signal: AbortSignalLike;
+  readonly #deps: WatchFileDeps;
   readonly #turns = new SerialQueue();
   /** What the file should hold. It is empty if there should be no file, and undefined at the start. */
   #line: string | undefined;
   #isQueued = false;
 
-  /** `setting` is the checksum of the setting for the target. Once `signal` aborts, no change is accepted. */
-  constructor(disk: Disk, setting: number, signal: AbortSignalLike) {
+  /** `setting` is the checksum of the setting for the target. */
+  constructor(disk: Disk, setting: number, deps: WatchFileDeps) {
     this.#disk = disk;
     this.#setting = setting;
-    this.#signal = signal;
+    this.#deps = deps;
   }
 
   /**
@@ -36,7 +44,7 @@ export class WatchFile {
    * is 0 once this process has called `write` or `clear`.
    */
   async read(survey: Survey): Promise<number> {
-    if (this.#line !== undefined || this.#signal.aborted) return 0;
+    if (this.#line !== undefined || this.#deps.signal.aborted) return 0;
     const { length } = this.#lineOf(survey, 0);
     const line = await this.#turns.take(() => this.#load(length)).catch(expected);
     if (typeof line !== "string") return 0;
@@ -69,7 +77,7 @@ export class WatchFile {
 
   #set(line: string): void {
     // An instance that stops aborts its calls of the target, which is no failure of the target.
-    if (line === this.#line || this.#signal.aborted) return;
+    if (line === this.#line || this.#deps.signal.aborted) return;
     this.#line = line;
     if (this.#isQueued) return;
     this.#isQueued = true;
@@ -77,7 +85,7 @@ export class WatchFile {
       this.#isQueued = false;
       return this.#store(this.#line ?? "");
     });
-    storing.catch(() => {});
+    storing.catch(expected).catch((error: unknown) => this.#deps.onBroken(error));
   }
 
   async #load(length: number): Promise<string> {
