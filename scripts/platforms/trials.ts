@@ -20,6 +20,7 @@ export const trials: readonly Trial[] = [
   { file: "command.mjs", line: "read hello, ran locked, metrics 200, exit 0" },
   { file: "ports.mjs", line: "all conform" },
   { file: "https.mjs", line: "200 old, 403 old, 403 old, 200 new, cut off" },
+  { file: "busy.mjs", line: "intact: replicas, stores, TLS, TCP, fetch, zlib, files" },
   { file: "etcd.mjs", line: "gRPC 0, value 1, user 200, cut off" },
   { file: "crash.mjs", line: "locked, then kept, and its lock is free" },
   { file: "instances.mjs", line: "formed, refused unauthenticated, ended by SIGTERM SIGTERM" },

@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import { Writable } from "node:stream";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { encodeFrame, FrameReader, Runs, RunWriter } from "@quorate/wire";
+import { expect, onTestFinished, test } from "vitest";
+import { nodeBuffers } from "../src/network/buffers.ts";
 import { SendQueue } from "../src/network/send-queue.ts";
 
 test("a buffer is unsent until its write has ended, or its socket has closed", async () => {
@@ -24,8 +26,8 @@ test("a buffer is unsent until its write has ended, or its socket has closed", a
   expect(unsent()).toEqual([false, false, false, false]);
 });
 
-/** Loads the module anew, on Node.js 20 with a substitute for the method that it lacks. */
-function withTransfer() {
+/** Returns the port, on Node.js 20 with a substitute for the method that it lacks. */
+function newPort() {
   if (!("transfer" in ArrayBuffer.prototype)) {
     Reflect.defineProperty(ArrayBuffer.prototype, "transfer", {
       configurable: true,
@@ -35,24 +37,32 @@ function withTransfer() {
     });
     onTestFinished(() => void Reflect.deleteProperty(ArrayBuffer.prototype, "transfer"));
   }
-  vi.resetModules();
-  return import("../src/network/buffers.ts");
+  const port = nodeBuffers();
+  if (port === undefined) throw new Error("Node.js has a port for buffers");
+  return port;
 }
 
-test("a chunk is freed only if it is long, fills its buffer, and no frame lies in it", async () => {
-  const { freeIfCopied } = await withTransfer();
-  const isFreed = (chunk: Uint8Array, ...payloads: Uint8Array[]): boolean => {
-    freeIfCopied(
-      chunk,
-      payloads.map((payload) => ({ type: "raft", payload })),
-    );
-    return chunk.length === 0;
-  };
-  const chunk = new Uint8Array(65_536);
-  expect(isFreed(new Uint8Array(100))).toBe(false);
-  expect(isFreed(chunk.subarray(1))).toBe(false);
-  expect(isFreed(chunk.subarray(0, 30_000))).toBe(false);
-  expect(isFreed(chunk, chunk.slice(16, 32), chunk.subarray(48))).toBe(false);
-  expect(isFreed(chunk, chunk.slice(16, 32))).toBe(true);
-  expect(isFreed(new Uint8Array(65_536))).toBe(true);
+test.each([
+  ["fills a chunk", 1, Infinity, false],
+  ["is split between chunks", 1, 5000, true],
+  ["is a small part of a chunk", 3, Infinity, true],
+])("of a frame that %s, only a copy is freed", (_, count, cut, isCopied) => {
+  const port = newPort();
+  const frames = Array.from({ length: count }, () => encodeFrame("raft", [new Uint8Array(20_000)]));
+  const stream = new Uint8Array(Buffer.concat(frames.flat()));
+  const chunks = [stream.slice(0, cut), stream.slice(cut)];
+  const reader = new FrameReader({ frameBytesMax: 65_536 });
+  const payloads = chunks.flatMap((chunk) => reader.push(chunk)).map(({ payload }) => payload);
+  expect(payloads.map((payload) => port.isAlone(payload))).toEqual(frames.map(() => isCopied));
+  for (const { buffer } of [...payloads, ...chunks]) port.free(buffer);
+  expect(payloads.map(({ length }) => length === 0)).toEqual(frames.map(() => isCopied));
+  expect(Buffer.concat(chunks).equals(stream)).toBe(true);
+});
+
+test.each([5000, 50_000])("of a command of %i bytes, only the copy is freed", (length) => {
+  const port = newPort();
+  const command = new Uint8Array(length);
+  const copy = new RunWriter(new Runs()).copy(command, 1, 1);
+  for (const { buffer } of [command, copy]) port.free(buffer);
+  expect([command.length, copy.length]).toEqual([length, 0]);
 });

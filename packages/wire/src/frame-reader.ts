@@ -7,6 +7,7 @@ import {
   framePayloadBytesMax,
   verifyFrame,
 } from "./frame.ts";
+import { allocateOwn } from "./own-buffers.ts";
 import { viewOf, withItem, writeRaw } from "./protobuf.ts";
 
 const nothing = new Uint8Array(0);
@@ -91,7 +92,7 @@ export class FrameReader {
     if (header !== undefined && end <= chunk.length) {
       const payload = viewOf(chunk, offset + frameHeaderBytes, end);
       const isSmall = 2 * payload.length < payload.buffer.byteLength;
-      this.#complete(header, isSmall ? payload.slice() : payload);
+      this.#complete(header, isSmall ? copyOf(payload) : payload);
       return end;
     }
     const partial = { buffer: nothing, count: 0, header };
@@ -132,6 +133,12 @@ export class FrameReader {
   }
 }
 
+function copyOf(payload: Uint8Array): Uint8Array {
+  const copy = allocateOwn(payload.length);
+  copy.set(payload);
+  return copy;
+}
+
 /**
  * Adds `piece` to a frame that will have `frameBytes` bytes, as far as is known. Beyond `promptRoomBytes`,
  * the buffer doubles, so that it grows with what has arrived and not with what is announced.
@@ -140,7 +147,7 @@ function append(partial: PartialFrame, piece: Uint8Array, frameBytes: number): v
   const count = partial.count + piece.length;
   if (count > partial.buffer.length) {
     const room = Math.max(count, 2 * partial.buffer.length, promptRoomBytes);
-    const grown = new Uint8Array(Math.min(frameBytes, room));
+    const grown = allocateOwn(Math.min(frameBytes, room));
     writeRaw(grown, 0, viewOf(partial.buffer, 0, partial.count));
     partial.buffer = grown;
   }

@@ -14,6 +14,7 @@ export { crc32cDifferenceAfter } from "./crc32c.ts";
 export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./chunk-writer.ts";
 export { readBatch } from "./batch.ts";
+export { isOwnBuffer, ownBufferBytesMin } from "./own-buffers.ts";
 export { Runs, RunWriter } from "./runs.ts";
 export { encodeOrigin, originProblem, readOrigin } from "./origin.ts";
 export { malformed, varintBytes, viewOf, writeField, writeRaw } from "./protobuf.ts";

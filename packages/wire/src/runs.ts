@@ -1,5 +1,6 @@
 import { at, type Entry, type LogIndex, none, type Term } from "@quorate/core";
 import { commandRecordBytes, writeCommandHead } from "./entry.ts";
+import { allocateOwn } from "./own-buffers.ts";
 import { writeRaw } from "./protobuf.ts";
 
 /**
@@ -173,7 +174,7 @@ export class RunWriter {
     const recordBytes = commandRecordBytes(term, index, length);
     const isShared = recordBytes <= recordBytesMax;
     if (isShared && this.#usedBytes + recordBytes > this.#shared.length) this.#renew(recordBytes);
-    const bytes = isShared ? this.#shared : new Uint8Array(recordBytes);
+    const bytes = isShared ? this.#shared : allocateOwn(recordBytes);
     const start = isShared ? this.#usedBytes : 0;
     const dataStart = writeCommandHead(bytes, start, term, index, length);
     // An array whose memory was given away is empty, and only `set` tells it from one that always was.
@@ -206,8 +207,8 @@ export class RunWriter {
     if (count > 0 && count === this.#appendedCount) this.#onDone?.(this.#sharedBuffer, count);
     this.#copyCount = this.#appendedCount = 0;
     const wanted = Math.max(sharedBytesMin, 2 * this.#shared.length, recordBytes);
-    this.#sharedBuffer = new ArrayBuffer(Math.min(wanted, sharedBytesMax));
-    this.#shared = new Uint8Array(this.#sharedBuffer);
+    this.#shared = allocateOwn(Math.min(wanted, sharedBytesMax));
+    this.#sharedBuffer = this.#shared.buffer;
     this.#usedBytes = 0;
   }
 }

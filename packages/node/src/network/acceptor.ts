@@ -15,7 +15,6 @@ import {
   hostProtocolVersion,
   isOfHandshake,
 } from "@quorate/wire";
-import { freeIfCopied } from "./buffers.ts";
 import type { Address } from "../addresses/address.ts";
 import {
   checkHello,
@@ -206,7 +205,6 @@ export class Acceptor {
       accepted.received += bytes.length;
       try {
         const frames = reader.push(bytes);
-        freeIfCopied(bytes, frames);
         for (let i = 0; i < frames.length; i++) {
           const frame = at(frames, i);
           if (!isCurrent() || this.#isClosed) return;

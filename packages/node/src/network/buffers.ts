@@ -1,50 +1,32 @@
+import { asError } from "@quorate/core";
 import type { BufferPort } from "@quorate/runtime";
-import { type Frame, frameHeaderBytes } from "@quorate/wire";
+import { isOwnBuffer, ownBufferBytesMin } from "@quorate/wire";
 import { isBun, isDeno } from "../system/host.ts";
 import { SendQueue } from "./send-queue.ts";
 
-/** From this length on, freeing a buffer costs less than leaving it to the garbage collector. */
-const bufferBytesMin = 4096;
-
 /**
- * `ArrayBuffer.prototype.transfer`, which Node.js 20 lacks. Only of Node.js is it known that a socket reads
- * each chunk into a buffer of its own.
+ * Returns the port for a replica whose disk and network this package created, if buffers can be freed.
+ * Node.js 20 cannot free them. Of Bun and Deno it is not known when their sockets are done with a buffer.
  */
-const transfer: unknown =
-  isBun() || isDeno() ? undefined : Reflect.get(ArrayBuffer.prototype, "transfer");
-
-/**
- * How much of its buffer a chunk must fill to be the only one in it. Node.js 24 and 26 leave up to a quarter
- * unused, and a later version might read into that part.
- */
-const filledMin = Number.parseInt(process.versions.node, 10) <= 26 ? 3 / 4 : 1;
-
-/** Returns the port for a replica whose disk and network this package created, if buffers can be freed. */
 export function nodeBuffers(): BufferPort | undefined {
-  if (transfer === undefined) return undefined;
+  const transfer: unknown = Reflect.get(ArrayBuffer.prototype, "transfer");
+  if (typeof transfer !== "function" || isBun() || isDeno()) return undefined;
   return {
-    bufferBytesMin,
+    bufferBytesMin: ownBufferBytesMin,
     // The core copies shorter commands, so their buffers die young.
     commandBytesMin: 512,
-    isAlone: ({ length, buffer }) => buffer.byteLength - length <= frameHeaderBytes,
+    // A `FrameReader` allocates a buffer for one frame only.
+    isAlone: ({ buffer }) => isOwnBuffer(buffer),
     unsent: () => SendQueue.unsentBuffers(),
-    free,
+    free(buffer) {
+      if (!isOwnBuffer(buffer)) return;
+      try {
+        // The allocator gets the memory at once. A view that is left has no bytes, and never another's.
+        Reflect.apply(transfer, buffer, [0]);
+      } catch (error) {
+        // A state machine may have detached the buffer of its command, or marked it as untransferable.
+        if (asError(error).name !== "TypeError") throw error;
+      }
+    },
   };
-}
-
-/** Frees a chunk from a socket if a `FrameReader` has copied all of it, and has returned `frames`. */
-export function freeIfCopied(chunk: Uint8Array, frames: readonly Frame[]): void {
-  if (transfer === undefined || chunk.length < bufferBytesMin) return;
-  const { buffer } = chunk;
-  if (chunk.byteOffset > 0 || chunk.length < filledMin * buffer.byteLength) return;
-  if (frames.every(({ payload }) => payload.buffer !== buffer)) free(buffer);
-}
-
-/** Returns the memory to the allocator at once. A view that is left has no bytes, and never another's. */
-function free(buffer: ArrayBufferLike): void {
-  try {
-    if (typeof transfer === "function") Reflect.apply(transfer, buffer, [0]);
-  } catch {
-    // Some buffers cannot be detached. The garbage collector frees those.
-  }
 }

@@ -7,7 +7,7 @@ export interface BufferPort {
   /** Shorter buffers are not worth freeing, and neither are those whose commands are shorter on average. */
   readonly bufferBytesMin: number;
   readonly commandBytesMin: number;
-  /** Whether the payload of a received frame shares its buffer with nothing that is still in use. */
+  /** Whether a received payload lies in a buffer that Quorate has allocated for its frame alone. */
   isAlone(payload: Uint8Array): boolean;
   /** The buffers of the frames that the network has accepted, and may still read. */
   unsent(): ReadonlySet<ArrayBufferLike>;
