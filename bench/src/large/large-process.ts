@@ -41,7 +41,7 @@ function countCollections(): void {
   }).observe({ entryTypes: ["gc"] });
 }
 
-/** The library frees buffers with `transfer`, which it looks up when it is loaded. */
+/** The library frees buffers with `transfer`, which it looks up before a replica starts. */
 function countFreedBytes(): void {
   const transfer: unknown = Reflect.get(ArrayBuffer.prototype, "transfer");
   if (typeof transfer !== "function") return;

@@ -3,6 +3,7 @@ import { collectionFlags } from "../counts/buffer-meter.ts";
 import { type Figure, formatTable, rangeOf, short } from "../figure.ts";
 import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { forgetPeak, peakBytesOf } from "../process-memory.ts";
+import { processorSecondsOf } from "../processor-time.ts";
 import { inSteps } from "../progress.ts";
 import type { Build } from "../redis/systems.ts";
 import { channelTo } from "../replica-channel.ts";
@@ -114,10 +115,13 @@ async function turn(group: ReplicaGroup, seconds: number): Promise<Sample> {
   const pids = group.ids.map((id) => group.pidOf(id));
   for (const pid of pids) forgetPeak(pid);
   const before = await collections();
+  const secondsBefore = sum(pids.map(processorSecondsOf));
   const { result } = await group.ask(await group.leader(), { ...load, seconds }, "load");
   await group.settled();
   return {
     "commands/s": result.writes / result.seconds,
+    "µs of processor/command":
+      (1e6 * (sum(pids.map(processorSecondsOf)) - secondsBefore)) / result.writes,
     "full collections/turn": (await collections()) - before,
     "MiB at the peak": sum(pids.map(peakBytesOf)) / 2 ** 20,
   };
