@@ -1,15 +1,20 @@
 // @module-tag long
+import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts, replicated, startReplica } from "@quorate/node";
+import { decodeSessionResult, exactlyOnce } from "@quorate/runtime";
 import { structured } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
 import { Cluster } from "../cluster.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
+import { Database } from "../../../runtime/test/database.ts";
+import { bytesOf } from "../../../runtime/test/journal.ts";
 
 const released = fileURLToPath(new URL("../released", import.meta.url));
+const fiveYearsMs = 5 * 365 * 86_400_000;
 
 /** Sets the date of a process to before all releases: an idempotency key is forgotten after a day. */
 const earlyDate = "const now=Date.now,shift=now()-Date.UTC(2026,0);Date.now=()=>now()-shift";
@@ -50,6 +55,7 @@ test.for(sampled(releasesWith("node-1"), 1))("the data of release %s opens whole
   });
   if (hasStore) await expectStore(cluster);
   if (hasStore && name !== "b3f5156") await expectFormat3(cluster);
+  if (name === "e3b4fb0") await expectShare(cluster);
   if (hasStore) await expectUsers(cluster, etcd);
 });
 
@@ -76,7 +82,6 @@ async function expectFormat3({ endpoints }: Cluster): Promise<void> {
   // The second increment is not done again.
   expect(await store.increment("visits", 2, { idempotencyKey: "visit" })).toBe(7);
   expect(await store.increment("visits")).toBe(8);
-  const fiveYearsMs = 5 * 365 * 86_400_000;
   const window = await store.rateLimit("window", { limit: 3, windowMs: fiveYearsMs });
   expect(window).toMatchObject({ allowed: true, count: 3, remaining: 0 });
   const expiring = await store.list("expiring/").toArray();
@@ -91,6 +96,19 @@ async function expectFormat3({ endpoints }: Cluster): Promise<void> {
     pausedAt: expect.any(Number) as unknown,
     recent: [{ outcome: "succeeded", isManual: true, result: "sent" }],
   });
+}
+
+/** The same limit must have the same kind as in the release, or each version would use the whole tolerance. */
+async function expectShare({ endpoints }: Cluster): Promise<void> {
+  const store = await connectStore({ endpoints, timeoutMs: 600_000 });
+  onTestFinished(() => store.close());
+  await until("this process has a share beside that of the release", async () => {
+    await store.rateLimit("tolerant", { limit: 1000, windowMs: fiveYearsMs, tolerance: 0.1 });
+    return (await store.count("_quorate/limits/")) === 2;
+  });
+  const share = { key: expect.stringMatching(/\/28060$/) as unknown, value: 240_240 };
+  expect(await store.list("_quorate/limits/").toArray()).toMatchObject([share, share]);
+  await store.close();
 }
 
 async function expectUsers({ endpoints }: Cluster, etcd: string): Promise<void> {
@@ -134,3 +152,33 @@ test.for(releasesWith("typed"))("the typed state of release %s opens whole", asy
     since: new Date(0),
   });
 });
+
+test.for(releasesWith("database"))(
+  "the session records of release %s still count",
+  async (name) => {
+    const folder = await copyOfReleased(name, "database");
+    const saved = JSON.parse(await readFile(`${folder}/contents.json`, "utf8")) as {
+      index: number;
+      commands: string[];
+      records: Record<string, string>;
+      proposed: string[];
+    };
+    const records = new Map(
+      Object.entries(saved.records).map(([key, hex]) => [key, Buffer.from(hex, "hex")]),
+    );
+    const database = new Database({ ...saved, records });
+    const cluster = { 1: `127.0.0.1:${(await freePorts(1))[0]}` };
+    const options = { id: 1, cluster, dataDir: `${folder}/1`, segmentBytes: 8192, reserveBytes: 0 };
+    const replica = await startReplica({ ...options, stateMachine: exactlyOnce(database) });
+    onTestFinished(() => replica.close());
+    for (const [at, hex] of saved.proposed.entries()) {
+      const { result } = await replica.propose(Buffer.from(hex, "hex"), { timeoutMs: 600_000 });
+      expect(decodeSessionResult(result)).toMatchObject({
+        kind: "replayed",
+        result: bytesOf(`${at + 1}`),
+      });
+    }
+    expect(database.contents.commands).toEqual(["in a session", "with a key"]);
+    expect([...database.contents.records.keys()]).toEqual([...records.keys()]);
+  },
+);
