@@ -98,7 +98,7 @@ async function expectFormat3({ endpoints }: Cluster): Promise<void> {
   });
 }
 
-/** The same limit must have the same kind as in the release, or each version would use the whole tolerance. */
+/** A limit must keep the kind that it had in the release, or each version would use the whole tolerance. */
 async function expectShare({ endpoints }: Cluster): Promise<void> {
   const store = await connectStore({ endpoints, timeoutMs: 600_000 });
   onTestFinished(() => store.close());
