@@ -1,4 +1,5 @@
-import { assert } from "@quorate/core";
+import { assert, RaftError } from "@quorate/core";
+import { isPlainName } from "@quorate/wal";
 import { type BackupFile, filesIn } from "../src/backup/layout.ts";
 import type { BackupTarget } from "../src/backup/target.ts";
 
@@ -36,23 +37,29 @@ export class MemoryTarget implements BackupTarget {
 
   async list(): Promise<{ name: string; bytes: number }[]> {
     await this.before("list", "");
-    return this.#listed;
+    // A directory lists no other files.
+    return this.#listed.filter(({ name }) => /\.(json|snap|abandoned)$/.test(name));
   }
 
   async read(name: string, offset: number, length: number): Promise<Uint8Array> {
     await this.before("read", name);
     const bytes = this.files.get(name);
-    if (bytes === undefined) throw new Error("no such file");
+    if (bytes === undefined) throw new RaftError("storage_failed", "no such file");
+    if (offset + length > bytes.length) {
+      throw new RaftError("storage_failed", "the file is shorter");
+    }
     return bytes.subarray(offset, offset + length);
   }
 
   async create(name: string, chunks: AsyncIterable<Uint8Array>, bytes: number): Promise<boolean> {
+    assert(isPlainName(name), "a file of a target has a plain name");
     const content = new Uint8Array(bytes);
     let offset = 0;
     for await (const chunk of chunks) {
       content.set(chunk, offset);
       offset += chunk.length;
     }
+    assert(offset === bytes, "a file has the announced length");
     await this.before("create", name);
     if (this.files.has(name)) return false;
     this.files.set(name, content);

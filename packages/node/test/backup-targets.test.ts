@@ -10,6 +10,8 @@ import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { installedClient, startMinio } from "../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { MemoryTarget } from "../../forming/test/memory-target.ts";
+import { simulatedTarget } from "../../sim/test/running-ports.ts";
 import { loadS3Library } from "../src/backup/s3-library.ts";
 import { backupTargetOf } from "../src/backup/target-of.ts";
 
@@ -45,11 +47,36 @@ async function checkContract(target: BackupTarget): Promise<void> {
     expect(await target.list()).toEqual([{ name, bytes }]);
     const end = Buffer.from(await target.read(name, bytes - 1000, 1000));
     expect(end).toEqual(contents[wins.indexOf(true)]?.subarray(-1000));
+    await expect(target.read(name, bytes, 1)).rejects.toThrow("storage_failed");
     await target.remove(name);
     await target.remove(name);
     await expect(target.read(name, 0, 1)).rejects.toThrow("storage_failed");
   }
 }
+
+const standIns = [
+  ["a target in memory", (): BackupTarget => new MemoryTarget()],
+  ["a simulated target", simulatedTarget],
+] as const;
+
+test.for(standIns)("%s keeps the contract, and the lengths that S3 demands", async ([, open]) => {
+  await checkContract(open());
+  await expect(open().create("a.snap", chunksOf(randomBytes(1)), 2)).rejects.toThrow("length");
+});
+
+test.for([...standIns, ["a directory", () => targetOf(testProcesses().directory())] as const])(
+  "%s takes only flat, short names, and lists only the kinds of files that a group reads",
+  async ([, open]) => {
+    const target = open();
+    const create = (name: string) => target.create(name, chunksOf(randomBytes(1)), 1);
+    for (const name of ["a/b.snap", `${"a".repeat(250)}.snap`]) {
+      await expect(create(name)).rejects.toThrow(/plain name|storage_failed/);
+    }
+    const listed = ["a.json", "a.snap", "a.snap.abandoned"];
+    for (const name of [...listed, "probe-1"]) expect(await create(name)).toBe(true);
+    expect((await target.list()).map(({ name }) => name).toSorted()).toEqual(listed);
+  },
+);
 
 test("a directory is a target, in which nothing is left of a failed backup", async () => {
   const directory = testProcesses().directory();

@@ -53,6 +53,7 @@ export {
   probeBytesMin,
   blockedPeerHint,
 } from "./network/link-probe.ts";
+export { frameBytesMaxDefault, requiredFrameBytes } from "./options/frames.ts";
 export { Names } from "./network/names.ts";
 export { readableOrigin, tellApart } from "./network/origin.ts";
 export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";

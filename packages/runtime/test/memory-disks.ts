@@ -1,4 +1,5 @@
-import { RaftError } from "@quorate/core";
+import { assert, RaftError } from "@quorate/core";
+import { isPlainName } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 
 /** The directories of one process in memory. A replica uses only `main`, and a host one for each copy. */
@@ -12,6 +13,7 @@ export class MemoryDisks {
   }
 
   set main(disk: MemoryDisk) {
+    disk.isStrict = true;
     this.directories.set("main", disk);
   }
 
@@ -37,10 +39,12 @@ export class MemoryDisks {
   }
 
   #directory(name: string): MemoryDisk {
+    assert(isPlainName(name), "a log of a host has a plain name");
     const known = this.directories.get(name);
     if (known !== undefined) return known;
     this.#refuseIfDead();
     const disk = new MemoryDisk();
+    disk.isStrict = true;
     this.directories.set(name, disk);
     return disk;
   }

@@ -1,5 +1,10 @@
 import { assert, type NodeId } from "@quorate/core";
-import { type Network, OverwritingBuffers, type ReplicaStatus } from "@quorate/runtime";
+import {
+  frameBytesMaxDefault,
+  type Network,
+  OverwritingBuffers,
+  type ReplicaStatus,
+} from "@quorate/runtime";
 import { LoopbackHub, ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { MemoryDisks } from "./memory-disks.ts";
@@ -62,6 +67,7 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
   ) {
     this.clock = options.clock ?? new ManualClock();
     this.hub = new LoopbackHub(this.clock);
+    this.hub.frameBytesMax = frameBytesMaxDefault;
     this.#open = open;
     this.#options = options;
     this.#stepMs = options.stepMs ?? 10;

@@ -1,6 +1,7 @@
 // `@quorate/wal` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
+export { isPlainName } from "./files/disk.ts";
 export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
 export { parseFileName } from "./files/name.ts";
 export { SerialQueue } from "./files/serial-queue.ts";

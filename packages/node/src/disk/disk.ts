@@ -2,6 +2,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
+import { isPlainName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
 import { storageError, syncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -55,7 +56,7 @@ export class NodeDisk implements Disk {
       (done) => fs.readdir(this.#directory, { withFileTypes: true }, done),
       (error) => storageError(`list ${this.#directory}`, error),
     );
-    return found.filter((file) => file.isFile() && isFileName(file.name)).map((file) => file.name);
+    return found.filter((file) => file.isFile() && isPlainName(file.name)).map((file) => file.name);
   }
 
   async create(name: string): Promise<DiskFile> {
@@ -122,7 +123,7 @@ export class NodeDisk implements Disk {
   }
 
   #path(name: string): string {
-    assert(isFileName(name), "a file of a disk has a plain name");
+    assert(isPlainName(name), "a file of a disk has a plain name");
     return join(this.#directory, name);
   }
 }
@@ -331,12 +332,6 @@ export function dropBytes(chunks: readonly Uint8Array[], count: number): Uint8Ar
     skip = Math.max(0, skip - chunk.length);
   }
   return rest;
-}
-
-const fileName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;
-
-function isFileName(name: string): boolean {
-  return fileName.test(name);
 }
 
 /** Like `open` of `node:fs`. Fails with `disk_full` or `storage_failed`: "cannot `verb` `path`". */

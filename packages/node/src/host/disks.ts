@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { assert, RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import type { Disk } from "@quorate/runtime";
+import { isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
@@ -13,7 +14,6 @@ import { systemCode } from "../system/system-code.ts";
 import { BusyDisks, GroupDisk } from "./group-disk.ts";
 import { isLocal } from "./local-directory.ts";
 
-const logName = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;
 /** A directory has this before its name while its files are being removed. */
 const removedPrefix = ".removed-";
 
@@ -82,7 +82,7 @@ export class HostDisks implements Disks {
   }
 
   async list(): Promise<readonly string[]> {
-    return (await directoriesIn(this.#path)).filter((name) => logName.test(name));
+    return (await directoriesIn(this.#path)).filter((name) => isPlainName(name));
   }
 
   async open(name: string): Promise<Disk> {
@@ -117,7 +117,7 @@ export class HostDisks implements Disks {
 
   /** Where the log `name` is. */
   pathOf(name: string): string {
-    assert(logName.test(name), "a log of a host has a plain name");
+    assert(isPlainName(name), "a log of a host has a plain name");
     return join(this.#path, name);
   }
 

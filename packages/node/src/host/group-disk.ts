@@ -2,7 +2,9 @@
 // have that, and few of them are busy at once: so a file here has one descriptor, and the rest while it is.
 
 import { join } from "node:path";
+import { assert } from "@quorate/core";
 import type { Clock, DiskFile } from "@quorate/runtime";
+import { isPlainName } from "@quorate/wal";
 import { NodeDisk, openFile } from "../disk/disk.ts";
 import { openLocalFile, syncLocalDirectory } from "./local-directory.ts";
 
@@ -137,6 +139,7 @@ export class GroupDisk extends NodeDisk {
   }
 
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
+    assert(isPlainName(name), "a file of a disk has a plain name");
     const path = join(this.#directory, name);
     const plain = await (this.#isLocal ? openLocalFile : openFile)(path, flags, verb);
     const file: GroupFile = new GroupFile(name, plain, {

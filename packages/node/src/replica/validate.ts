@@ -1,7 +1,9 @@
 import { type NodeId, RaftError, type RaftOptions, shown, shownForNumber } from "@quorate/core";
 import {
   checkStateMachine,
+  frameBytesMaxDefault,
   isMaker,
+  requiredFrameBytes,
   type StateMachine,
   type StateMachineMaker,
   machineFrom,
@@ -71,24 +73,17 @@ function isMap<Key, Value>(value: object): value is ReadonlyMap<Key, Value> {
   return value instanceof Map;
 }
 
-const mebi = 1024 * 1024;
-
-/**
- * The largest frame to accept. One frame holds one of these: up to 1 MiB of messages and one more message,
- * whose entries may double in size when encoded if they are tiny; one whole command; or everything that is
- * known about the members, which is at most 1 MiB.
- */
+/** Returns the largest frame to accept, in bytes. */
 export function validateFrameBytesMax(
   given: number | undefined,
   raft: RaftOptions | undefined,
 ): number {
-  const { messageBytesMax = mebi / 4, commandBytesMax = 4 * mebi } = raft ?? {};
-  const least = 2 * (mebi + messageBytesMax) + Math.max(mebi, commandBytesMax);
+  const least = requiredFrameBytes(raft);
   if (given !== undefined && given < least) {
     throw new RaftError(
       "invalid_options",
       `frameBytesMax must be at least ${least} for the limits of raft: got ${given}`,
     );
   }
-  return given ?? Math.max(16 * mebi, least);
+  return given ?? Math.max(frameBytesMaxDefault, least);
 }

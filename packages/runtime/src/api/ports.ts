@@ -72,6 +72,11 @@ export interface Introduction {
  * sent to one run of a replica never reaches a later run, which would not recognize a forwarded
  * command that it has already taken.
  *
+ * A network must carry frames of up to 6.5 MiB, because a command is never split. If one entry cannot
+ * reach a majority, the group commits nothing after it. With other options, the size is 2 MiB, plus twice
+ * `raft.messageBytesMax`, plus the greater of 1 MiB and `raft.commandBytesMax`. A command's result and a
+ * chunk of a snapshot also travel in one frame each.
+ *
  * Which nodes the network connects with depends on what this node knows of its group, which may be
  * out of date:
  *
@@ -94,7 +99,8 @@ export interface Network {
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
   /**
    * Queues one encoded frame, given in `chunks`, for the peer `to`. Returns false if the frame was
-   * dropped because the peer is not connected or its queue is full. Never waits and never throws.
+   * dropped because the peer is not connected or its queue is full. An empty queue must take the
+   * largest frame. Never waits and never throws.
    *
    * The caller must not change the bytes until the network calls `onSent`. The network need not
    * call `onSent` at all. It may call it at most once, and only for a frame that it has accepted.

@@ -1,3 +1,4 @@
+import { joinChunks } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { clockConformance } from "./clock-conformance.ts";
@@ -122,6 +123,19 @@ function telling(change: (receiver: Receiver) => Partial<Receiver>) {
     },
   });
 }
+
+longTest(
+  "networkConformance finds a network that refuses or drops the largest command",
+  async () => {
+    for (const isTaken of [false, true]) {
+      const failures = await failuresOfNetwork((network) => ({
+        send: (to, chunks) =>
+          joinChunks(chunks).length > 4 * 2 ** 20 ? isTaken : network.send(to, chunks),
+      }));
+      expect(failures).toEqual(["Network delivers the largest frame that a replica may send"]);
+    }
+  },
+);
 
 longTest("networkConformance finds a network that loses, repeats, swaps or misnames", async () => {
   expect(await failuresOfNetwork(() => ({}))).toEqual([]);

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { decodeFrame, type Frame, incarnationBytes } from "@quorate/wire";
+import { decodeFrame, type Frame, frameHeaderBytes, incarnationBytes } from "@quorate/wire";
 import { PeerBook } from "../network/peer-book.ts";
 import type { Clock, Introduction, Network, Receiver } from "../api/ports.ts";
 
@@ -30,6 +30,8 @@ interface Endpoint {
  * every node counts as its peer.
  */
 export class LoopbackHub {
+  /** A larger frame ends its connection, as it does over TCP. @internal */
+  frameBytesMax: number = Infinity;
   readonly #clock: Clock;
   readonly #endpoints = new Map<NodeId, Endpoint>();
   readonly #cut = new Set<string>();
@@ -190,6 +192,11 @@ export class LoopbackHub {
     const called = this.#endpoints.get(from)?.reached.get(to);
     if (called === undefined) return false;
     const frame = decodeFrame(chunks);
+    if (frameHeaderBytes + frame.payload.length > this.frameBytesMax) {
+      this.#clock.defer(() => this.#disconnect(from, to, "a frame is too large"));
+      this.#clock.setTimer(lingerMs, () => this.#connect(from, to));
+      return true;
+    }
     const copies = this.#copies({ from, to, frame });
     for (let copy = 0; copy < copies; copy++) {
       const payload = frame.payload.slice();

@@ -1,5 +1,5 @@
 import { assert, at, sameBytes } from "@quorate/core";
-import { encodeFrame } from "@quorate/wire";
+import { encodeFrame, frameHeaderBytes } from "@quorate/wire";
 import type { TestFunction } from "./conformance.ts";
 import { bytesOf, frameOf, Group, type NetworkHarness, type WithGroup } from "./network-group.ts";
 import { peerCases } from "./peer-conformance.ts";
@@ -53,6 +53,16 @@ function deliveryCases(withGroup: WithGroup): void {
     await group.until(() => two.recorder.frames.length === 2);
     assert(at(two.recorder.frames, 0).frame.payload.length === 0, "nothing arrives as nothing");
     assert(sameBytes(at(two.recorder.frames, 1).frame.payload, large), "the large one is whole");
+  });
+
+  withGroup("Network delivers the largest frame that a replica may send", async (group) => {
+    const [one, two] = await group.pair();
+    const largest = bytesOf(group.frameBytesMax - frameHeaderBytes, 4);
+    const frame = `a frame of ${group.frameBytesMax} bytes`;
+    assert(one.network.send(2, frameOf(largest)), `${frame} fits an empty queue`);
+    await group.until(() => two.recorder.frames.length + one.recorder.disconnectCount > 0);
+    assert(one.recorder.disconnectCount === 0, `${frame} does not end the connection`);
+    assert(sameBytes(at(two.recorder.frames, 0).frame.payload, largest), `${frame} arrives whole`);
   });
 
   withGroup("Network delivers payloads that the receiver may keep and change", async (group) => {

@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { encodeFrame, type Frame, incarnationBytes } from "@quorate/wire";
 import type { Introduction, Network, Peer, Receiver } from "../api/ports.ts";
+import { requiredFrameBytes } from "../options/frames.ts";
 import type { Until } from "./conformance.ts";
 
 /** One group of networks under test. */
@@ -13,6 +14,13 @@ export interface NetworkHarness {
   /** The address of node `id` in a table of peers, which is also what that node says itself. */
   address(id: NodeId): string;
   readonly until: Until;
+  /**
+   * The size of the largest frame that the suite sends, in bytes. Set it if your replicas have other limits
+   * than the defaults: see `Network`.
+   *
+   * @default 6.5 MiB
+   */
+  readonly frameBytesMax?: number;
   /** Frees what the harness itself holds; the networks are already closed. */
   close(): Promise<void>;
 }
@@ -66,12 +74,14 @@ export interface StartState {
 /** Up to three opened networks, which are closed at the end. */
 export class Group {
   readonly until: Until;
+  readonly frameBytesMax: number;
   readonly #harness: NetworkHarness;
   readonly #members: Member[] = [];
 
   constructor(harness: NetworkHarness) {
     this.#harness = harness;
     this.until = harness.until;
+    this.frameBytesMax = harness.frameBytesMax ?? requiredFrameBytes();
   }
 
   async open(id: NodeId, { peers, removed, log = 1 }: StartState = {}): Promise<Member> {
@@ -129,5 +139,8 @@ export function frameOf(payload: Uint8Array): Uint8Array[] {
 
 /** Some bytes, which differ for each `seed`. */
 export function bytesOf(length: number, seed: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, offset) => (offset * 31 + seed * 17) & 0xff);
+  const bytes = new Uint8Array(length);
+  // The period is a prime, so that pieces of a frame cannot change places unnoticed.
+  for (let offset = 0; offset < length; offset++) bytes[offset] = (offset % 251) * 31 + seed * 17;
+  return bytes;
 }

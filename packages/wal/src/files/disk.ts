@@ -2,6 +2,9 @@
  * The disk as the log sees it: one flat directory of files. Every call may fail with a `RaftError` of code
  * `disk_full` or `storage_failed`; anything else that an implementation throws is a defect in it.
  *
+ * A name has at most 200 characters. It begins with an ASCII letter or a digit, and may go on with those,
+ * dots, hyphens and underscores.
+ *
  * The assumed model, which the simulated disk exploits to the full: what was written but not synced
  * may be lost, or survive in part, sector by sector (512 bytes, aligned) and in any order; what was
  * synced stays; a name that was created, renamed or removed is durable only after `syncDirectory`.
@@ -39,6 +42,11 @@ export interface Disk {
    * from the disk. Otherwise it keeps its whole log in memory.
    */
   readonly opensTwice?: boolean;
+}
+
+/** Whether a file of a `Disk`, or the directory of a host's log, may have this name. */
+export function isPlainName(name: string): boolean {
+  return /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/.test(name);
 }
 
 /** A disk that is only read. */

@@ -1,5 +1,5 @@
-import { assert, joinChunks, RaftError } from "@quorate/core";
-import type { Disk, DiskFile } from "../files/disk.ts";
+import { assert, isSafe, joinChunks, RaftError } from "@quorate/core";
+import { type Disk, type DiskFile, isPlainName } from "../files/disk.ts";
 import { MemoryFile, type SurvivesSector } from "./memory-file.ts";
 
 /** One call that changes the disk, or makes a change durable. */
@@ -81,6 +81,13 @@ export class MemoryDisk implements Disk {
   readonly copiesOnWrite: boolean;
   /** @internal */
   readonly opensTwice: boolean = true;
+  /**
+   * Whether a call that breaks the contract of `Disk` fails an assertion. The simulator and our harnesses set
+   * this. It is no default, since the tests of users may make such calls.
+   *
+   * @internal
+   */
+  isStrict: boolean = false;
   readonly #delaysRemovals: boolean;
   #operationCount = 0;
   #isDead = false;
@@ -118,7 +125,7 @@ export class MemoryDisk implements Disk {
 
   /** What the next process finds if this one is killed: everything, synced or not. */
   afterKill(): MemoryDisk {
-    const next = new MemoryDisk(this);
+    const next = this.#emptyCopy();
     const copies = new Map<MemoryFile, MemoryFile>();
     const copyOf = (file: MemoryFile): MemoryFile => {
       const copy = copies.get(file) ?? file.clone();
@@ -139,7 +146,7 @@ export class MemoryDisk implements Disk {
 
   /** What the next process finds if the power fails: what was synced, and what `survives` of the rest. */
   afterPowerLoss(survives: (part: UnsyncedPart) => boolean): MemoryDisk {
-    const next = new MemoryDisk(this);
+    const next = this.#emptyCopy();
     const names = new Map(this.#durableNames);
     for (const change of this.#nameChanges) {
       if (survives({ kind: "name", name: change.name })) applyTo(names, change);
@@ -179,6 +186,7 @@ export class MemoryDisk implements Disk {
   }
 
   async create(name: string): Promise<DiskFile> {
+    this.#checkNames(name);
     return this.#operate("create", name, () => {
       if (this.#names.has(name)) throw failed(`creating ${name}: the file exists`);
       const file = new MemoryFile();
@@ -188,11 +196,13 @@ export class MemoryDisk implements Disk {
   }
 
   async open(name: string): Promise<DiskFile> {
+    this.#checkNames(name);
     this.#checkAlive();
     return this.#handle(name, this.#find(name));
   }
 
   async rename(from: string, to: string): Promise<void> {
+    this.#checkNames(from, to);
     this.#operate("rename", from, () => {
       const file = this.#find(from);
       const replaced = this.#names.get(to);
@@ -204,6 +214,7 @@ export class MemoryDisk implements Disk {
   }
 
   async remove(name: string): Promise<void> {
+    this.#checkNames(name);
     this.#operate("remove", name, () => {
       const file = this.#find(name);
       const isDelayed = this.#delaysRemovals && this.#handleCounts.has(file);
@@ -219,15 +230,30 @@ export class MemoryDisk implements Disk {
     });
   }
 
+  #emptyCopy(): MemoryDisk {
+    const copy = new MemoryDisk(this);
+    copy.isStrict = this.isStrict;
+    return copy;
+  }
+
+  #demand(condition: boolean, claim: string): void {
+    assert(condition || !this.isStrict, claim);
+  }
+
+  #checkNames(...names: readonly string[]): void {
+    this.#demand(names.every(isPlainName), "a file of a disk has a plain name");
+  }
+
   #handle(name: string, file: MemoryFile): DiskFile {
     let isOpen = true;
     this.#handleCounts.set(file, (this.#handleCounts.get(file) ?? 0) + 1);
-    const check = (): void => {
+    const check = (...sizes: readonly number[]): void => {
       this.#checkAlive();
       assert(isOpen, `the file ${name} is open`);
+      this.#demand(sizes.every(isSafe), "offsets and lengths are whole numbers");
     };
     const write: DiskFile["write"] = async (offset, chunks) => {
-      check();
+      check(offset);
       const bytes = joinChunks(chunks);
       const put = (length: number): void => {
         this.#checkRoom(this.copiesOnWrite ? length : offset + length - file.size);
@@ -255,7 +281,8 @@ export class MemoryDisk implements Disk {
         return file.size;
       },
       read: async (offset, length, spare) => {
-        check();
+        check(offset, length);
+        this.#demand((spare?.length ?? length) >= length, "the spare memory is long enough");
         const bytes = file.read(offset, length);
         spare?.set(bytes);
         return spare?.subarray(0, bytes.length) ?? bytes;
@@ -267,7 +294,7 @@ export class MemoryDisk implements Disk {
         await sync();
       },
       truncate: async (size) => {
-        check();
+        check(size);
         this.#operate("truncate", name, () => {
           this.#checkRoom(size - file.size);
           file.truncate(size);

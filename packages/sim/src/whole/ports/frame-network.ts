@@ -1,6 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
-import { type Network, OverwritingBuffers, PeerBook } from "@quorate/runtime";
-import { decodeFrame, type Frame } from "@quorate/wire";
+import { frameBytesMaxDefault, type Network, OverwritingBuffers, PeerBook } from "@quorate/runtime";
+import { decodeFrame, type Frame, frameHeaderBytes } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkDeps } from "./network-deps.ts";
 import {
@@ -235,6 +235,11 @@ export class FrameNetwork {
     this.#deps.sent(route, frame, number);
     if (connection.isStuck) {
       this.#deps.happened("frame-stuck", route);
+      return true;
+    }
+    if (frameHeaderBytes + frame.payload.length > frameBytesMaxDefault) {
+      // As over TCP, the receiver ends the connection.
+      this.#timeline.add(this.#deps.connectUs, "link", () => this.reset(route));
       return true;
     }
     const fate = this.#deps.fate(route, number);

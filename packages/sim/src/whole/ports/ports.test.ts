@@ -1,31 +1,11 @@
 import { clockConformance, networkConformance, randomConformance } from "@quorate/runtime/testing";
-import { diskConformance, MemoryDisk } from "@quorate/wal/testing";
+import { diskConformance } from "@quorate/wal/testing";
 import { SeededRandom } from "@quorate/core";
 import { expect, test } from "vitest";
+import { aliveOn, simulatedDisk, simulatedNetworks, untilOf } from "../../../test/running-ports.ts";
 import { Trace } from "../../engine/trace.ts";
-import { FrameNetwork } from "./frame-network.ts";
-import type { NetworkDeps } from "./network-deps.ts";
 import { SkewedClock } from "./skewed-clock.ts";
-import { TimedDisk } from "./timed-disk.ts";
-import { type Life, Timeline } from "./timeline.ts";
-
-const aliveOn = (node: number): Life => ({ node, isAlive: true, isPaused: false });
-
-/** Advances a timeline until `condition` holds, for at most a minute of simulated time. */
-function untilOf(timeline: Timeline): (condition: () => boolean) => Promise<void> {
-  return async (condition) => {
-    let ticks = 0;
-    const tick = (): void => {
-      ticks += 1;
-      if (ticks < 60_000) timeline.add(1000, "world", tick);
-    };
-    tick();
-    while (!condition()) {
-      if (ticks >= 60_000) throw new Error(`never: ${condition.toString()}`);
-      await timeline.advance();
-    }
-  };
-}
+import { Timeline } from "./timeline.ts";
 
 for (const ratePerMille of [1000, 250, 4000]) {
   clockConformance(
@@ -54,45 +34,9 @@ test("a forgotten timer counts as left, and one that promise jobs will cancel do
 
 randomConformance(test, () => new SeededRandom(1, 2));
 
-const calmHost: NetworkDeps = {
-  ids: [1, 2, 3],
-  deadConnectionUs: 1000,
-  connectUs: 100,
-  lookupUs: 0,
-  isNarrow: () => false,
-  delay: () => 50,
-  fate: () => undefined,
-  sent: () => {},
-  happened: () => {},
-};
+networkConformance(test, simulatedNetworks);
 
-networkConformance(test, async () => {
-  const timeline = new Timeline(new Trace(undefined));
-  const network = new FrameNetwork(timeline, calmHost);
-  return {
-    network: (id) => network.network(aliveOn(id)),
-    address: () => "",
-    until: untilOf(timeline),
-    close: async () => {},
-  };
-});
-
-/** A disk whose time advances by itself: each call completes before the next one is examined. */
-function newDisk(): TimedDisk {
-  const timeline = new Timeline(new Trace(undefined));
-  const host = {
-    latency: (): number => {
-      // The call is added after this function returns, and can then be awaited.
-      void Promise.resolve().then(() => timeline.advance());
-      return 5;
-    },
-    before: (): undefined => undefined,
-    after: (): void => {},
-  };
-  return new TimedDisk(new MemoryDisk(), timeline, aliveOn(1), host);
-}
-
-diskConformance(async () => newDisk(), {
+diskConformance(async () => simulatedDisk(), {
   test,
   equal: (actual, expected, claim) => expect(actual, claim).toEqual(expected),
 });

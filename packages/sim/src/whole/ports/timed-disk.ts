@@ -74,6 +74,7 @@ export class TimedDisk implements Disk {
   #openCount = 0;
 
   constructor(memory: MemoryDisk, timeline: Timeline, life: Life, deps: DiskDeps) {
+    memory.isStrict = true;
     this.#memory = memory;
     this.#timeline = timeline;
     this.#life = life;
@@ -136,9 +137,9 @@ export class TimedDisk implements Disk {
     const sync = (): Promise<void> => this.#call("sync", name, () => file.sync());
     return {
       size: () => this.#call("size", name, () => file.size()),
-      read: (offset, length) => {
+      read: (offset, length, spare) => {
         const read = (): Promise<Uint8Array> =>
-          this.#call("read", name, () => file.read(offset, length));
+          this.#call("read", name, () => file.read(offset, length, spare));
         return this.#deps.reading?.(name, read) ?? read();
       },
       write,

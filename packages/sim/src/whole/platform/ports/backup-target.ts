@@ -1,5 +1,6 @@
-import { asError, type NodeId } from "@quorate/core";
+import { asError, assert, type NodeId, RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
+import { isPlainName } from "@quorate/wal";
 import type { Draw } from "../../../engine/draw.ts";
 import { type Life, type Timeline, usPerMs } from "../../ports/timeline.ts";
 
@@ -106,21 +107,28 @@ export class SimulatedTarget<Checker extends TargetObserver> {
     return {
       list: () =>
         this.#call(life, () =>
-          Array.from(this.#files, ([name, { length }]) => ({ name, bytes: length })),
+          Array.from(this.#files, ([name, { length }]) => ({ name, bytes: length }))
+            // A directory lists no other files.
+            .filter(({ name }) => /\.(json|snap|abandoned)$/.test(name)),
         ),
       read: (name, offset, length) =>
         this.#call(life, () => {
           const content = this.#files.get(name);
-          if (content === undefined) throw new Error("there is no such file");
+          if (content === undefined) throw new RaftError("storage_failed", "there is no such file");
+          if (offset + length > content.length) {
+            throw new RaftError("storage_failed", "the file is shorter");
+          }
           return content.subarray(offset, offset + length);
         }),
       create: async (name, chunks, bytes) => {
+        assert(isPlainName(name), "a file of a target has a plain name");
         const content = new Uint8Array(bytes);
         let offset = 0;
         for await (const chunk of chunks) {
           content.set(chunk, offset);
           offset += chunk.length;
         }
+        assert(offset === bytes, "a file has the announced length");
         return this.#create(name, content, life);
       },
       remove: (name) =>
