@@ -70,9 +70,9 @@ describe.for<[string, () => Promise<Disk>]>([
 
   test("refuses impossible sizes, and any use of a closed file", async () => {
     const file = await (await open()).create("a");
-    await file.write(0, [Uint8Array.of(1, 2)]);
-    await expect(async () => file.read(0, -1)).rejects.toThrow(Error);
-    await expect(async () => file.read(0, 2, new Uint8Array(1))).rejects.toThrow(Error);
+    await file.write(0, [Uint8Array.of(1, 2, 3)]);
+    await expect(async () => file.read(1, -1)).rejects.toThrow(Error);
+    await expect(async () => file.read(1, 2, new Uint8Array(1))).rejects.toThrow(Error);
     await expect(async () => file.truncate(0.5)).rejects.toThrow(Error);
     await file.close();
     await expect(async () => file.read(0, 1)).rejects.toThrow(AssertionError);

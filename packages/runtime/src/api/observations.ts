@@ -70,6 +70,13 @@ export interface PeerContact {
    * milliseconds. 0 if the peer is not behind, or if this replica is not the leader.
    */
   readonly stalledMs: number;
+  /**
+   * The size of the largest message that this leader has sent to the peer since it has stalled, in bytes.
+   * Absent if all were small.
+   *
+   * @internal
+   */
+  readonly unacknowledgedBytes?: number;
 }
 
 /** One election, as seen by the node that started it. */

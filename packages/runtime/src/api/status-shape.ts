@@ -86,6 +86,7 @@ const peers: Field<"peers"> = shortListOf(
     heardAgoMs: optional(figure),
     isNarrow: optional(oneOf(true)),
     stalledMs: figure,
+    unacknowledgedBytes: optional(whole),
   }),
 );
 

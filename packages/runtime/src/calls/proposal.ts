@@ -8,6 +8,7 @@ import {
   type RaftNode,
   type Term,
 } from "@quorate/core";
+import { largeMessageBytes, sizeAdvice } from "../options/frames.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -84,17 +85,40 @@ export class Proposal {
 const isMajorityUp = ": is a majority of the group running?";
 const mayApply = ", but may still take effect";
 
-/** The error when the deadline of `proposal` has passed. `ownRefusal` is what a new one would get. */
-export function expiryOf(proposal: Proposal, node: RaftNode, ownRefusal?: RaftError): RaftError {
+/**
+ * A forwarded command is sent only once, so its loss proves little. Its size is named if it has this
+ * many bytes.
+ */
+const largeCommandBytes = 1_000_000;
+
+/** What to add to an error if a message of `bytes` may have been too large for the network. */
+export function sizeHint(bytes: number, bytesMin: number = largeCommandBytes): string {
+  return bytes < bytesMin ? "" : `. ${sizeAdvice(bytes)}`;
+}
+
+/**
+ * The error when the deadline of `proposal` has passed. `ownRefusal` is what a new one would get, and
+ * `unacknowledgedBytes` the size of the largest message that a stalled follower has not acknowledged.
+ */
+export function expiryOf(
+  proposal: Proposal,
+  node: RaftNode,
+  ownRefusal?: RaftError,
+  unacknowledgedBytes = 0,
+): RaftError {
   const { place, lastRefusal } = proposal;
   const { leader } = node;
   const full = [ownRefusal, lastRefusal].find(isDiskFull);
   const why = full === undefined ? "" : `: ${full.reason}`;
+  const isForwarder = leader !== none && leader !== node.id && lastRefusal === undefined;
+  const hint = isForwarder
+    ? sizeHint(proposal.bytes)
+    : sizeHint(unacknowledgedBytes, largeMessageBytes);
   switch (place.kind) {
     case "waiting":
       return new RaftError(
         "unavailable",
-        `no leader took the command in time${why || isMajorityUp}`,
+        `no leader took the command in time${why || isMajorityUp + hint.slice(1)}`,
         {
           leader,
           ...(lastRefusal === undefined ? {} : { cause: lastRefusal }),
@@ -115,7 +139,7 @@ export function expiryOf(proposal: Proposal, node: RaftNode, ownRefusal?: RaftEr
   }
   return new RaftError(
     "deadline_exceeded",
-    `the command was not applied in time${why || mayApply}`,
+    `the command was not applied in time${why || mayApply + hint}`,
     {
       leader,
     },

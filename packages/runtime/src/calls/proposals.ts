@@ -24,6 +24,7 @@ import {
   type Reply,
   supersededBy,
   settled,
+  sizeHint,
   waiting,
 } from "./proposal.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
@@ -58,6 +59,8 @@ export interface ProposalsDeps extends Guards {
   isBootstrapping(): boolean;
   /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
   forward(leader: NodeId, command: Uint8Array, timeoutMs: number): RequestId;
+  /** The size of the largest message that a stalled follower has not acknowledged, or 0. */
+  unacknowledgedBytes?(): number;
   /** The core has new work. */
   wake(): void;
   /** Runs `work`, which a timer delayed, as a separate event. */
@@ -101,8 +104,9 @@ export class Proposals {
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
     const { node } = this.#deps;
+    const bytes = this.#deps.unacknowledgedBytes?.();
     if (this.#held.delete(proposal)) this.#settle(proposal, this.#held.delay());
-    else this.#settle(proposal, expiryOf(proposal, node, this.#deps.refusal()));
+    else this.#settle(proposal, expiryOf(proposal, node, this.#deps.refusal(), bytes));
   };
 
   constructor(limits: ProposalLimits, deps: ProposalsDeps) {
@@ -223,10 +227,8 @@ export class Proposals {
   onDisconnected(peer: NodeId): void {
     for (const proposal of this.#forwarded.values()) {
       if (proposal.place.kind !== "forwarded" || proposal.place.leader !== peer) continue;
-      this.#settle(
-        proposal,
-        new RaftError("leadership_lost", `the connection to leader ${peer} was lost`),
-      );
+      const lost = `the connection to leader ${peer} was lost${sizeHint(proposal.bytes)}`;
+      this.#settle(proposal, new RaftError("leadership_lost", lost));
     }
   }
 

@@ -11,6 +11,7 @@ import {
   nodes,
   received,
   span,
+  stallRemedy,
 } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 
@@ -94,7 +95,9 @@ function holdUp(status: ReplicaStatus, voter: NodeId, target: LogIndex): string 
   if (progress?.kind === "snapshot") return `${lag}, waiting for a snapshot`;
   if (contact.stalledMs > status.electionTimeoutMs) {
     const since = span(contact.stalledMs);
-    return `${lag}, answering but without progress for ${since}: its disk or its state machine is behind`;
+    const orLost = contact.unacknowledgedBytes === undefined ? "" : "large frames get lost, or ";
+    const cause = `${orLost}its disk or its state machine is behind`;
+    return `${lag}, answering but without progress for ${since}: ${cause}`;
   }
   return `${lag}, being sent what it lacks, ${lastHeard(contact)}`;
 }
@@ -122,10 +125,13 @@ function remedyFor(status: ReplicaStatus, ids: readonly NodeId[], self: NodeId):
   const rest = ids.filter(
     (id) => id !== self && (contactOf(status, id)?.stalledMs ?? 0) > status.electionTimeoutMs,
   );
+  // A network may end the connection at each large frame.
+  const isAway = (id: NodeId): boolean =>
+    gone.includes(id) && contactOf(status, id)?.unacknowledgedBytes === undefined;
   const slow = rest.filter(
-    (id) => !gone.includes(id) && !silent.includes(id) && !isSentSnapshot(status, id),
+    (id) => !isAway(id) && !silent.includes(id) && !isSentSnapshot(status, id),
   );
-  if (slow.length > 0) steps.push(`Check the disk and the state machine of ${nodes(slow)}.`);
+  if (slow.length > 0) steps.push(stallRemedy(status, slow));
   if (steps.length === 0) return onItsWay;
   return steps.length > 1
     ? `${steps.join(" Or: ")} Whatever completes a majority is enough.`

@@ -13,6 +13,7 @@ import {
   refusalRemedy,
   spareVoters,
   span,
+  stallRemedy,
   votersIn,
 } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
@@ -91,7 +92,7 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
       message:
         `Node ${other} answers but makes no progress: ` +
         `it has been ${behind} behind for ${span(stalledMs)}.`,
-      remedy: `Check the disk and the state machine of node ${other}: one of them holds it up.`,
+      remedy: stallRemedy(status, peers, ": one of them holds it up"),
       peers,
     },
   ];

@@ -2,6 +2,7 @@ import { type ConfState, membersOf, type NodeId, quorum } from "@quorate/core";
 import type { InstanceView } from "../api/forming.ts";
 import type { PeerContact } from "../api/observations.ts";
 import type { ReplicaStatus, SnapshotSending } from "../api/status.ts";
+import { sizeAdvice } from "../options/frames.ts";
 import { usualSilenceMs } from "../time/idle.ts";
 
 /** How much of `silentMs` between the leader and `id` is more than their group allows while it is idle. */
@@ -145,4 +146,11 @@ export function joinRemedy(ids: readonly NodeId[]): string {
     `If ${nodes(ids)} should have joined a running group: empty the data directory, and start again with ` +
     `--join.`
   );
+}
+
+/** What to check for members that answer, but make no progress. */
+export function stallRemedy(status: ReplicaStatus, ids: readonly NodeId[], ending = ""): string {
+  const bytes = Math.max(...ids.map((id) => contactOf(status, id)?.unacknowledgedBytes ?? 0));
+  const usual = `the disk and the state machine of ${nodes(ids)}${ending}.`;
+  return bytes > 0 ? `${sizeAdvice(bytes)}. If it does, check ${usual}` : `Check ${usual}`;
 }

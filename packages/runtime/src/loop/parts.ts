@@ -426,6 +426,7 @@ export class ReplicaParts<Query, Answer> {
       isBootstrapping: () => this.members.isBootstrapping,
       memory: this.memory,
       lag: this.state.lag,
+      unacknowledgedBytes: () => this.observer.unacknowledgedBytes,
       forward: (leader, command, timeoutMs) => this.forwarding.send(leader, command, timeoutMs),
       wake: () => this.#loop.wake(),
       resume: (work) => this.#loop.resume(work),

@@ -169,7 +169,8 @@ function isStillOfUse({ kind }: Message, { role, leader }: Sender): boolean {
 /** The size that is assumed for a message without its entries, in bytes: more than any really has. */
 const envelopeBytes = 64;
 
-function messageBytes(message: Message): number {
+/** Returns roughly how many bytes `message` takes in a frame. */
+export function messageBytes(message: Message): number {
   if (message.kind !== "append-entries") return envelopeBytes;
   return message.entries.reduce((sum, entry) => sum + entryBytes(entry), envelopeBytes);
 }

@@ -11,6 +11,8 @@ import { Contacts } from "./contacts.ts";
 import { ElectionMonitor } from "./election-monitor.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
+import { messageBytes } from "../network/outbox.ts";
+import { largeMessageBytes } from "../options/frames.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
 import type { Clock, Network } from "../api/ports.ts";
 import type { ApplyLag } from "../state/lag.ts";
@@ -65,6 +67,8 @@ export class Observer {
   readonly #full = new Stall();
   /** The state of each follower, as this leader sees it. */
   readonly #peers = new Map<NodeId, Stall>();
+  /** For each follower that has stalled, the size of the largest message that it was sent since. */
+  readonly #unacknowledged = new Map<NodeId, number>();
   /** The leader that was last heard from, or `none`, and when. */
   #heardLeader: NodeId = none;
   #leaderHeardMs = Number.NEGATIVE_INFINITY;
@@ -109,8 +113,17 @@ export class Observer {
   /** This node is sending `messages`. */
   onSent(messages: readonly Message[]): void {
     for (let offset = 0; offset < messages.length; offset++) {
-      this.#elections.onSent(at(messages, offset));
+      const message = at(messages, offset);
+      this.#elections.onSent(message);
+      const bytes = this.#unacknowledged.get(message.to);
+      if (bytes === undefined) continue;
+      this.#unacknowledged.set(message.to, Math.max(bytes, messageBytes(message)));
     }
+  }
+
+  /** The size of the largest message that a stalled follower has not acknowledged, or 0. */
+  get unacknowledgedBytes(): number {
+    return Math.max(0, ...this.#unacknowledged.values());
   }
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
@@ -161,9 +174,15 @@ export class Observer {
     const { network } = this.#deps;
     return this.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
-      .map((contact) =>
+      .map((contact): PeerContact =>
         network.isNarrow?.(contact.id) === true ? { ...contact, isNarrow: true } : contact,
-      );
+      )
+      .map((contact) => {
+        const unacknowledgedBytes = this.#unacknowledged.get(contact.id) ?? 0;
+        return unacknowledgedBytes < largeMessageBytes
+          ? contact
+          : { ...contact, unacknowledgedBytes };
+      });
   }
 
   #strain(now: number): Strain {
@@ -192,14 +211,21 @@ export class Observer {
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
     this.#read.look(this.#deps.parts.reads.oldest, now);
+    const { tickMs, electionTimeoutTicks } = this.#options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
+      // The size of a message is no explanation if the follower does not answer small ones either.
+      const isSilent = this.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
+      if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
+      else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
     }
     if (this.#peers.size === progress.length) return;
     for (const id of this.#peers.keys()) {
-      if (!progress.some((peer) => peer.id === id)) this.#peers.delete(id);
+      if (progress.some((peer) => peer.id === id)) continue;
+      this.#peers.delete(id);
+      this.#unacknowledged.delete(id);
     }
   }
 
