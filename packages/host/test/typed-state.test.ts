@@ -1,4 +1,5 @@
 import type { NodeId } from "@quorate/core";
+import { openSession } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { nextFormats, ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
@@ -22,6 +23,7 @@ function counterOf({ clock }: Cluster, version: "old" | "new") {
       "add" | "more",
       typeof add
     >,
+    queries: { count: ({ count }) => count },
   });
 }
 
@@ -102,5 +104,35 @@ longTest.each(Object.keys(mishaps))(
     expect((await cluster.done(ended)).filter(({ status }) => status === "rejected")).toEqual([]);
     results.push(await cluster.done(counter.on(found(replicas[0])).add()));
     expect(results.toSorted((a, b) => a - b)).toEqual(results.map((_, at) => at + 1));
+  },
+);
+
+test.each([
+  [30_000, 30],
+  [1000, 5],
+])(
+  "with a callTimeoutMs of %i, typed calls and sessions wait %i s",
+  async (callTimeoutMs, seconds) => {
+    const cluster = await Cluster.start(3);
+    const { clock } = cluster;
+    const stateMachine = counterOf(cluster, "old");
+    const options = { stateMachine, callTimeoutMs, hosts: [1, 2] };
+    const replicas = await cluster.done(
+      Promise.all(ids.map((id) => cluster.node(id).replica("a", options))),
+    );
+    await cluster.done(cluster.node(2).close());
+    // Host 1 has a copy without a majority, and host 3 has none.
+    const calls = [found(replicas[0]), found(replicas[2])].flatMap((replica) => [
+      stateMachine.on(replica).add(),
+      stateMachine.on(replica).count(),
+      openSession(replica, { clock }),
+    ]);
+    let failedCount = 0;
+    for (const call of calls) call.catch(() => failedCount++);
+    await cluster.run(seconds * 1000 - 1000);
+    expect(failedCount).toBe(0);
+    // A deadline may expire late by 1/64 of its timeout.
+    await cluster.run(1500);
+    expect(failedCount).toBe(calls.length);
   },
 );

@@ -64,6 +64,7 @@ export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
 export { bytesOf } from "./options/bytes.ts";
+export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
 export { checkCallOptions, type ProposalOptions } from "./options/call.ts";
 export { refuse, within } from "./options/check.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";

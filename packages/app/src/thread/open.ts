@@ -15,7 +15,7 @@ import {
   type Warn,
   warmUpTls,
 } from "@quorate/node";
-import { checkWanted } from "@quorate/runtime";
+import { checkWanted, setCallTimeout } from "@quorate/runtime";
 import { type ApplicationMember, type ApplicationPorts, runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { RemoteOverview } from "./overview.ts";
@@ -86,6 +86,7 @@ export async function runOnThread(
     claimedPath: claimed?.path,
   };
   const running = await connection.open(request, signal);
+  setCallTimeout(running.replica, options.callTimeoutMs);
   return {
     ...running,
     overview: new RemoteOverview(thread.link),

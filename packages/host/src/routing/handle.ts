@@ -14,6 +14,7 @@ import {
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
+  setCallTimeout,
   type SnapshotTaken,
 } from "@quorate/runtime";
 import { withLocalCopy } from "@quorate/typed";
@@ -68,6 +69,7 @@ export class Handle implements Replica<unknown, unknown> {
       onChange: () => this.#onChange(),
       onEvent: (event) => this.#onEvent(event),
     });
+    setCallTimeout(this, deps.limits.callTimeoutMs);
     withLocalCopy(this, {
       name: route.place.name,
       current: () => (this.#end === undefined ? route.copy : undefined),

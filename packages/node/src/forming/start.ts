@@ -6,6 +6,7 @@ import {
   type Disk,
   type FormingOptions,
   registryOf,
+  setCallTimeout,
 } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
@@ -306,6 +307,7 @@ function newInstance<Query, Answer>(
   instance.joined.then(
     (replica) => {
       hasJoined = true;
+      setCallTimeout(replica, options.callTimeoutMs);
       recorded = recordFailure(replica, home.path, guardedListener(options.onFlightRecord, warn));
       if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
     },

@@ -16,6 +16,8 @@ import {
   type ReplicaMembers,
   type ReplicaOptions,
   type ReplicaStatus,
+  retryingTimeoutMsOf,
+  setCallTimeout,
   type SnapshotTaken,
 } from "@quorate/runtime";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
@@ -179,6 +181,7 @@ class LockedReplica<Query, Answer> implements Replica<Query, Answer> {
   constructor(replica: Replica<Query, Answer>, lock: DirectoryLock, recorded: () => Promise<void>) {
     this.id = replica.id;
     this.#replica = replica;
+    setCallTimeout(this, retryingTimeoutMsOf(replica));
     this.#lock = lock;
     this.#recorded = recorded;
   }

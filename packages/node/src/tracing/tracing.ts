@@ -12,6 +12,8 @@ import {
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
+  retryingTimeoutMsOf,
+  setCallTimeout,
   type SnapshotTaken,
 } from "@quorate/runtime";
 
@@ -70,6 +72,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
 
   constructor(replica: Replica<Query, Answer>, tracer: Tracer) {
     this.#replica = replica;
+    setCallTimeout(this, retryingTimeoutMsOf(replica));
     this.#tracer = tracer;
     this.members = this.#traced(replica.members);
     this.#term = replica.status().term;

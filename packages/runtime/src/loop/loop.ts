@@ -11,6 +11,7 @@ import {
 import type { Frame } from "@quorate/wire";
 import type { Background } from "../api/background.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
+import { setCallTimeout } from "../options/call-timeout.ts";
 import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import { interruptionOf } from "../api/failure.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
@@ -125,6 +126,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const { node, log, store } = opened;
     this.id = node.id;
     this.#options = options;
+    setCallTimeout(this, options.callTimeoutMs);
     this.#context = currentContext(options.clock);
     this.#node = node;
     this.#log = log;

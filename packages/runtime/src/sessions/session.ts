@@ -1,5 +1,6 @@
 import { type LogIndex, none, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
+import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { callTimeoutMsMax } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
@@ -32,7 +33,7 @@ export interface SessionOptions {
   /**
    * The default timeout of a call, over all attempts, in milliseconds, 1 to 2^31 - 1.
    *
-   * @default 5000
+   * @default the replica's `callTimeoutMs`, but at least 5000
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -145,7 +146,12 @@ export class ReplicaSession implements Submitter {
   constructor(
     replica: Proposer,
     life: InstanceLife | undefined,
-    { clock, ttlMs = 3_600_000, timeoutMs = 5000, retryMs = 20 }: SessionOptions,
+    {
+      clock,
+      ttlMs = 3_600_000,
+      timeoutMs = retryingTimeoutMsOf(replica),
+      retryMs = 20,
+    }: SessionOptions,
     { isOwn = false, flyingCountMax = Infinity }: InternalOptions = {},
   ) {
     this.replica = replica;

@@ -10,6 +10,7 @@ import {
   type ReadOptions,
   type Replica,
   ReplicaSession,
+  retryingTimeoutMsOf,
   Scope,
   type Session,
 } from "@quorate/runtime";
@@ -36,6 +37,7 @@ export class Caller {
   /** The state of the instance behind the replica. Undefined for a fixed member. */
   readonly #life: InstanceLife | undefined;
   readonly #clock: Clock;
+  readonly #timeoutMs: number;
   readonly #formats: Formats;
   /** The format that the replica has switched to. It is known before there is a session. */
   #used: () => number = () => 1;
@@ -51,12 +53,13 @@ export class Caller {
     this.#replica = replica;
     this.#life = lifeOf(replica);
     this.#clock = clock;
+    this.#timeoutMs = retryingTimeoutMsOf(replica);
     this.#formats = formats;
     this.#local = localCopyOf(replica);
   }
 
   async command(name: string, given: readonly unknown[], options: CallOptions): Promise<unknown> {
-    const scope = Scope.ofCall(this.#clock, options);
+    const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
     const args = await this.#arguments(name, given, scope);
     const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, scope));
     const { isThrown, value } = format.decodeResult(result, this.#definition.errors);
@@ -65,7 +68,7 @@ export class Caller {
   }
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
-    const scope = Scope.ofCall(this.#clock, options);
+    const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
     const args = await this.#arguments(name, given, scope);
     const left = { ...options, ...scope.left };
     if (this.#local === undefined) {

@@ -1,5 +1,5 @@
 import { hasCode, RaftError } from "@quorate/core";
-import { type Clock, lifeOf, Scope } from "@quorate/runtime";
+import { type Clock, lifeOf, retryingTimeoutMsOf, Scope } from "@quorate/runtime";
 import type { ReplicatedReplica } from "./caller.ts";
 import type { Platform } from "./definition.ts";
 import { type LocalCopy, localCopyOf } from "./local-copy.ts";
@@ -19,7 +19,7 @@ export function listen(
   const local = localCopyOf(replica);
   return local === undefined
     ? listenOn(replica, platform.clock, listener)
-    : listenOnCopies(local, platform, listener);
+    : listenOnCopies(local, retryingTimeoutMsOf(replica), platform, listener);
 }
 
 async function listenOn(
@@ -64,6 +64,7 @@ async function listenOn(
 /** Follows each copy that this host has in turn. */
 async function listenOnCopies(
   local: LocalCopy,
+  timeoutMs: number,
   platform: Platform,
   listener: UntypedListener,
 ): Promise<() => void> {
@@ -107,7 +108,7 @@ async function listenOnCopies(
   };
   look();
   try {
-    await Scope.ofCall(platform.clock, {}).wait(`the copy of ${local.name} here`, begun);
+    await Scope.ofCall(platform.clock, { timeoutMs }).wait(`the copy of ${local.name} here`, begun);
     return end;
   } catch (error) {
     end();
