@@ -8,9 +8,9 @@ import {
   hostName,
   networkInterfaces,
   orTemporary,
+  prepareVariables,
   UnfakedClock,
   warnOfSetting,
-  warnOfUnknownVariables,
   warnThrough,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
@@ -125,7 +125,7 @@ function adopt(options: DefaultStoreOptions): void {
 export function tryDefaultStore(): Promise<QuorateStore> {
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
-  warnOfUnknownVariables();
+  prepareVariables();
   const here = {
     variables: process.env,
     hostname: hostName(),

@@ -1,7 +1,7 @@
 import { closeSync } from "node:fs";
 import { parse } from "node:path";
 import { isatty } from "node:tty";
-import { warnOfUnknownVariables } from "@quorate/node";
+import { prepareVariables } from "@quorate/node";
 import { hangupFilter, isUnderNohup, listenToHangup } from "./shell/hangup.ts";
 import { type CommandGroup, runCommandLine } from "./command-line.ts";
 
@@ -20,7 +20,7 @@ export async function runProcess(groups: readonly CommandGroup[]): Promise<void>
   const isService = services.has(argv[0]);
   if (isService) stopEarly();
   else endAtHangup();
-  warnOfUnknownVariables();
+  prepareVariables();
   process.exitCode = await runCommandLine(groups, argv);
   // What is written to a full pipe would keep the process alive until somebody reads it.
   if (isService) setTimeout(() => end(), lastLinesMs).unref();

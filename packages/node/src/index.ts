@@ -107,7 +107,8 @@ export {
   environmentVariable,
   type VariableName,
   warnOfSetting,
-  warnOfUnknownVariables,
+  prepareVariables,
+  restoreVariables,
 } from "./system/variables.ts";
 export { guardedListener, printWarning, type Warn, warnThrough } from "./system/warnings.ts";
 export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";

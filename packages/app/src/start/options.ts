@@ -4,6 +4,7 @@ import {
   type DiscoverOptions,
   discovers,
   type OptionNames,
+  restoreVariables,
   type StartOptions,
   warnOfUnreadVariables,
   warnOfUnusedOptions,
@@ -108,7 +109,8 @@ export function warnOfUnusedSettings(options: AnyStoreOptions): void {
   };
   warnOfUnusedOptions("openStore", options, own);
   // The variables of a deployment are not meant for the store of a test.
-  if (options.dataDir !== undefined) warnOfUnreadVariables("openStore", options);
+  if (options.dataDir === undefined) restoreVariables();
+  else warnOfUnreadVariables("openStore", options);
 }
 
 function problemOf(options: Partial<Record<keyof OpenStoreOptions, unknown>>): string | undefined {

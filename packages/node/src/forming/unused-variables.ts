@@ -3,10 +3,10 @@ import { processWide } from "@quorate/core";
 import {
   booleanOf,
   environmentVariable,
+  prepareVariables,
   type VariableName,
   variableNames,
   warnOfSetting,
-  warnOfUnknownVariables,
 } from "../system/variables.ts";
 import { givenIn } from "./unused-options.ts";
 
@@ -88,7 +88,7 @@ export function warnOfUnusedVariables(
 
 /** Warns of the variables that `caller` does not read, unless the program has passed them on in `options`. */
 export function warnOfUnreadVariables(caller: string, options: object): void {
-  warnOfUnknownVariables();
+  prepareVariables();
   if (variableUse().hasDefaultStore) return;
   const given = new Map(givenIn(options));
   const remedy = "Pass such settings as options, or use defaultStore, which reads the variables";

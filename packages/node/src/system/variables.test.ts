@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { discoverOptionsIn } from "../forming/variables.ts";
-import { unknownVariables, warnOfUnknownVariables } from "./variables.ts";
+import { unknownVariables, prepareVariables } from "./variables.ts";
 
 test.each([
   ["1", true],
@@ -65,8 +65,8 @@ test("a process prints each warning once", () => {
     print.mockRestore();
     vi.unstubAllEnvs();
   });
-  warnOfUnknownVariables();
-  warnOfUnknownVariables();
+  prepareVariables();
+  prepareVariables();
   expect(print.mock.calls.filter((words) => words.join().includes("QUORATE_ZONES"))).toHaveLength(
     1,
   );

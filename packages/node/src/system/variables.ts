@@ -1,5 +1,6 @@
 // The variables of the environment: their names, how they are read, and which ones are misspelt.
 import { pointerTo, processWide, shortened } from "@quorate/core";
+import { restoreNames } from "./byte-order-mark.ts";
 import { unlessRefused } from "./unless-refused.ts";
 
 /** Every variable that a user can set, without `QUORATE_`. A house rule keeps the list complete. */
@@ -93,8 +94,19 @@ export function warnOfSetting(warning: string): void {
   );
 }
 
-/** Warns of each variable that looks like one of Quorate's and is none. */
-export function warnOfUnknownVariables(): void {
+/** Sets the variables that a byte order mark has misnamed, for all who read them later, and warns of them. */
+export function restoreVariables(): void {
+  for (const warning of unlessRefused(() => restoreNames(process.env)) ?? []) {
+    warnOfSetting(warning);
+  }
+}
+
+/**
+ * Restores misnamed variables, and warns of each variable that looks like one of Quorate's and is none. Every
+ * way to start calls this before it reads a variable.
+ */
+export function prepareVariables(): void {
+  restoreVariables();
   for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? []) {
     warnOfSetting(warning);
   }
