@@ -5,6 +5,7 @@ export { freePorts, freeRange } from "./addresses/free-ports.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
 export { machineAnswers } from "./addresses/reachability.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
+export { currentProxies, type Proxies } from "./backup/proxies.ts";
 export { parseS3Place } from "./backup/s3.ts";
 export { defaultDataDir, numberedFoldersIn } from "./disk/data-directory.ts";
 export {

@@ -14,6 +14,7 @@ import {
   defaultDataDir,
   discovers,
   machineUptime,
+  type Proxies,
   shellWord,
   startGuest,
   startInstance,
@@ -34,6 +35,8 @@ export interface ApplicationPorts {
   readonly claimed?: ClaimedDirectory | undefined;
   /** The application's main file, if it runs on another thread. */
   readonly programPath?: string | undefined;
+  /** The application's proxies, if it runs on another thread. */
+  readonly proxies?: Proxies | undefined;
   /** Called as soon as there is an instance, before it has joined. */
   readonly onInstance?: (instance: Departing) => void;
   /** Present if the application runs on another thread: see `Companion`. */
@@ -90,11 +93,11 @@ export async function runHere(
 /** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */
 async function start(
   options: AnyStoreOptions,
-  { platform, claimed, programPath, onInstance }: ApplicationPorts,
+  { platform, claimed, programPath, proxies, onInstance }: ApplicationPorts,
   own: StoreProgram & Pick<ReplicaSettings, "observer">,
 ): Promise<StartedReplica & Directories> {
   if (discovers(options)) {
-    const setting = { claimed, programPath, statusCommand };
+    const setting = { claimed, programPath, proxies, statusCommand };
     const started = await startInstance({ ...options, ...own }, setting);
     const { instance, dataDir } = started;
     onInstance?.(instance);

@@ -28,7 +28,7 @@ async function start(
   request: ThreadRequest,
   { signal, warn, ...offered }: MemberStart,
 ): Promise<RunningMember> {
-  const { applicationId, claimedPath, options, observed, programPath } = request;
+  const { applicationId, claimedPath, options, observed, programPath, proxies } = request;
   const given = {
     ...Object.fromEntries(options.map((option) => [option[0], valueOf(option)])),
     observer: forwardingObserver(observed),
@@ -44,6 +44,7 @@ async function start(
     applicationId,
     claimed,
     programPath,
+    proxies,
     ...offered,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the replica checks its options

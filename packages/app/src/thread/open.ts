@@ -2,18 +2,19 @@ import { MemberConnection } from "@quorate/coordinate";
 import { hasCode, inSection, messageOf, processWide, RaftError, shortened } from "@quorate/core";
 import {
   booleanOf,
-  type ClaimedDirectory,
   checkInstanceOptions,
   claimDirectory,
+  type ClaimedDirectory,
   claimFolder,
+  currentProxies,
   discovers,
   environmentVariable,
   leaveAtExit,
   leaveAtSignals,
   LinkedThread,
   secretsIn,
-  type Warn,
   warmUpTls,
+  type Warn,
 } from "@quorate/node";
 import { checkWanted, setCallTimeout } from "@quorate/runtime";
 import { type ApplicationMember, type ApplicationPorts, runHere } from "../start/here.ts";
@@ -82,6 +83,7 @@ export async function runOnThread(
   const connection = connect(thread, options, { ...ports, claimed });
   const request = {
     ...requestOf(options),
+    proxies: usesS3 ? currentProxies() : undefined,
     applicationId: ports.applicationId,
     claimedPath: claimed?.path,
   };

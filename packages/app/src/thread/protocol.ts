@@ -1,4 +1,5 @@
 // What `openStore` adds to the protocol between an application and its member.
+import type { Proxies } from "@quorate/node";
 import type { ReplicaObserver } from "@quorate/runtime";
 import type { SentView } from "@quorate/server/internal";
 import type { InstanceStoreOptions, OpenStoreOptions } from "../start/options.ts";
@@ -69,6 +70,8 @@ export interface ThreadRequest {
   readonly observed: readonly (keyof ReplicaObserver)[];
   /** The application's main file, which a thread cannot see for itself. */
   readonly programPath: string | undefined;
+  /** The application's proxies, if the member needs them for a bucket. */
+  readonly proxies: Proxies | undefined;
   readonly applicationId: number;
   /** The member's directory, if the application's thread has locked it. */
   readonly claimedPath: string | undefined;

@@ -3,6 +3,7 @@ import { asError, messageOf, punctuated, RaftError, shown } from "@quorate/core"
 import type { BackupTarget } from "@quorate/forming";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { PileSearch } from "./piles.ts";
+import { agentsFor, type Proxies } from "./proxies.ts";
 import type { S3Client, S3Library } from "./s3-library.ts";
 
 /** Where in S3 the files are. `prefix` is empty, or ends with a slash. */
@@ -22,6 +23,8 @@ const connectMs = 5000;
 const silenceMs = 30_000;
 
 const credentials = "Give this process valid credentials, as for any other client of S3";
+const ofProxy =
+  "If the proxy of this process cannot reach the bucket, add the bucket's host to NO_PROXY";
 const remedies: Readonly<Record<string, string>> = {
   NoSuchBucket: "Create the bucket",
   AccessDenied: "Allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject",
@@ -60,6 +63,7 @@ export function parseS3Place(url: string): S3Place {
 export class S3Target implements BackupTarget {
   readonly #place: S3Place;
   readonly #library: S3Library;
+  readonly #hasProxy: boolean;
   readonly #endpoint = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]
     .map(environmentVariable)
     .find(Boolean);
@@ -73,10 +77,15 @@ export class S3Target implements BackupTarget {
   /** Whether the bucket has asked for checksums, as one with Object Lock does. Some services refuse them. */
   #needsChecksums = false;
 
-  constructor(place: S3Place, library: S3Library) {
+  constructor(place: S3Place, library: S3Library, proxies: Proxies = {}) {
     this.#place = place;
     this.#library = library;
-    this.#client = this.#newClient({ connectionTimeout: connectMs, socketTimeout: silenceMs });
+    this.#hasProxy = Object.keys(proxies).length > 0;
+    this.#client = this.#newClient({
+      connectionTimeout: connectMs,
+      socketTimeout: silenceMs,
+      ...agentsFor(proxies, silenceMs),
+    });
   }
 
   list(): Promise<Listed> {
@@ -206,7 +215,10 @@ export class S3Target implements BackupTarget {
       const { bucket, prefix } = this.#place;
       const { name: kind } = asError(cause);
       const message = (messageOf(cause) || kind).replaceAll(/\s+/g, " ").replace(/\.$/, "");
-      const remedy = message === "Region is missing" ? "Set AWS_REGION" : remedies[kind];
+      const remedy =
+        message === "Region is missing"
+          ? "Set AWS_REGION"
+          : (remedies[kind] ?? (this.#hasProxy ? ofProxy : undefined));
       const reason = `s3://${bucket}/${prefix}: ${remedy ? `${punctuated(message)} ${remedy}` : message}`;
       throw new RaftError("storage_failed", reason, { cause });
     }

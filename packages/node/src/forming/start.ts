@@ -9,6 +9,7 @@ import {
   setCallTimeout,
 } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
+import type { Proxies } from "../backup/proxies.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import { NodeDisk } from "../disk/disk.ts";
@@ -143,6 +144,8 @@ export interface InstanceSetting {
   readonly claimed?: ClaimedDirectory | undefined;
   /** The application's main file, which a thread cannot see for itself: see `backupTargetOf`. */
   readonly programPath?: string | undefined;
+  /** The application's proxies, if it runs on another thread. */
+  readonly proxies?: Proxies | undefined;
   /** Gives the command that shows the group, which the news of a first start then names. */
   readonly statusCommand?: ((dataDir: string) => string) | undefined;
 }
@@ -153,11 +156,11 @@ export interface InstanceSetting {
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
-  { warnsOfFindings = true, claimed, programPath, statusCommand }: InstanceSetting = {},
+  { warnsOfFindings = true, claimed, programPath, proxies, statusCommand }: InstanceSetting = {},
 ): Promise<StartedInstance<Query, Answer>> {
   const { dataDir, signal } = options;
   const { discovery, tls } = checkInstanceOptions(options);
-  const backupTarget = backupTargetOf(options.backup, programPath);
+  const backupTarget = backupTargetOf(options.backup, programPath, proxies);
   checkWanted(signal);
   const home =
     discovery === undefined
