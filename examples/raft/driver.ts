@@ -1,4 +1,3 @@
-import { randomInt } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { type Message, type NodeId, none, RaftError, RaftNode } from "quorate";
 import type { SqliteStorage } from "./storage.ts";
@@ -44,7 +43,7 @@ export class Driver {
     const stored = storage.load(id, voters);
     if (stored.snapshot !== undefined) machine.restore(storage.stateOf(stored.snapshot));
     this.#options = options;
-    this.#node = new RaftNode(id, voters, { storage: stored, seed: randomInt(2 ** 32) });
+    this.#node = new RaftNode(id, voters, { storage: stored });
     setInterval(() => {
       this.#node.tick();
       this.#schedule();

@@ -1,4 +1,10 @@
-import { emptyStorage, foundingStorage, newEntry } from "@quorate/core";
+import {
+  emptyStorage,
+  foundingStorage,
+  newEntry,
+  RaftNode as CoreNode,
+  type RaftOptions,
+} from "@quorate/core";
 import { expect, test } from "vitest";
 import { RaftNode } from "./raft-node.ts";
 
@@ -54,4 +60,40 @@ test.each([true, false])("a copy keeps the class, and holdMessages: %s", (holdMe
     expect(copy).toBeInstanceOf(RaftNode);
     expect(copy.ready().messagesAfterPersist).toHaveLength(holdMessages ? 0 : 1);
   }
+});
+
+/** Starts node 2, which then hears from its leader. */
+function follower(options?: RaftOptions): RaftNode {
+  const node = new RaftNode(2, [1, 3], options);
+  node.step({ kind: "heartbeat", from: 1, to: 2, term: 1, commitIndex: 0, readRound: 0 });
+  return node;
+}
+
+test.each([
+  ["from its storage", { storage }],
+  ["before it has stored anything", undefined],
+])("a node that restarts %s ignores the answer to an earlier read", (_, options) => {
+  const earlier = follower(options).readIndex();
+  const node = follower(options);
+  const readId = node.readIndex();
+  const answer = { kind: "read-index-response", from: 1, to: 2, term: 1 } as const;
+  node.step({ ...answer, readId: earlier, index: 1 });
+  node.step({ ...answer, readId, index: 2 });
+  expect(node.ready().reads).toEqual([{ readId, index: 2 }]);
+});
+
+test("without a seed, nothing but the ids of reads is random", () => {
+  const { nextReadId, ...rest } = new CoreNode(1, [2, 3], { holdMessages: true }).image();
+  expect({ ...new RaftNode(1, [2, 3]).image(), nextReadId }).toEqual({ ...rest, nextReadId });
+});
+
+test.each([0, 7])("the seed %i also decides the ids of reads", (seed) => {
+  const core = new CoreNode(1, [2, 3], { seed, holdMessages: true });
+  expect(new RaftNode(1, [2, 3], { seed }).image()).toEqual(core.image());
+});
+
+test("a copy and an image go on with the same ids of reads", () => {
+  const node = follower();
+  const nodes = [node, node.copy(), RaftNode.fromImage(node.image())];
+  expect(new Set(nodes.map((each) => each.readIndex())).size).toBe(1);
 });

@@ -6,9 +6,10 @@ import {
   type RaftOptions,
   strictOptions,
 } from "@quorate/core";
+import { NodeRandom } from "@quorate/node";
 
 /**
- * One member of a Raft group, without I/O, clock or randomness. Call `tick` at a fixed interval, `step` for
+ * One member of a Raft group, without I/O or a clock. Call `tick` at a fixed interval, `step` for
  * each message from a peer, and `propose` on the leader. After these calls, do what `ready()` says:
  *
  * 1. send its `messages`;
@@ -16,8 +17,9 @@ import {
  * 3. apply its `committed` entries of the kind `"command"`;
  * 4. call `advance(ready)`, and repeat while `hasReady` is true.
  *
- * This is the class of `quorate/core`, except that `holdMessages` is on by default, and that unknown options
- * are refused. See `docs/guides/raft-node.md` for restarts, reads and snapshots.
+ * This is the class of `quorate/core`, except that `holdMessages` is on by default, that unknown options
+ * are refused, and that the ids of reads are random unless you give a `seed`, which makes a restart safe.
+ * See `docs/guides/raft-node.md` for restarts, reads and snapshots.
  */
 export class RaftNode extends CoreNode {
   /**
@@ -26,7 +28,13 @@ export class RaftNode extends CoreNode {
    * `invalid_options`.
    */
   constructor(id: NodeId, peers: readonly NodeId[], options: RaftOptions = {}) {
-    super(id, peers, options instanceof Continuation ? options : strictOptions(options));
+    super(
+      id,
+      peers,
+      options instanceof Continuation
+        ? options
+        : Continuation.withRandom(id, peers, strictOptions(options), new NodeRandom()),
+    );
   }
 
   override copy(): RaftNode {

@@ -1,5 +1,7 @@
 import { Handover } from "./handover.ts";
+import type { NodeId } from "./ids.ts";
 import { type NodeImage, stateOfImage } from "./image.ts";
+import { newState } from "./new-state.ts";
 import type { RaftOptions } from "./options.ts";
 import type { RaftState } from "./state.ts";
 
@@ -13,6 +15,24 @@ export class Continuation implements RaftOptions {
     this.seed = state.options.seed;
     this.state = state;
     this.handover = handover;
+  }
+
+  /**
+   * The start of a node that has a source of `random` numbers. Unless `options` give a seed, the ids of its
+   * reads come from that source, so that a late answer to an earlier run confirms no read of this one.
+   * Empty storage is no exception, since a follower can forward a read before its first write is durable.
+   */
+  static withRandom(
+    id: NodeId,
+    peers: readonly NodeId[],
+    options: RaftOptions,
+    random: { uint32(): number },
+  ): Continuation {
+    const state = newState(id, peers, options);
+    if (typeof options.seed !== "number") {
+      state.nextReadId = 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
+    }
+    return new Continuation(state, new Handover(state));
   }
 
   /** Continues from `image`, which must hold the whole log. */

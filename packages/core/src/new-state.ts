@@ -65,7 +65,7 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
     electionElapsedTicks: 0,
     electionTimeoutTicks: complete.electionTimeoutTicks,
     heartbeatElapsedTicks: 0,
-    // Far apart for every start, so that a late answer to an earlier run matches no read of this one.
+    // Far apart for every seed, so that a late answer to an earlier run matches no read of this one.
     nextReadId: random.uint32() * 2 ** 20 + 1,
   };
   configureFromLog(state, startVoters);

@@ -132,9 +132,12 @@ export interface RaftOptions {
 
   /**
    * The seed of the node's random numbers: a safe integer of at least 0. The same seed and the same
-   * inputs give the same run. **In production, pass a new random seed at every start**: it spreads
-   * election timeouts, and the ids of forwarded reads derive from it, so that an answer meant for
-   * an earlier run of this node is not mistaken for one to this run.
+   * inputs give the same run. The seed decides the election timeouts and the ids of reads.
+   *
+   * **In production, never give a node the same seed twice:** a late answer to a read from before a
+   * restart could confirm a new read, which is then stale. With the `RaftNode` of `quorate`, leave the
+   * seed out, and the ids of reads are random. With that of `quorate/core`, which has no randomness
+   * of its own, pass a new random seed at every start.
    *
    * @default the node's id
    */

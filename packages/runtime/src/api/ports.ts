@@ -41,7 +41,10 @@ export interface Timer {
   keepAlive?(keeps: boolean): void;
 }
 
-/** Random numbers: unpredictable in production, drawn from the seed in a simulation. */
+/**
+ * Random numbers: unpredictable in production, drawn from the seed in a simulation. They must differ at every
+ * start, or a replica can take a late answer to its earlier run for the answer to a new read or proposal.
+ */
 export interface Random {
   /** A uniform integer in `[0, 2^32)`. */
   uint32(): number;
