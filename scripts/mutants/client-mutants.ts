@@ -73,6 +73,19 @@ export const readMutants: readonly Mutant[] = [
     why: "A read joins a round whose heartbeats were answered before it began.",
   },
   {
+    id: "L3-read-ids-repeat-after-restart",
+    property: "LIN",
+    ...simulated,
+    patches: [
+      {
+        file: "packages/core/src/continuation.ts",
+        find: 'typeof options.seed !== "number"',
+        replace: "false",
+      },
+    ],
+    why: "A node without a seed repeats the ids of its reads: an old answer confirms a new read.",
+  },
+  {
     id: "L3-round-confirmed-before-sent",
     property: "LIN",
     level: "unit",

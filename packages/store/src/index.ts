@@ -44,7 +44,7 @@ export {
   skippedRenewalsOf,
   untilBumped,
 } from "./member/member.ts";
-export type { StoreMemberOptions } from "./member/options.ts";
+export { completeOptions, type StoreMemberOptions } from "./member/options.ts";
 export { outcomeOfNamed, sealNamed } from "./member/proposer.ts";
 export { SimultaneousReads } from "./member/views.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
@@ -86,6 +86,7 @@ export {
 export { isLeaseId, LeaseIds, newLeaseId } from "./model/lease-id.ts";
 export { reservedLeaseId } from "./model/reserve.ts";
 export {
+  historyDefault,
   type HistoryLimits,
   keyBytesMax,
   operationCountMax,

@@ -1,5 +1,6 @@
 import type { NodeId, RaftOptions } from "@quorate/core";
 import { Draw } from "../engine/draw.ts";
+import { keepsDefaults } from "./defaults.ts";
 import { type FaultKind, faultKinds } from "./fault-kind.ts";
 
 /** Simulated time per tick. All durations are measured in this unit. */
@@ -132,6 +133,8 @@ export interface Plan {
   readonly spareCount: number;
   /** The options of the nodes, which are the same for all except for the seed and the storage. */
   readonly options: RaftOptions;
+  /** Whether the nodes start without the option `seed`. @internal */
+  readonly isSeedless?: boolean;
   readonly doors: readonly Door[];
   readonly machines: readonly MachineKind[];
   readonly network: NetworkPlan;
@@ -146,15 +149,16 @@ export interface Plan {
 
 /**
  * Draws a plan: the seed decides what can happen, how often, and to what extent. With every fourth seed, the
- * nodes hold their messages, as the `RaftNode` of `quorate` does.
+ * nodes hold their messages, as the `RaftNode` of `quorate` does. With every seventh from 106 on, they have
+ * all the defaults of that class, and get no seeds of their own.
  */
 export function drawPlan(seed: number): Plan {
   const draw = new Draw(seed, 1);
   const voterCount = draw.pick([3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 5, 5, 5, 5, 7, 7, 7, 1, 2]);
   // Logs diverge only if leaders come and go while everything else works well enough to elect them.
   const churn = draw.chance(500);
-  const drawn = drawOptions(draw, churn);
-  const options = seed % 4 === 0 ? { holdMessages: true, ...drawn } : drawn;
+  const drawn = keepsDefaults(seed) ? {} : drawOptions(draw, churn);
+  const options = seed % 4 === 0 || keepsDefaults(seed) ? { holdMessages: true, ...drawn } : drawn;
   const anyDoor: Door = draw.pick(["simple", "pipelined"]);
   const anyMachine: MachineKind = draw.pick(["memory", "durable"]);
   const electionUnits = (options.electionTimeoutTicks ?? 10) * unitsPerTick;
@@ -179,7 +183,20 @@ export function drawPlan(seed: number): Plan {
     stepCount: draw.pick(churn ? [4000, 8000] : [2000, 4000]),
     healing: drawHealing(draw, voterCount, options),
   };
-  return drawOperation(plan, electionUnits);
+  const operated = drawOperation(plan, electionUnits);
+  if (!keepsDefaults(seed)) return operated;
+  const seedless = { ...operated, options, isSeedless: true };
+  return draw.chance(300) ? withQuickRestarts(seedless, electionUnits) : seedless;
+}
+
+/** Lets nodes restart while answers to their reads are on the way. Other plans seldom bring that about. */
+function withQuickRestarts(plan: Plan, electionUnits: number): Plan {
+  return {
+    ...plan,
+    network: { ...plan.network, latePerMille: 300, lateDelayMax: 4 * electionUnits },
+    clients: { ...plan.clients, periodMax: 200, readPerMille: 700, toLeaderPerMille: 300 },
+    faults: { kinds: ["crash-one"], periodMax: electionUnits, lengthMax: unitsPerTick },
+  };
 }
 
 /** Draws deliberate actions: snapshots, and changes of the members and the leader. */
@@ -249,7 +266,7 @@ function drawHost(draw: Draw, churn: boolean): HostPlan {
 
 function drawHealing(draw: Draw, voterCount: number, options: RaftOptions): HealingPlan {
   // Without pre-vote, a node that campaigns would disturb those that it can reach forever.
-  const mayBridge = voterCount >= 5 && options.preVote === true && options.checkQuorum === true;
+  const mayBridge = voterCount >= 5 && options.preVote !== false && options.checkQuorum !== false;
   return {
     all: draw.chance(500),
     bridge: mayBridge && draw.chance(900),

@@ -185,7 +185,14 @@ function parseStep(words: LineParser, known: Known): Exclude<Step, { readonly ki
     case "start": {
       const node = known(words.node());
       const appliedIndex = words.number("applied", { fallback: 0 });
-      return { kind, node, seed: words.number("seed"), appliedIndex };
+      const isSeedless = words.number("seedless", { fallback: 0 }) > 0;
+      return {
+        kind,
+        node,
+        seed: words.number("seed"),
+        appliedIndex,
+        ...(isSeedless && { isSeedless }),
+      };
     }
     case "crash":
       return { kind, node: known(words.node()), kept: words.number("kept", { fallback: 0 }) };

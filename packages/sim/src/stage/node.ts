@@ -1,5 +1,6 @@
 import {
   assert,
+  Continuation,
   at,
   checkStep,
   describeStatus,
@@ -11,6 +12,7 @@ import {
   none,
   RaftError,
   RaftNode,
+  SeededRandom,
   type ReadId,
   type Ready,
   type ReadState,
@@ -112,7 +114,15 @@ export class SimNode {
    * Starts the node from the contents of its disk. Its state machine has applied the entries up to
    * `appliedIndex`, which is at most `durableAppliedIndex`, and not before the latest snapshot.
    */
-  start(voters: readonly NodeId[], seed: number, appliedIndex: LogIndex): void {
+  start(voters: readonly NodeId[], seed: number, appliedIndex: LogIndex): void;
+  /** See `isSeedless` of the step `start`. @internal */
+  start(
+    voters: readonly NodeId[],
+    seed: number,
+    appliedIndex: LogIndex,
+    isSeedless: boolean | undefined,
+  ): void;
+  start(voters: readonly NodeId[], seed: number, appliedIndex: LogIndex, isSeedless = false): void {
     assert(this.#run === undefined, "a node that runs is not started");
     assert(appliedIndex <= this.durableAppliedIndex, "only what was kept is there");
     assert(appliedIndex >= this.disk.snapshotIndex, "what a snapshot holds is there");
@@ -126,7 +136,11 @@ export class SimNode {
       }
     }
     this.#incarnation += 1;
-    const raft = new RaftNode(this.id, voters, { ...options, seed, storage, appliedIndex });
+    const { seed: _, ...given } = { ...options, storage, appliedIndex };
+    const start = isSeedless
+      ? Continuation.withRandom(this.id, voters, given, new SeededRandom(seed))
+      : { seed, ...given };
+    const raft = new RaftNode(this.id, voters, start);
     const status = raft.status();
     raft.check();
     if (status.appliedIndex !== appliedIndex) {

@@ -95,7 +95,7 @@ export class Stage implements HostEnvironment, Disks {
     const node = this.node(step.node);
     switch (step.kind) {
       case "start":
-        node.start(this.founders, step.seed, step.appliedIndex);
+        node.start(this.founders, step.seed, step.appliedIndex, step.isSeedless);
         break;
       case "crash":
         node.crash(step.kept);

@@ -25,6 +25,8 @@ export type Step =
       readonly kind: "start";
       readonly node: NodeId;
       readonly seed: number;
+      /** Whether the node gets no seed, so that `seed` only stands for the system's randomness. @internal */
+      readonly isSeedless?: boolean;
       readonly appliedIndex: LogIndex;
     }
   /** The power fails. Of the writes that may be lost, the first `kept` survive. */
@@ -116,7 +118,10 @@ export function describeStep(step: Step): string {
   const who = `${step.kind} n${step.node}`;
   switch (step.kind) {
     case "start":
-      return `${who} seed=${step.seed} applied=${step.appliedIndex}`;
+      return (
+        `${who} seed=${step.seed} applied=${step.appliedIndex}` +
+        (step.isSeedless === true ? " seedless=1" : "")
+      );
     case "crash":
       return `${who} kept=${step.kept}`;
     case "unreachable":

@@ -221,7 +221,7 @@ async function runMachineFaults<Query, Answer>(
   seed: number,
   options: SimulateAppOptions<Query, Answer>,
 ): Promise<AppRun> {
-  const plan = drawMachinesPlan(seed, false);
+  const plan = drawMachinesPlan(seed, false, false);
   const { writer, shrinkRunsMax = 1000 } = options;
   const setup = setupOf(options);
   try {

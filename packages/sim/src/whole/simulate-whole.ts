@@ -1,6 +1,7 @@
 import { kvApp, checkKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./checks/failure.ts";
+import { withShareOfDefaults } from "./plan/defaults.ts";
 import { drawFaultRates, drawWholePlan, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
@@ -53,8 +54,9 @@ function withSetup<T>(plan: WholePlan, use: <Query, Answer>(setup: Setup<Query, 
   return use({ app: storeApp, service: (world) => new StoreService(world) });
 }
 
-function planOf(seed: number, service: WholeService = "registers"): WholePlan {
-  return service === "store" ? drawStorePlan(seed) : drawWholePlan(seed);
+/** The plan that `simulateWhole` runs for a seed. */
+export function planOf(seed: number, service: WholeService = "registers"): WholePlan {
+  return withShareOfDefaults(service === "store" ? drawStorePlan(seed) : drawWholePlan(seed));
 }
 
 /** The service of a seed in a campaign that runs both: each has half of the seeds. */

@@ -188,8 +188,14 @@ export class World {
     const { durableAppliedIndex: had, disk } = this.node(id);
     const least = disk.snapshotIndex;
     const appliedIndex = had > least && this.draw.chance(300) ? this.draw.between(least, had) : had;
-    // A new seed at every start, as in production.
-    this.take({ kind: "start", node: id, seed: this.draw.below(2 ** 32), appliedIndex });
+    const seedless = this.plan.isSeedless === true && { isSeedless: true };
+    this.take({
+      kind: "start",
+      node: id,
+      seed: this.draw.below(2 ** 32),
+      appliedIndex,
+      ...seedless,
+    });
   }
 
   /** Cuts the power of a node. */

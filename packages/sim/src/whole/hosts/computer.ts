@@ -7,6 +7,7 @@ import { isComplete } from "../checks/explanations.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { Computer } from "../computers/computer.ts";
 import type { Running } from "../computers/process.ts";
+import { hasDefaults } from "../plan/defaults.ts";
 import { limitsOf } from "../plan/options.ts";
 import { addressOf } from "../plan/wish-text.ts";
 import type { FrameNetwork } from "../ports/frame-network.ts";
@@ -140,8 +141,10 @@ export class HostComputer extends Computer {
       voters: join ? [] : founders,
       addresses: new Map(join ? [] : founders.map((id) => [id, addressOf(id)])),
       address: addressOf(this.id),
-      tickMs: plan.tickMs,
-      limits: { ...limitsOf(plan), flightRecorderBytes: 0 },
+      ...(!hasDefaults(plan) && {
+        tickMs: plan.tickMs,
+        limits: { ...limitsOf(plan), flightRecorderBytes: 0 },
+      }),
       groups: world.clusterPlan.knowsAllNames
         ? (name) => ({ stateMachine: world.machinesOf(name, life) })
         : undefined,

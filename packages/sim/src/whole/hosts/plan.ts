@@ -13,6 +13,7 @@ import {
   word,
 } from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
+import { withShareOfDefaults } from "../plan/defaults.ts";
 import {
   calmWholePlan,
   drawFaultRates,
@@ -163,7 +164,7 @@ export function drawHostsPlan(seed: number): HostsPlan {
   // With fewer than five hosts, two that are cut off leave the catalog without a majority.
   const needsFive = overlaps[0] === "group-replaced-in-partition" && overlapDraw.chance(600);
   const nodes = Math.max(needsFive ? 5 : 3, draw.pick([3, 3, 3, 4, 4, 4, 5, 6]));
-  const whole: WholePlan = {
+  const whole = withShareOfDefaults({
     ...drawn,
     nodes,
     spares: 2,
@@ -174,7 +175,7 @@ export function drawHostsPlan(seed: number): HostsPlan {
     snapshotWindowBytes: Math.max(64, drawn.snapshotWindowBytes),
     snapshotBytesPerSecond: drawn.snapshotBytesPerSecond === 0 ? 0 : 10_000,
     diskBytes: 0,
-  };
+  });
   const ids = Array.from({ length: nodes }, (_, offset) => offset + 1);
   const beginsCalm = draw.chance(700);
   // The operator might remove a host before it is chosen.

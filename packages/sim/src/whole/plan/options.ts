@@ -1,6 +1,7 @@
 import type { NodeId, RaftOptions } from "@quorate/core";
 import type { GroupLimits } from "@quorate/host";
 import type { ReplicaOptions, SnapshotOptions } from "@quorate/runtime";
+import { hasDefaults } from "./defaults.ts";
 import type { WholePlan } from "./plan.ts";
 import { addressOf } from "./wish-text.ts";
 
@@ -27,9 +28,7 @@ export function replicaOptionsOf(
     ...(join ? {} : { addresses: new Map(founders.map((each) => [each, addressOf(each)])) }),
     address: addressOf(id),
     clusterId: "simulated",
-    tickMs: plan.tickMs,
-    flightRecorderBytes,
-    ...limitsOf(plan),
+    ...(!hasDefaults(plan) && { tickMs: plan.tickMs, flightRecorderBytes, ...limitsOf(plan) }),
   };
 }
 

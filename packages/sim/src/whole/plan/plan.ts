@@ -310,6 +310,9 @@ function drawRepairTimeouts(seed: number): number {
   return new Draw(seed, 20).pick([1, 2, 10]) + connecting;
 }
 
+/** With rarer digests, a run may end before an altered state is found. */
+const digestEveryCountMax = 8;
+
 /** No log has that many entries, so no digest is ever computed. */
 const neverDigest = 2 ** 30;
 
@@ -321,7 +324,7 @@ export function drawFaultRates(plan: WholePlan): FaultRates {
     plan.nodes < 3
       ? "honest"
       : draw.pick(["honest", "honest", "honest", "honest", "bit-rot", "bit-rot", "wiped-disk"]);
-  const isCompared = plan.nodes >= 3 && plan.digestEveryCount < neverDigest;
+  const isCompared = plan.nodes >= 3 && plan.digestEveryCount <= digestEveryCountMax;
   const isStray = isCompared && new Draw(plan.seed, 17).chance(250);
   const isApart = plan.nodes >= 3 && new Draw(plan.seed, 24).chance(250);
   const isRough = draw.chance(600);

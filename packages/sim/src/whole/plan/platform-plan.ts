@@ -12,6 +12,7 @@ import {
   whole,
 } from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
+import { platformDefaultsFor } from "./defaults.ts";
 
 /** Whether a group has the same members for ever, or forms itself. */
 export type Membership = "fixed" | "forming";
@@ -385,9 +386,9 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
     hasVisitors: seed % 16 === 11,
     ...drawThreads(new Draw(seed, isFixed ? 43 : 53), episodes),
   };
-  if (isFixed) return plan;
+  if (isFixed) return { ...plan, ...platformDefaultsFor(plan) };
   const misled = withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));
-  return withMistake(new Draw(seed, 61), misled);
+  return withMistake(new Draw(seed, 61), { ...misled, ...platformDefaultsFor(misled) });
 }
 
 /** Adds a person's mistake to half of the plans that have a backup target. */

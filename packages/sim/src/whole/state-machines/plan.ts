@@ -2,6 +2,8 @@ import { figure, flag, listOf, objectOf, oneOf, optional, whole } from "@quorate
 import { Draw } from "../../engine/draw.ts";
 import type { MachineMethod } from "../apps/intercepted-machine.ts";
 import { machineFaultNames } from "../plan/coverage.ts";
+import { keepsDefaults } from "../../plan/defaults.ts";
+import { defaultOptions } from "../plan/defaults.ts";
 import { calmWholePlan, type WholePlan } from "../plan/plan.ts";
 import type { PlanFormat } from "../scripted/scenario.ts";
 
@@ -74,6 +76,8 @@ export interface MachinesPlan {
   readonly nodes: number;
   readonly isDurable: boolean;
   readonly leaseReads: boolean;
+  /** Whether all options have their defaults, also `leaseReads` and those of snapshots and digests. */
+  readonly hasDefaults?: boolean | undefined;
   /** The maximum time of a frame, and of a write or a sync. */
   readonly latencyUsMax: number;
   readonly episodes: readonly MachineEpisode[];
@@ -98,6 +102,7 @@ export function machinesFormat(): PlanFormat<MachinesPlan> {
       nodes: whole,
       isDurable: flag,
       leaseReads: flag,
+      hasDefaults: optional(flag),
       latencyUsMax: whole,
       episodes: listOf(
         objectOf<MachineEpisode>({
@@ -144,23 +149,32 @@ export function wholePlanOf(plan: MachinesPlan): WholePlan {
     snapshotTailCount: 5,
     // No call of `apply` goes past a digest, so frequent digests would hide long batches.
     digestEveryCount: plan.episodes.some(({ fault }) => fault === "digest-hangs") ? 16 : 4096,
+    ...(plan.hasDefaults === true && defaultOptions()),
   };
 }
 
 /** Draws the plan of a seed. */
-export function drawMachinesPlan(seed: number, onHosts: boolean): MachinesPlan {
+export function drawMachinesPlan(
+  seed: number,
+  onHosts: boolean,
+  hasDefaults: boolean = keepsDefaults(seed),
+): MachinesPlan {
   const draw = new Draw(seed, 90);
   const nodes = draw.pick(onHosts ? [3, 3, 3, 5] : [3, 3, 3, 3, 3, 5, 5, 1]);
   const isDurable = draw.chance(500);
-  const faults = machineFaultNames.filter(
-    (name) => name !== (isDurable ? "save-throws" : "pin-hangs"),
+  // With the defaults, a run is too short for a digest, or for a follower to need a snapshot.
+  const faults = machineFaultNames.filter((name) =>
+    hasDefaults
+      ? ["apply", "query"].includes(machineFaults[name].method)
+      : name !== (isDurable ? "save-throws" : "pin-hangs"),
   );
   return {
     seed,
     onHosts,
     nodes,
     isDurable,
-    leaseReads: draw.chance(300),
+    leaseReads: draw.chance(300) && !hasDefaults,
+    ...(hasDefaults && { hasDefaults }),
     latencyUsMax: draw.pick([500, 500, 10_000]),
     episodes: draw
       .some([...faults, "apply-hangs" as const], draw.between(1, 2))

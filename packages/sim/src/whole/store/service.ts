@@ -7,6 +7,7 @@ import { Draw } from "../../engine/draw.ts";
 import { checkOrder } from "../checkers/verdict.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import type { Program } from "../computers/process.ts";
+import { hasDefaults } from "../plan/defaults.ts";
 import { electionMsOf } from "../plan/plan.ts";
 import { isHeld } from "../plan/store-plan.ts";
 import { scatter } from "../ports/scatter.ts";
@@ -81,11 +82,13 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     const assembly = assembleMember({
       platform: platformOf(clock, new Draw(plan.seed, node)),
       uptime: scatter(2, plan.seed, 83) === 0 ? uptime : undefined,
-      callTimeoutMs,
-      formatMax: isOld ? plan.heldFormat : undefined,
-      windowBytesMax: plan.windowBytesMax || undefined,
-      history: { countMax: plan.historyCountMax, bytesMax: plan.historyBytesMax },
-      tuning: { sliceEffort, watchQueueCountMax, pageCountMax, batchBytesMax },
+      ...(!hasDefaults(plan) && {
+        callTimeoutMs,
+        formatMax: isOld ? plan.heldFormat : undefined,
+        windowBytesMax: plan.windowBytesMax || undefined,
+        history: { countMax: plan.historyCountMax, bytesMax: plan.historyBytesMax },
+        tuning: { sliceEffort, watchQueueCountMax, pageCountMax, batchBytesMax },
+      }),
     });
     const { member, program } = assembly;
     if (this.world.host(node).damage === "apart") return program;
