@@ -55,44 +55,75 @@ export { Log, Peer, /** @deprecated Gone. */ open };`,
   });
 });
 
+// A declaration as it was, as it is, and the complaints.
+const cases = [
+  ["type Gone = 1;", "type Other = 1;", "quorate no longer exports Gone"],
+  ["declare class Made {}", "interface Made {}", "quorate no longer exports Made"],
+  ["declare function f(): 1;", "declare function f(): 1 | 2;", "use f", "pass f"],
+  [
+    "declare function open(): Promise<{ a: 1 }>;",
+    "declare function open(): Promise<{ a: 1; b: 1 }>;",
+    "mock open",
+  ],
+  ["declare class Pool { get(): 1 | 2; }", "declare class Pool { get(): 1; }", "mock Pool"],
+  ["declare function known(): 1 | 2;", "declare function known(): 1;"],
+  ["declare function more(): { a: 1 };", "declare function more(): { a: 1; b?: 1 };"],
+  ["declare function g(a: 1 | 2): void;", "declare function g(a: 1): void;", "use g", "pass g"],
+  ["declare function h(a: 1): Port;", "declare function h(a: 1 | 2, b?: 1): Port;"],
+  [
+    "declare class New { constructor(a: 1 | 2) }",
+    "declare class New { constructor(a: 1) }",
+    "use New",
+  ],
+  ["declare class Own {\n  #private;\n}", "declare class Own {\n  #private;\n  more(): void;\n}"],
+  ["interface Port { put(a: 1): void; }", "interface Port { put(a: 1 | 2): void; }", "write Port"],
+  [
+    "interface Call { get(a: 1 | 2): void; }",
+    "interface Call { get(a: 1): void; }",
+    "read Call",
+    "pass Call.get",
+  ],
+  ["interface Options { a?: 1 }", "interface Options { a?: 1; b: 1 }", "write Options"],
+  ["interface Open { a?: 1 }", "interface Open { a?: 1; b?: 1 }"],
+  ["interface Less { a?: 1; b?: 1 }", "interface Less { a?: 1 }", "read Less"],
+  ["interface Box<A = 1> { a: A }", "interface Box<A = 1 | 2> { a: A }", "read Box"],
+  ["interface Result { a: 1 }", "interface Result { a: 1; b: 1 }"],
+  ["interface Fake { a(): 1 }", "interface Fake { a(): 1; b(): 1 }", "write Fake"],
+  ["type Code = 1 | 2;", "type Code = 1 | 2 | 3;"],
+  ["declare const list: readonly [1, 2];", "declare const list: readonly [1, 3];", "use list"],
+  ["interface Known { a: 1; b: 1 }", "interface Known { a: 2; b: 1 }"],
+  [
+    "declare function wrap<T>(a: T[]): T;",
+    "declare function wrap<T>(a: Set<T>): T;\ndeclare function wrap<T>(a: T[]): T;",
+    "pass wrap",
+  ],
+  [
+    "declare function late(): 1;",
+    "declare function late(): 1;\ndeclare function late(a: 1): 1;",
+    "pass late",
+  ],
+  [
+    "declare function early(): 1;",
+    "declare function early(a: 1): 1;\ndeclare function early(): 1;",
+  ],
+  [
+    "declare function excused(): 1;",
+    "declare function excused(): 1;\ndeclare function excused(a: 1): 1;",
+  ],
+  ["declare function wide<T>(a: T[]): T;", "declare function wide<T>(a: T[] | Set<T>): T;"],
+  [
+    "interface View<V> { as?<T>(a: T): [T, V]; }",
+    "interface View<V> { as?<T>(a: T, b: 1): [T, V]; as?<T>(a: T): [T, V]; }",
+    "pass View.as",
+  ],
+  [
+    "declare class List { static of<T>(a: T): T; }",
+    "declare class List { static of(): 1; static of<T>(a: T): T; }",
+    "pass List.of",
+  ],
+];
+
 test("breaksOf names each declaration that no longer fits, and no other", async () => {
-  // A declaration as it was, as it is, and the complaint.
-  const cases = [
-    ["type Gone = 1;", "type Other = 1;", "quorate no longer exports Gone"],
-    ["declare class Made {}", "interface Made {}", "quorate no longer exports Made"],
-    ["declare function f(): 1;", "declare function f(): 1 | 2;", "use f"],
-    [
-      "declare function open(): Promise<{ a: 1 }>;",
-      "declare function open(): Promise<{ a: 1; b: 1 }>;",
-      "mock open",
-    ],
-    ["declare class Pool { get(): 1 | 2; }", "declare class Pool { get(): 1; }", "mock Pool"],
-    ["declare function known(): 1 | 2;", "declare function known(): 1;"],
-    ["declare function more(): { a: 1 };", "declare function more(): { a: 1; b?: 1 };"],
-    ["declare function g(a: 1 | 2): void;", "declare function g(a: 1): void;", "use g"],
-    ["declare function h(a: 1): Port;", "declare function h(a: 1 | 2, b?: 1): Port;"],
-    [
-      "declare class New { constructor(a: 1 | 2) }",
-      "declare class New { constructor(a: 1) }",
-      "use New",
-    ],
-    ["declare class Own {\n  #private;\n}", "declare class Own {\n  #private;\n  more(): void;\n}"],
-    [
-      "interface Port { put(a: 1): void; }",
-      "interface Port { put(a: 1 | 2): void; }",
-      "write Port",
-    ],
-    ["interface Call { get(a: 1 | 2): void; }", "interface Call { get(a: 1): void; }", "read Call"],
-    ["interface Options { a?: 1 }", "interface Options { a?: 1; b: 1 }", "write Options"],
-    ["interface Open { a?: 1 }", "interface Open { a?: 1; b?: 1 }"],
-    ["interface Less { a?: 1; b?: 1 }", "interface Less { a?: 1 }", "read Less"],
-    ["interface Box<A = 1> { a: A }", "interface Box<A = 1 | 2> { a: A }", "read Box"],
-    ["interface Result { a: 1 }", "interface Result { a: 1; b: 1 }"],
-    ["interface Fake { a(): 1 }", "interface Fake { a(): 1; b(): 1 }", "write Fake"],
-    ["type Code = 1 | 2;", "type Code = 1 | 2 | 3;"],
-    ["declare const list: readonly [1, 2];", "declare const list: readonly [1, 3];", "use list"],
-    ["interface Known { a: 1; b: 1 }", "interface Known { a: 2; b: 1 }"],
-  ];
   const report = (side: number): string =>
     cases.map((each) => `// quorate\n${each[side]}\n`).join("\n");
   const found = await breaksOf(new Map([["1.0.0", report(0)]]), report(1), {
@@ -100,9 +131,38 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
     grown: { "0.9.0": ["Fake"], "1.0.0": ["Result"] },
     narrowed: { "1.0.0": ["known"] },
     breaks: { "1.0.0": ["Known.a"] },
+    overloaded: { "1.0.0": ["excused"] },
+    ambiguous: [],
   });
   const named = found.flatMap((line) => /^1\.0\.0: ([^:]+)/.exec(line)?.[1] ?? []);
-  expect([...new Set(named)]).toEqual(cases.flatMap(([, , complaint]) => complaint ?? []));
+  expect([...new Set(named)]).toEqual(cases.flatMap(([, , ...complaints]) => complaints));
+});
+
+test("breaksOf names what has become ambiguous between two entries of a release", async () => {
+  const block = (places: string, name: string): string => `// ${places}\ntype ${name} = 1;\n\n`;
+  const twice = (name: string, other = "quorate/core"): string =>
+    block("quorate", name) + block(`${other} as ${name}`, `${name}_2`);
+  const released = [
+    twice("Old"),
+    ...["Added", "Shared", "Excused"].map((name) => block("quorate/core", name)),
+    block("quorate, quorate/core", "Split"),
+  ];
+  const present = [
+    ...["Old", "Added", "Excused", "Split", "New"].map((name) => twice(name)),
+    block("quorate, quorate/core", "Shared"),
+    twice("Elsewhere", "quorate/later"),
+  ];
+  const found = await breaksOf(new Map([["1.0.0", released.join("")]]), present.join(""), {
+    ...exceptions,
+    ambiguous: ["Excused in quorate and quorate/core"],
+  });
+  const names = found.slice(0, -1).map((line) => /(\w+) in .* is ambiguous$/.exec(line)?.[1]);
+  expect(names).toEqual(["Added", "Split", "New"]);
+});
+
+test("no overload is excused for the programs of 0.5.0 or later, and no further ambiguity", () => {
+  expect(Object.keys(exceptions.overloaded).toSorted().at(-1)).toBe("0.4.0");
+  expect(exceptions.ambiguous).toHaveLength(3);
 });
 
 test("no break is excused for the programs of 0.3.0, or of any later release", () => {

@@ -3,17 +3,19 @@ import { join } from "node:path";
 import type { ESTree } from "rolldown/utils";
 import { runTool } from "../child.ts";
 import { root } from "../tree.ts";
-import { exportsIn } from "./releases.ts";
+import { type Export, exportsIn } from "./releases.ts";
 import { type Edit, edited } from "../bundle/edits.ts";
 import { childrenOf, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
 
 // A program of a release names types, and gets today's. So each released declaration is compared with
 // today's after the published names in it have been led to today's as well. A change then shows once, at the
-// declaration that has changed. The compiler checks four things:
+// declaration that has changed. The compiler checks five things:
 // - read: a value of today's type fits where the released type was expected;
 // - write: what fitted the released type, an implementation or options, fits today's;
 // - use: today's function, class or constant fits where the released one was used;
-// - mock: what a released function, or a method of a class, returned fits what it returns today.
+// - mock: what a released function, or a method of a class, returned fits what it returns today;
+// - pass: a function or method that is passed on, as in `list.map(f)`, gives the types that it gave. An added
+//   overload breaks that: the compiler then sees only the last signature, without its type parameters.
 
 /** How declarations may differ from those of a release. Names are those in the report of that release. */
 export interface Exceptions {
@@ -25,6 +27,10 @@ export interface Exceptions {
   readonly narrowed: Readonly<Record<string, readonly string[]>>;
   /** By version, what does not fit: `Name`, or `Name.member`. */
   readonly breaks: Readonly<Record<string, readonly string[]>>;
+  /** By version, the functions that have gained an overload since, and lose types when they are passed on. */
+  readonly overloaded: Readonly<Record<string, readonly string[]>>;
+  /** The names that have come to mean different things in two entries: `Name in one and other`. */
+  readonly ambiguous: readonly string[];
 }
 
 const config = {
@@ -55,9 +61,37 @@ export async function breaksOf(
     ["today.ts", `${comparable(present)}export { ${[...locals].join(", ")} };`],
     ...comparisons.map(({ version, program }) => [`${version}.ts`, program] as const),
   ]);
-  const breaks = [...comparisons.flatMap(({ missing }) => missing), ...(await compile(files))];
+  const ambiguous = [...releases].flatMap(([version, report]) =>
+    newAmbiguities(exportsIn(report), exportsIn(present))
+      .filter((each) => !exceptions.ambiguous.includes(each))
+      .map((each) => `${version}: ${each} differ, so \`export *\` from both is ambiguous`),
+  );
+  const breaks = [
+    ...comparisons.flatMap(({ missing }) => missing),
+    ...ambiguous,
+    ...(await compile(files)),
+  ];
   if (breaks.length === 0) return [];
   return [...breaks, "Programs of a release would break. See scripts/api/exceptions.ts."];
+}
+
+/** The names that have become ambiguous in a module that re-exports two entries of a release. */
+function newAmbiguities(released: readonly Export[], today: readonly Export[]): readonly string[] {
+  const entries = new Set(released.map(({ specifier }) => specifier));
+  const known = ambiguitiesIn(released);
+  return ambiguitiesIn(today.filter(({ specifier }) => entries.has(specifier))).filter(
+    (each) => !known.includes(each),
+  );
+}
+
+function ambiguitiesIn(all: readonly Export[]): readonly string[] {
+  return all.flatMap(({ name, local, specifier }) =>
+    all
+      .filter(
+        (other) => other.name === name && other.local !== local && specifier < other.specifier,
+      )
+      .map((other) => `${name} in ${specifier} and ${other.specifier}`),
+  );
 }
 
 interface Comparison {
@@ -96,12 +130,19 @@ function compare(
     growing: exceptions.growing,
     grown: exceptions.grown[version] ?? [],
     narrowed: exceptions.narrowed[version] ?? [],
+    overloaded: exceptions.overloaded[version] ?? [],
     breaks: exceptions.breaks[version] ?? [],
   };
   const checks = [...pairs.values()].flatMap((pair) => {
     const statement = statements.get(pair.old);
     if (statement === undefined || rules.breaks.includes(pair.old)) return [];
-    return checksOf(pair, statement, rules, (node) => edited(text, node, edits));
+    const textOf = (node: ESTree.Node): string => edited(text, node, edits);
+    return [
+      ...checksOf(pair, statement, rules, textOf),
+      ...(rules.overloaded.includes(pair.old)
+        ? []
+        : passChecksOf(pair, statement, rules.breaks, textOf)),
+    ];
   });
   const lines = [
     'import * as today from "./today";',
@@ -109,6 +150,8 @@ function compare(
     "type Lost<Old, Now> = Old extends unknown ? [Extract<Now, Old>] extends [never] ? Old : never : never;",
     "type MockedResult<Value> = Value extends (...args: any) => infer Result ? Result : unknown;",
     "type MockedResults<Owner> = { [Name in keyof Owner]?: MockedResult<Owner[Name]> };",
+    "declare function passedOn<Args extends readonly unknown[], Result>(",
+    "  f: (...args: Args) => Result): (...args: Args) => Result;",
     edited(text, { start: 0, end: text.length }, edits),
     ...checks,
   ];
@@ -125,7 +168,7 @@ interface Pair {
 function checksOf(
   { old, now, isValue }: Pair,
   statement: ESTree.Node,
-  rules: Readonly<Record<keyof Exceptions, readonly string[]>>,
+  rules: Readonly<Record<Exclude<keyof Exceptions, "ambiguous">, readonly string[]>>,
   textOf: (node: ESTree.Node) => string,
 ): readonly string[] {
   const broken = rules.breaks.filter((each) => each.startsWith(`${old}.`));
@@ -168,6 +211,34 @@ function checksOf(
     fits("use", `typeof ${now}`, `Omit<typeof ${old}, "prototype">`),
     ...(broken.includes(`${old}.constructor`) ? [] : [fits("use", `typeof ${now}`, maker)]),
   ];
+}
+
+/** The checks `pass` of a function, or of the methods of a class or an interface. */
+function passChecksOf(
+  { old, now }: Pair,
+  statement: ESTree.Node,
+  breaks: readonly string[],
+  textOf: (node: ESTree.Node) => string,
+): readonly string[] {
+  const check = (head: string, then: string, today: string, name: string): string =>
+    `void (${head} => { let a = passedOn(${then}); const b = passedOn(${today}); a = b; }); // pass ${name}`;
+  if (statement.type === "TSDeclareFunction") return [check("()", old, now, old)];
+  if (statement.type !== "ClassDeclaration" && statement.type !== "TSInterfaceDeclaration") {
+    return [];
+  }
+  const parameters = statement.typeParameters?.params ?? [];
+  const given = angled(parameters.map(({ name }) => name.name));
+  const head = `${angled(parameters.map(textOf))}(then: ${old}${given}, now: ${now}${given})`;
+  return statement.body.body.flatMap((member) => {
+    // `comparable` has turned each method into a property with call signatures.
+    const [, isStatic, name] =
+      /^(static )?(?:override |readonly )?(\w+)\??: \{?(?:<|\((?:\)|\.{3}|\{|\w+\??:))/.exec(
+        textOf(member),
+      ) ?? [];
+    if (name === undefined || breaks.includes(`${old}.${name}`)) return [];
+    const [then, today] = isStatic === undefined ? ["then", "now"] : [old, now];
+    return check(head, `${then}.${name}!`, `${today}.${name}!`, `${old}.${name}`);
+  });
 }
 
 function angled(items: readonly string[]): string {

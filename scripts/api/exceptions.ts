@@ -40,6 +40,19 @@ export const exceptions: Exceptions = {
     "0.3.0": [...storeMakers, "parseWholeScenario", "testGroup"],
     "0.4.0": [...storeMakers, "fakeStore", "fastifyLimitStore", "nestLimitStore", "testGroup"],
   },
+  // Later programs need both signatures. docs/guides/upgrade.md has the remedy.
+  overloaded: {
+    "0.1.0": ["openReplica", "startReplica"],
+    "0.2.0": ["defaultStore", "openReplica", "startReplica"],
+    "0.3.0": ["openReplica"],
+    "0.4.0": ["openReplica"],
+  },
+  // Later programs use both meanings. docs/guides/upgrade.md has the remedy.
+  ambiguous: [
+    "Host in quorate and quorate/sim",
+    "RaftNode in quorate and quorate/core",
+    "SeededRandom in quorate/core and quorate/testing",
+  ],
   // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
   breaks: {
     "0.1.0": [
