@@ -1,6 +1,7 @@
 import { changelogBreaksNothing } from "./tidy/changelog.ts";
 import { noCircles } from "./tidy/circles.ts";
 import { noDeprecatedImports } from "./tidy/deprecated.ts";
+import { noErrorDropped } from "./tidy/dropped-errors.ts";
 import { documented, plainForms } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
@@ -36,6 +37,7 @@ const fileRules: readonly FileRule[] = [
   mathByMembers,
   errorsOfAnyRealm,
   machineAskedInOnePlace,
+  noErrorDropped,
   quotesLimited,
   messagesClean,
   (file) => importRows(file),

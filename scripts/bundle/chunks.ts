@@ -5,7 +5,8 @@ import type { CodeSplittingGroup } from "rolldown";
 /** Code that is mostly loaded together. */
 export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
-  errors: /packages\/(core\/src\/(errors|given|presentation|shown)|wire\/src\/shape)\./,
+  errors:
+    /packages\/(core\/src\/(errors|given|ignore-error|presentation|shown)|wire\/src\/shape)\./,
   core: /packages\/core\/src\//,
   // The simulator of the core alone.
   "sim-stage":
@@ -13,7 +14,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
-  small: /\/(time\/(scope|context)|sequence-window|network\/names|model\/keys)\./,
+  small: /\/(time\/(all-ended|scope|context)|sequence-window|network\/names|model\/keys)\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":

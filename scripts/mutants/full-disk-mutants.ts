@@ -70,7 +70,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/snapshots/snapshotter.ts",
-        find: "    await this.take().catch(() => undefined);\n",
+        find: "    await this.take().catch(ignoreError);\n",
         replace: "",
       },
     ],

@@ -1,4 +1,5 @@
 import { aroundEach, expect, TestRunner } from "vitest";
+import { processWide } from "../../packages/core/src/copies.ts";
 import { equalBytes } from "./equal-bytes.ts";
 import { runOn } from "./needs.ts";
 import { recordTimes } from "./times.ts";
@@ -7,6 +8,10 @@ import { recordTimes } from "./times.ts";
 const isSetUp = Symbol.for("quorate.suite.isSetUp");
 if (!(isSetUp in globalThis)) expect.addEqualityTesters([equalBytes]);
 Reflect.set(globalThis, isSetUp, true);
+
+// A failed assertion that the library would only print fails the run, as an unhandled rejection.
+const unheard = processWide("unheard", () => ({ printed: new Set() }));
+Object.assign(unheard, { listener: (defect: Error) => void Promise.reject(defect) });
 
 const { file } = TestRunner.getCurrentSuite();
 if (file.name.endsWith(".long.test.ts")) file.tags = ["long"];

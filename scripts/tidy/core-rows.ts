@@ -17,7 +17,15 @@ export const coreRows: readonly Row[] = [
   { name: "assertions", files: ["assert.ts"] },
   {
     name: "values",
-    files: ["errors.ts", "entry.ts", "hard-state.ts", "inflights.ts", "random.ts", "quorum.ts"],
+    files: [
+      "errors.ts",
+      "ignore-error.ts",
+      "entry.ts",
+      "hard-state.ts",
+      "inflights.ts",
+      "random.ts",
+      "quorum.ts",
+    ],
   },
   { name: "options as they are given, and outlines", files: ["given.ts", "outline.ts"] },
   { name: "configurations and lists", files: ["conf-state.ts", "entry-list.ts"] },

@@ -1,5 +1,5 @@
 import { beforeClose } from "@quorate/coordinate";
-import { presentationOf, presented, RaftError } from "@quorate/core";
+import { ignoreError, presentationOf, presented, RaftError } from "@quorate/core";
 import { findHolder, type Warn } from "@quorate/node";
 import { loggedMembers } from "./start/alone.ts";
 import { emptyStartWarning } from "./empty-start.ts";
@@ -20,7 +20,7 @@ export async function openMember(
   const { options, isFounderAmongOthers } = config;
   const sole = SoleMember.of(here, config);
   // Whoever has the directory is no other group, but the process that this one may replace.
-  if (sole !== undefined && (await findHolder(options.dataDir).catch(() => {})) === undefined) {
+  if (sole !== undefined && (await findHolder(options.dataDir).catch(ignoreError)) === undefined) {
     const problem = await sole.problem(false);
     if (problem !== undefined) throw problem;
   }

@@ -5,7 +5,7 @@ import {
   type JobWork,
   type Store,
 } from "@quorate/coordinate";
-import { inSection, RaftError, shown } from "@quorate/core";
+import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { captureContext, jobPlatform } from "@quorate/node";
 import { tryDefaultStore } from "./default-store.ts";
 import { isBuilding, isReloading } from "./next.ts";
@@ -41,7 +41,7 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
   const earlier = shared.jobs.get(name);
   const isEdit = earlier?.text !== undefined && isReloading();
   if (earlier?.copy === thisCopy && !isEdit) checkRepetition(name, earlier.text === text);
-  tryDefaultStore().catch(() => {});
+  tryDefaultStore().catch(ignoreError);
   const stopping = new AbortController();
   const begin = async (): Promise<Job | undefined> => {
     await earlier?.stop();

@@ -1,7 +1,7 @@
 // A group of one runs every job. If its address is that of a service, each instance is such a group.
 import { promises as dns, type LookupAddress } from "node:dns";
 import { isLoopback } from "@quorate/client/internal";
-import { type RaftError, sameBytes } from "@quorate/core";
+import { ignoreError, type RaftError, sameBytes } from "@quorate/core";
 import {
   type Address,
   formatAddress,
@@ -100,7 +100,7 @@ export class SoleMember {
 
   #ask(address: Address): Promise<Uint8Array | undefined> {
     // Certificates may be unreadable while they are replaced. At a start, the member refuses them itself.
-    return incarnationAt(address, this.#options, answerMs).catch(() => undefined);
+    return incarnationAt(address, this.#options, answerMs).catch(ignoreError);
   }
 
   /** The distinct addresses of the name; none if that takes long. An answer that is late serves next time. */

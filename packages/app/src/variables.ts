@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { isLoopback } from "@quorate/client/internal";
-import { type NodeId, RaftError, shown } from "@quorate/core";
+import { ignoreError, type NodeId, RaftError, shown } from "@quorate/core";
 import { parseAddress, type VariableName } from "@quorate/node";
 
 /** The variables of a process, and what its machine is called. */
@@ -33,7 +33,8 @@ export function misconfigured(message: string): RaftError {
 export function hostIn(name: string, address: string): string {
   try {
     return parseAddress(address).host;
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     throw misconfigured(`QUORATE_${name} has ${shown(address)}, which must be HOST:PORT`);
   }
 }

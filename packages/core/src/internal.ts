@@ -28,6 +28,7 @@ export {
 } from "./presentation.ts";
 export { checkFlag, isOn, shownForNumber, withNumbers } from "./given.ts";
 export { isSafe } from "./ids.ts";
+export { ignoreError, orElse } from "./ignore-error.ts";
 export { isHollow, Outline } from "./outline.ts";
 export { committedIndex, voteResult, type VoteResult, quorum } from "./quorum.ts";
 export { escaped, limitedMessage, punctuated, shortened, shown } from "./shown.ts";

@@ -2,7 +2,7 @@
 // allow it. The founding takes effect when the proposer has written its log. With a backup target, the
 // proposer must also win the claim to that. A group that begins from a backup is no founding of this kind.
 import { assert, expected, messageOf, none, RaftError } from "@quorate/core";
-import { Scope } from "@quorate/runtime";
+import { allEnded, Scope } from "@quorate/runtime";
 import type { Beginning } from "./backup/restorer.ts";
 import type { Past } from "./rules/founding-warning.ts";
 import { writeFounderLog } from "./logs.ts";
@@ -203,7 +203,7 @@ async function refusalOf<Query, Reply>(
       return refusal && `${address} does not accept the founding of a group: ${refusal.reason}`;
     }),
   );
-  void Promise.allSettled([refusals]).then(() => scope.stop());
+  void allEnded([refusals]).then(() => scope.stop());
   while (scope.isRunning) {
     const [slow] = owing;
     notices.onWait(slow && acceptanceOf(slow.address));

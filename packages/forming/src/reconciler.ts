@@ -1,4 +1,4 @@
-import { assert, messageOf, type NodeId, RaftError } from "@quorate/core";
+import { assert, ignoreError, messageOf, type NodeId, RaftError } from "@quorate/core";
 import { accept, begin, explained, lossOf, propose, seekerOf } from "./founding.ts";
 import { admit, giveUp, join } from "./joining.ts";
 import type { Member } from "./member.ts";
@@ -109,7 +109,7 @@ export class Reconciler<Query, Reply> {
 
   /** Resolves once nothing is changing the folder. */
   async idle(): Promise<void> {
-    await this.#work?.catch(() => {});
+    await this.#work?.catch(ignoreError);
   }
 
   /**

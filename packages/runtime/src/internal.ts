@@ -106,6 +106,7 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
+export { allEnded } from "./time/all-ended.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
 export { type Context, currentContext, inCurrentContext } from "./time/context.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";

@@ -4,6 +4,8 @@
 // A byte can therefore be dropped from the front if it is added to the five bytes that follow it at these
 // distances (Sam Russell, "Chorba: A novel CRC32 implementation", 2024).
 
+import { ignoreError } from "@quorate/core";
+
 const distances = [209 - 144, 209 - 54, 209 - 39, 209 - 14, 209];
 const laneBytes = 16;
 
@@ -64,7 +66,8 @@ function newFolder(): Folder | "none" {
   try {
     const { f, m } = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports;
     return { bytes: new Uint8Array(m.buffer), fold: f };
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return "none";
   }
 }

@@ -77,7 +77,7 @@ export const lockMutants: readonly Mutant[] = [
     id: "K30-waiter-leaves-its-key",
     property: "LIVE",
     ...simulated,
-    patches: [{ file: claim, find: "await this.#putting?.catch(() => {});", replace: "" }],
+    patches: [{ file: claim, find: "await this.#putting?.catch(ignoreError);", replace: "" }],
     why: "A caller that gives up while its put is on the way keeps everybody out.",
   },
   {

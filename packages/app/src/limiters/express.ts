@@ -1,5 +1,5 @@
 import { checkFields } from "@quorate/coordinate";
-import { messageOf, RaftError, shown } from "@quorate/core";
+import { ignoreError, messageOf, RaftError, shown } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import {
   countMax,
@@ -103,7 +103,7 @@ export function expressLimitStore(
       return window && hitsOf(window);
     },
     // The library awaits a refund in a listener of the response, where many of its versions catch nothing.
-    decrement: (key) => watched("refund", windows.refund(segmentOf(key))).catch(() => {}),
+    decrement: (key) => watched("refund", windows.refund(segmentOf(key))).catch(ignoreError),
     resetKey: (key) => watched("reset", windows.reset(segmentOf(key))),
     resetAll: () => watched("reset", windows.resetAll()),
   };

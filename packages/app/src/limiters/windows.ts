@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { checkTolerance, invalid, type RateLimit, type Store } from "@quorate/coordinate";
-import { inSection, RaftError, shown } from "@quorate/core";
+import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
-import { Alerts } from "@quorate/runtime";
+import { Alerts, allEnded } from "@quorate/runtime";
 import {
   counterIn,
   type Increment,
@@ -112,7 +112,7 @@ export class Windows {
 
   /** Begins to open the store, so that the first request finds it open. A failure is left to that request. */
   prepare(): void {
-    this.#open().catch(() => {});
+    this.#open().catch(ignoreError);
   }
 
   /**
@@ -128,9 +128,7 @@ export class Windows {
       lengths.set(raw, known.set(this.#prefix + folder, windowMs));
       if (otherMs !== windowMs) this.#warnOfClash(windowMs, `${otherMs}`);
     };
-    this.#open()
-      .then(compare)
-      .catch(() => {});
+    this.#open().then(compare).catch(ignoreError);
   }
 
   /**
@@ -233,7 +231,7 @@ export class Windows {
   /** Nobody waits for a refund, and the visitor's next request must not overtake it. */
   #correct(path: string, work: (store: Store) => Promise<unknown>): Promise<unknown> {
     const call = this.#breaker.call(this.#target, async () => work(await this.#open()));
-    const all = Promise.allSettled([this.#corrections.get(path), call]).then(() => {
+    const all = allEnded([this.#corrections.get(path), call]).then(() => {
       if (this.#corrections.get(path) === all) this.#corrections.delete(path);
     });
     this.#corrections.set(path, all);

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { GuestClock, listenInDirectory, type Warn, warnThrough } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { InstanceHttpServer } from "@quorate/server/internal";
@@ -68,7 +68,7 @@ export class MemberListener {
     if (!this.#scope.isRunning || dataDir === undefined) return;
     const listen = async (): Promise<() => Promise<void>> =>
       listenInDirectory(dataDir, labelOf(this.#options), (socket) => this.#onConnection(socket));
-    await (this.#listening ??= listen().catch(() => undefined));
+    await (this.#listening ??= listen().catch(ignoreError));
   }
 
   /** Those who only look whether the member is alive send nothing, and so load nothing. */
@@ -112,7 +112,7 @@ export class MemberListener {
   }
 
   #dropServer(): void {
-    this.#server?.then((server) => server.close()).catch(() => {});
+    this.#server?.then((server) => server.close()).catch(ignoreError);
     this.#server = undefined;
   }
 }

@@ -1,7 +1,7 @@
 // A client without jobs or a port may be a worker that succeeds its instance, or a script that outlives
 // it. Nothing tells the two apart, so it takes the directory, and gives that back if the instance's program
 // returns. Whoever wants the directory sends its label to the stand-in's socket, and gets that instance's.
-import { hasCode, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, orElse, RaftError } from "@quorate/core";
 import { connectInDirectory, listenInDirectory, UnfakedClock } from "@quorate/node";
 import { type AbortSignalLike, Scope } from "@quorate/runtime";
 import { kinshipOf } from "./label.ts";
@@ -38,8 +38,7 @@ export async function dismissStandIn(
   directory: string,
   label: string,
 ): Promise<string | undefined> {
-  const { socket, pid } =
-    (await connectInDirectory(directory, "standin").catch(() => undefined)) ?? {};
+  const { socket, pid } = (await connectInDirectory(directory, "standin").catch(ignoreError)) ?? {};
   if (socket === undefined) return undefined;
   const original = await new Promise<string | undefined>((resolve) => {
     const giveUp = (): void => resolve(undefined);
@@ -63,10 +62,7 @@ export async function afterStandIn<Result>(
   const scope = new Scope(new UnfakedClock(), undefined, yieldMs);
   // No group has this label.
   const isHeld = (): Promise<boolean> =>
-    dismissStandIn(directory, "any").then(
-      () => false,
-      () => true,
-    );
+    dismissStandIn(directory, "any").then(() => false, orElse(true));
   for (; !scope.isOverdue(); await scope.sleep(250)) {
     if (signal?.aborted !== true && (await isHeld())) continue;
     try {

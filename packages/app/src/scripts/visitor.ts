@@ -3,7 +3,15 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, QuorateStore } from "@quorate/coordinate";
-import { assert, hasCode, inSection, messageOf, punctuated, RaftError } from "@quorate/core";
+import {
+  assert,
+  hasCode,
+  ignoreError,
+  inSection,
+  messageOf,
+  punctuated,
+  RaftError,
+} from "@quorate/core";
 import {
   connectInDirectory,
   GuestClock,
@@ -123,11 +131,8 @@ async function follow(
     closing.abort();
     if (own === undefined) return;
     // This wait keeps the process alive, which the member of a stand-in does not.
-    await new Scope(new UnfakedClock()).within(
-      yieldMs,
-      own.catch(() => {}),
-    );
-    await own.catch(() => {});
+    await new Scope(new UnfakedClock()).within(yieldMs, own.catch(ignoreError));
+    await own.catch(ignoreError);
   });
   const clock = new GuestClock();
   const scope = new Scope(clock, closing.signal);
@@ -135,7 +140,7 @@ async function follow(
   const gone = new Alerts({ afterCount: goneLookCount });
   const failures = new Alerts(whenChanged);
   for (let missCount = 0; scope.isRunning; await scope.sleep(lookMs, { keepAlive: false })) {
-    const found = await connectInDirectory(directory).catch(() => undefined);
+    const found = await connectInDirectory(directory).catch(ignoreError);
     found?.socket.destroy();
     missCount = found === undefined ? missCount + 1 : 0;
     if (!scope.isRunning) return;

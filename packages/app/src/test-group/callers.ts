@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { RaftError, shown } from "@quorate/core";
+import { ignoreError, RaftError, shown } from "@quorate/core";
 import { type AbortSignalLike, whenAborted } from "@quorate/runtime";
 import type { Driver, Work } from "./driver.ts";
 import type { TestProcess } from "./process.ts";
@@ -99,7 +99,7 @@ export class Callers {
     // That of `members` has a method, whose caller need not await it.
     const watch = propertyOf(result, "watch");
     if (watch === undefined) return settled;
-    settled.catch(() => {});
+    settled.catch(ignoreError);
     return Object.assign(settled, { watch });
   }
 
@@ -108,7 +108,7 @@ export class Callers {
     const settled: Promise<unknown> = Promise.race([call, turns.stuck]).finally(() => {
       turns.onSettled();
       // A process that has crashed has no unhandled rejections.
-      if (process.hasCrashed) settled.catch(() => {});
+      if (process.hasCrashed) settled.catch(ignoreError);
     });
     return settled;
   }
@@ -120,7 +120,7 @@ export class Callers {
     );
     if (!isHandle || typeof handle !== "object" || handle === null) return handle;
     const ready = propertyOf(handle, "ready");
-    if (isPromise(ready)) this.#settle(process, this.#turns(process), ready).catch(() => {});
+    if (isPromise(ready)) this.#settle(process, this.#turns(process), ready).catch(ignoreError);
     const isListing = mayEnd && !isMethod(propertyOf(handle, Symbol.asyncDispose));
     for (const name of [...handleMethods, ...(isListing ? [Symbol.asyncIterator, "next"] : [])]) {
       const method = propertyOf(handle, name);

@@ -5,7 +5,7 @@ import {
   type QuorateStore,
   type Store,
 } from "@quorate/coordinate";
-import { RaftError, shownForNumber } from "@quorate/core";
+import { ignoreError, RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
 import { Callers } from "./callers.ts";
@@ -185,7 +185,7 @@ class Group {
   async #change(instance: number, act: (instance: number) => unknown): Promise<void> {
     this.#storeOf(instance);
     const changed = this.#changed.then(() => this.#closing ?? act(instance));
-    this.#changed = changed.catch(() => {});
+    this.#changed = changed.catch(ignoreError);
     await this.#callers.waitFor(changed.then(() => this.#driver.settle()));
   }
 

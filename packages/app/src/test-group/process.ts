@@ -6,7 +6,7 @@ import {
   type StoreAssembly,
   type StoreProgram,
 } from "@quorate/coordinate";
-import { assert, type NodeId, SeededRandom } from "@quorate/core";
+import { assert, ignoreError, type NodeId, SeededRandom } from "@quorate/core";
 import { jobPlatform, storePlatform, type Warn } from "@quorate/node";
 import { type Network, openReplica, type Receiver, type Replica } from "@quorate/runtime";
 import type { Activities, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
@@ -90,7 +90,7 @@ export class TestProcess {
   crash(): void {
     if (this.hasEnded) return;
     this.#hasCrashed = true;
-    void this.store.close().catch(() => {});
+    void this.store.close().catch(ignoreError);
     this.#parts.abort();
     this.#plan.onEnded();
     void this.replica.close();

@@ -1,4 +1,5 @@
 // The program of the store's thread. The bundle holds it as a text: see program.ts.
+import { ignoreError } from "@quorate/core";
 import { MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
 import { GuestClock, linkToParent, storePlatform } from "@quorate/node";
 import type { ReplicaObserver, Timer } from "@quorate/runtime";
@@ -85,7 +86,10 @@ function forwardingObserver(names: readonly (keyof ReplicaObserver)[]): ReplicaO
     if (waiting.length === 0) return;
     const count = waiting.length;
     const onRead = (): void => void (unreadCount -= count);
-    remote.waitFor("observe", [waiting.splice(0)]).then(onRead, onRead);
+    void remote
+      .waitFor("observe", [waiting.splice(0)])
+      .catch(ignoreError)
+      .then(onRead);
   };
   const note = (observation: Observation): void => {
     if (unreadCount >= unreadCountMax) return;

@@ -16,7 +16,7 @@ import {
   warmUpTls,
   type Warn,
 } from "@quorate/node";
-import { checkWanted, setCallTimeout } from "@quorate/runtime";
+import { allEnded, checkWanted, setCallTimeout } from "@quorate/runtime";
 import { type ApplicationMember, type ApplicationPorts, runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { RemoteOverview } from "./overview.ts";
@@ -65,7 +65,7 @@ export async function runOnThread(
     LinkedThread.start(text, ports.platform.clock, signal, usesS3),
   );
   // This thread has nothing else to do while the other starts.
-  const preparing = Promise.allSettled([program]).then(() => prepare(options));
+  const preparing = allEnded([program]).then(() => prepare(options));
   const [started, prepared] = await Promise.allSettled([starting, preparing]);
   if (prepared.status === "rejected") {
     if (started.status === "fulfilled") await started.value.stop();

@@ -1,4 +1,5 @@
 import type { Link, Remote } from "@quorate/coordinate";
+import { ignoreError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 import {
   GroupOverview,
@@ -96,7 +97,7 @@ export class RemoteOverview extends GroupOverview {
   async #show(audience: Audience): Promise<void> {
     const receiver = new ViewReceiver();
     while (audience.viewers.size > 0) {
-      const sent = await this.#remote.waitFor("nextGroupView", []).catch(() => undefined);
+      const sent = await this.#remote.waitFor("nextGroupView", []).catch(ignoreError);
       if (sent === undefined) return;
       const view = (audience.latest = receiver.receive(sent));
       for (const viewer of audience.viewers) viewer(view);

@@ -1,5 +1,5 @@
 import type { Link } from "@quorate/coordinate";
-import { assert } from "@quorate/core";
+import { assert, ignoreError } from "@quorate/core";
 import { isBackupTarget } from "@quorate/forming";
 import { guardedListener, type Warn } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
@@ -92,7 +92,8 @@ function isData(value: unknown): boolean {
   try {
     encodeData(value);
     return true;
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return false;
   }
 }

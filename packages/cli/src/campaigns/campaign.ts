@@ -1,4 +1,5 @@
 import { Worker } from "node:worker_threads";
+import { allEnded } from "@quorate/runtime";
 import type { WorkerNews, WorkerTask } from "./campaign-worker.ts";
 import type { Subject } from "./settings.ts";
 
@@ -83,7 +84,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Tally> {
     await Promise.all(jobs);
   } finally {
     end.abort();
-    await Promise.allSettled(jobs);
+    await allEnded(jobs);
   }
   return tally();
 }

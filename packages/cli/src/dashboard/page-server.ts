@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, methods, resourceOf, splitTarget } from "@quorate/client/internal";
+import { ignoreError } from "@quorate/core";
 import { type Address, formatAddress } from "@quorate/node";
 import {
   checkHost,
@@ -33,7 +34,10 @@ export async function startPageServer(address: Address, file?: Uint8Array): Prom
     answer(page, request)
       .catch((thrown: unknown) => errorAnswer(apiErrorOf(thrown, "read")))
       .then((found) => sendAnswer(response, found))
-      .catch(() => response.destroy());
+      .catch((error: unknown) => {
+        ignoreError(error);
+        response.destroy();
+      });
   });
   server.maxConnections = 1024;
   await once(server.listen(address.port, address.host), "listening");

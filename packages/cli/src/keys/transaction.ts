@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { ApiError } from "@quorate/client";
 import { decodeOperation, encodingOf, resultJson } from "@quorate/client/internal";
+import { ignoreError } from "@quorate/core";
 import type { Operation, OperationResult } from "@quorate/store";
 import type { Command } from "commander";
 import { callTimeoutMs } from "../shell/client.ts";
@@ -64,7 +65,8 @@ async function readOperation(path: string): Promise<Operation> {
 function textOf(bytes: Uint8Array): string {
   try {
     return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     throw new CommandError("this is neither UTF-8 nor UTF-16; save it as UTF-8");
   }
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Client, type NodeStatus } from "@quorate/client";
-import type { NodeId, Term } from "@quorate/core";
+import { ignoreError, type NodeId, type Term } from "@quorate/core";
 import { formatAddress, isUnused, NodeClock, shellWord } from "@quorate/node";
 import colors from "picocolors";
 import { Scope } from "@quorate/runtime";
@@ -72,7 +72,7 @@ export class LocalCluster {
       const where = peers === undefined ? "" : `  peers ${formatAddress(peers)}`;
       const etcdUrl = etcd === undefined ? "" : `  etcd ${formatAddress(etcd)}`;
       say(`  node ${id}  http://${formatAddress(http)}${etcdUrl}${where}  pid ${node.pid}`);
-      node.exited.then((exit) => this.#onExit(node, exit)).catch(() => {});
+      node.exited.then((exit) => this.#onExit(node, exit)).catch(ignoreError);
       return node;
     });
     say(colors.dim(`\n${otherPortsHint()}\n`));

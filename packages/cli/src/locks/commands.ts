@@ -1,5 +1,5 @@
 import { holdersText, type Store, type Tenure } from "@quorate/coordinate";
-import { RaftError, shown } from "@quorate/core";
+import { ignoreError, RaftError, shown } from "@quorate/core";
 import type { Command } from "commander";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { withStore } from "../keys/with-store.ts";
@@ -189,7 +189,7 @@ class Wrapper {
     const timeoutMs = Math.ceil(this.#settings.timeoutMs / 10);
     const options = { name: this.#name, timeoutMs, signal: this.#waiting.signal };
     const listing = this.#kind === "lock" ? store.locks(options) : store.leaders(options);
-    const status = (await listing.catch(() => undefined))?.items[0];
+    const status = (await listing.catch(ignoreError))?.items[0];
     return status && holdersText(status.holders, status.holderCount);
   }
 

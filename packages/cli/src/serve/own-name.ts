@@ -1,5 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isLoopback } from "@quorate/client/internal";
+import { orElse } from "@quorate/core";
 import type { Logger } from "pino";
 
 /** Finds the address that a name stands for on this machine, and on which a server listens. */
@@ -18,7 +19,7 @@ export async function warnOfOwnName(
     // Whoever writes such an address means it.
     if (isLoopback(host)) continue;
     // If the name has no address, listening has failed, and that was reported.
-    const { address } = await find(host).catch(() => ({ address: host }));
+    const { address } = await find(host).catch(orElse({ address: host }));
     if (!isLoopback(address)) continue;
     const remedy = `Listen on an address of this machine instead, or correct ${host} in /etc/hosts.`;
     log.warn(

@@ -1,7 +1,7 @@
 // Without `--endpoints`, a command may be run inside an instance of an application, or beside one.
 import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
-import { hasCode, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, RaftError } from "@quorate/core";
 import {
   connectInDirectory,
   defaultDataDir,
@@ -26,6 +26,7 @@ export async function nearbyEndpoints(usualPorts: readonly number[]): Promise<st
       (await connectInDirectory(directory)).socket.destroy();
       states.set(directory, true);
     } catch (error) {
+      ignoreError(error);
       if (error instanceof RaftError && hasCode(error, "unauthenticated")) {
         states.set(directory, error);
       }

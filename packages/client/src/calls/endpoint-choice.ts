@@ -1,4 +1,4 @@
-import { shown } from "@quorate/core";
+import { ignoreError, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import type { ClientConnections } from "./connections.ts";
@@ -87,7 +87,7 @@ export class EndpointChoice {
       return { endpoint: this.#current };
     }
     const scope = networkScope(signal);
-    const probe = this.#probe(overdue, probePaths[need]).catch(() => undefined);
+    const probe = this.#probe(overdue, probePaths[need]).catch(ignoreError);
     const choice = await scope.within(timeoutMs, this.#search(need, overdue));
     if (choice?.endpoint !== undefined) return choice;
     if ((await scope.within(overdueProbeMs, probe)) === "serves") {
@@ -124,7 +124,7 @@ export class EndpointChoice {
     try {
       const endpoint = await Promise.any(
         endpoints.map(async (candidate) => {
-          const probe = this.#probe(candidate, path).catch(() => undefined);
+          const probe = this.#probe(candidate, path).catch(ignoreError);
           const verdict = await networkScope().within(searchMs, probe);
           if (verdict === "serves") return candidate;
           const { reason } = verdict ?? { reason: `no answer within ${Math.round(searchMs)} ms` };
@@ -133,7 +133,8 @@ export class EndpointChoice {
         }),
       );
       return { endpoint };
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       return { endpoint: undefined, reason: `no node can serve: ${reasons.join("; ")}` };
     }
   }

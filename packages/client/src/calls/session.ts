@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import type { LogIndex } from "@quorate/core";
-import { type Scope, SequenceWindow } from "@quorate/runtime";
+import { allEnded, type Scope, SequenceWindow } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { sealHeader, sessionHeader } from "../api/idempotency.ts";
 import { decodeSession } from "./decode.ts";
@@ -94,7 +94,7 @@ export class ClientSession {
       if (scope.isOverdue() || !scope.isRunning) {
         throw new ApiError("unavailable", "no session could be opened in time");
       }
-      await scope.within(Infinity, Promise.allSettled([this.#opening]));
+      await scope.within(Infinity, allEnded([this.#opening]));
     }
   }
 

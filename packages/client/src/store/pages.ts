@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { RangeRequest, RawPage, Revision, StoreReadOptions } from "@quorate/store";
 import { EventParser } from "../api/event-parser.ts";
@@ -130,7 +130,7 @@ class PageStream {
     this.#response.socket?.ref();
     try {
       while (this.#arrived.length === 0 && this.#onClose !== undefined) {
-        const piece = await this.#pieces.next().catch(() => undefined);
+        const piece = await this.#pieces.next().catch(ignoreError);
         if (piece?.value === undefined) this.close();
         else {
           silence.refresh();

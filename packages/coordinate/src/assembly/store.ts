@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted, lifeOf, type Replica } from "@quorate/runtime";
 import {
   type Activities,
@@ -121,7 +122,7 @@ export async function runMember(
       // After one read, the status and local reads are current, even in a group that was just
       // founded. If the member cannot serve, the application's own calls will report why.
       const consistency = isAlone ? "linearizable" : "local";
-      await member.range({ key: "\0" }, { consistency, signal }).catch(() => {});
+      await member.range({ key: "\0" }, { consistency, signal }).catch(ignoreError);
       checkWanted(signal);
     }
     const { callTimeoutMs } = ports;

@@ -1,4 +1,4 @@
-import { assert } from "@quorate/core";
+import { assert, ignoreError } from "@quorate/core";
 import type { RawStore } from "@quorate/store";
 
 /** A step of a shutdown. If it returns a promise, the next step waits for that promise. */
@@ -26,7 +26,7 @@ export class CloseHooks {
    */
   prepend(hook: CloseHook): void {
     const run = async (): Promise<unknown> => hook();
-    this.#hooks.unshift(() => run().catch(() => {}));
+    this.#hooks.unshift(() => run().catch(ignoreError));
   }
 
   /** Adds a step after all others, to release something that the store uses, such as a directory. */

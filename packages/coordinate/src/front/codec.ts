@@ -1,4 +1,4 @@
-import { RaftError, shown } from "@quorate/core";
+import { ignoreError, RaftError, shown } from "@quorate/core";
 import { type ArgumentSchema, issuesText } from "@quorate/runtime";
 import { byteArrayOf, type Bytes, storedValueBytesMax } from "@quorate/store";
 import { invalid } from "./checks.ts";
@@ -136,7 +136,7 @@ function schemaCodec(json: Codec, schema: ArgumentSchema): Codec {
   const decode = (bytes: Bytes): unknown => {
     const validated = schema["~standard"].validate(json.decode(bytes));
     if (validated instanceof Promise) {
-      validated.catch(() => {});
+      validated.catch(ignoreError);
       throw invalid("the schema is asynchronous: give the store one that is not");
     }
     if (validated.issues === undefined) return validated.value;

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
+  allEnded,
   type CallOptions,
   checkCallOptions,
   onceKeyBytesMax,
@@ -87,7 +88,7 @@ export class Connection {
 
   /** Makes the writes from now on wait until `beginning` has settled, so that its watch sees them. */
   holdWrites(beginning: Promise<unknown>): void {
-    const held = Promise.allSettled([this.#held, beginning]).then(() => {
+    const held = allEnded([this.#held, beginning]).then(() => {
       if (this.#held === held) this.#held = undefined;
     });
     this.#held = held;
@@ -199,7 +200,7 @@ export class Connection {
   close(): Promise<void> {
     // Endings run the listeners of signals, which must find the store closing.
     this.#closing ??= Promise.resolve()
-      .then(() => Promise.allSettled([...this.#endings].map(async (end) => end())))
+      .then(() => allEnded([...this.#endings].map(async (end) => end())))
       .then(() => this.raw.close())
       .finally(this.platform.hold?.("stopping"));
     return this.#closing;

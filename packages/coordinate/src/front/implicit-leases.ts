@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { ByteString, RawStore } from "@quorate/store";
 
@@ -49,9 +49,8 @@ export class ImplicitLeaseSupport {
   #probe(key: ByteString): void {
     this.#askedAt = this.#clock.now();
     const failure = [{ kind: "put", key, value: "", ttlMs: 1 }] as const;
-    this.#raw.write({ kind: "transaction", comparisons: [], success: [], failure }).then(
-      () => (this.#askedAt = undefined),
-      () => {},
-    );
+    this.#raw
+      .write({ kind: "transaction", comparisons: [], success: [], failure })
+      .then(() => (this.#askedAt = undefined), ignoreError);
   }
 }

@@ -1,4 +1,11 @@
-import { type AbortSignalLike, type Clock, type Timer, whenAborted } from "@quorate/runtime";
+import { ignoreError } from "@quorate/core";
+import {
+  type AbortSignalLike,
+  allEnded,
+  type Clock,
+  type Timer,
+  whenAborted,
+} from "@quorate/runtime";
 import { type ByteString, type Operation, operationCountMax } from "@quorate/store";
 import { Connection } from "./connection.ts";
 import { HeldBackError } from "./held-back.ts";
@@ -106,7 +113,7 @@ export class LeasePool<Shared extends Pooled = SharedLease> {
   /** Revokes all leases, even those that are in use or still being granted. Never rejects. */
   async revokeAll(): Promise<void> {
     const all = [...this.#byKey.values()];
-    await Promise.allSettled(all.map(async (shared) => relinquish((await shared).lease)));
+    await allEnded(all.map(async (shared) => relinquish((await shared).lease)));
   }
 
   /**
@@ -122,11 +129,11 @@ export class LeasePool<Shared extends Pooled = SharedLease> {
       const deletes = pooled
         .keysToDeleteAtExit?.()
         ?.map((key): Operation => ({ kind: "delete", key }));
-      if (deletes === undefined) return void raw.revoke(id, named(`exit/${id}`)).catch(() => {});
+      if (deletes === undefined) return void raw.revoke(id, named(`exit/${id}`)).catch(ignoreError);
       while (deletes.length > 0) {
         const success = deletes.splice(0, operationCountMax);
         const operation: Operation = { kind: "transaction", comparisons: [], success, failure: [] };
-        raw.write(operation, named(`exit/${id}/${deletes.length}`)).catch(() => {});
+        raw.write(operation, named(`exit/${id}/${deletes.length}`)).catch(ignoreError);
       }
     };
     const unlisten = platform.onExit?.("leases", revoke);

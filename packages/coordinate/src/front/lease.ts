@@ -1,4 +1,4 @@
-import { hasCode, RaftError, shown } from "@quorate/core";
+import { hasCode, ignoreError, RaftError, shown } from "@quorate/core";
 import {
   type CallOptions,
   type Clock,
@@ -95,7 +95,7 @@ export async function holdLease(
 
 /** Revokes `lease` if the group answers soon, and otherwise lets it expire. Never rejects. */
 export async function relinquish(lease: Pick<Lease, "revoke"> | undefined): Promise<void> {
-  await lease?.revoke({ timeoutMs: partingMs }).catch(() => {});
+  await lease?.revoke({ timeoutMs: partingMs }).catch(ignoreError);
 }
 
 /** Why a lease, and whatever was held with it, is lost in a restore. */

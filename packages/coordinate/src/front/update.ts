@@ -1,5 +1,5 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
-import { type CallOptions, isPromiseLike } from "@quorate/runtime";
+import { allEnded, type CallOptions, isPromiseLike } from "@quorate/runtime";
 import type { Bytes, ByteString, KeyValue, Revision } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { CallScope, type Connection } from "./connection.ts";
@@ -117,7 +117,7 @@ class Update {
       if (isPromiseLike(changed)) {
         // If the series fails, nobody awaits it.
         changed = Promise.resolve(changed);
-        void Promise.allSettled([changed]);
+        void allEnded([changed]);
       } else if (!this.#isAborted) series.add(this.#encoded(changed));
     } catch (error) {
       failure = { error };

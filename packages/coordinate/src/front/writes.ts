@@ -1,4 +1,4 @@
-import { assert, hasCode, RaftError, withUnknownOutcome } from "@quorate/core";
+import { assert, hasCode, ignoreError, RaftError, withUnknownOutcome } from "@quorate/core";
 import {
   AccessError,
   type ByteString,
@@ -257,7 +257,7 @@ export class KeyWriter {
       // Somebody who polls with `ifAbsent` or `expire` must not pile up leases.
       const isEmpty =
         hasCode(error, "key_not_found") || (!isNamed && hasCode(error, "precondition_failed"));
-      if (state === "new" && isEmpty) await raw.revoke(lease, scope.next).catch(() => {});
+      if (state === "new" && isEmpty) await raw.revoke(lease, scope.next).catch(ignoreError);
       throw error;
     }
   }

@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import { backoffMs, retrying } from "@quorate/runtime";
 import { type ByteString, prefixRange, type Revision, type WatchBatch } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
@@ -94,9 +95,7 @@ export class JobCache {
     const scope = this.#connection.scope(signal);
     const policy = retryAll((error) => this.#listener.onFailure(error));
     for (let breakCount = 0; !signal.aborted; breakCount++) {
-      const loaded = await scope
-        .retry(() => this.#load(prefix, signal), policy)
-        .catch(() => undefined);
+      const loaded = await scope.retry(() => this.#load(prefix, signal), policy).catch(ignoreError);
       if (loaded === undefined || signal.aborted) return;
       const { records, revision, callMs } = loaded;
       [this.#records, this.revision] = [records, revision];

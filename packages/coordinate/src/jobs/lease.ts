@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import { Scope } from "@quorate/runtime";
 import { HeldBackError, whenHeldBack } from "../front/held-back.ts";
 import type { LeasePool, SharedLease } from "../front/lease-pool.ts";
@@ -67,7 +68,7 @@ export class JobLease {
     const policy = retryAll((error) => deps.onFailure(error));
     let release: (() => void) | undefined;
     while (scope.isRunning) {
-      const shared = await scope.retry(acquire, policy).catch(() => undefined);
+      const shared = await scope.retry(acquire, policy).catch(ignoreError);
       if (shared === undefined || signal.aborted) return relinquish(shared?.lease);
       this.#latest = shared;
       release?.();

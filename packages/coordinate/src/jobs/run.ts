@@ -1,4 +1,4 @@
-import { hasCode, RaftError, shown } from "@quorate/core";
+import { hasCode, ignoreError, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import { HeldBackError } from "../front/held-back.ts";
 import { jsonLossIn } from "../front/json-loss.ts";
@@ -109,8 +109,9 @@ function recordable(result: unknown, report: (trouble: Trouble) => void): unknow
       `its result is not recorded, since JSON cannot hold ${loss.what} at result${loss.path}: ` +
       "return plain data";
     report({ kind: "result", error: new TypeError(message) });
-  } catch {
+  } catch (failure) {
     // The result cannot be serialized at all, as with a cycle or a bigint.
+    ignoreError(failure);
   }
   return undefined;
 }

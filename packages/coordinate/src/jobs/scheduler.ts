@@ -1,4 +1,4 @@
-import { hasCode, RaftError, shown } from "@quorate/core";
+import { hasCode, ignoreError, RaftError, shown } from "@quorate/core";
 import { currentContext, type Routine, routinely, Scope, type Timer } from "@quorate/runtime";
 import type { ByteString, LeaseId, Operation } from "@quorate/store";
 import { invalid } from "../front/checks.ts";
@@ -143,7 +143,10 @@ export class Scheduler implements ParticipantDeps {
     const close = async (): Promise<void> => {
       participant.abortRuns(new RaftError("closed", "the store of this job was closed"));
       const scope = new Scope(this.platform.clock, undefined, partingMs);
-      await scope.wait("runs", stop()).catch(() => participant.giveUp());
+      await scope.wait("runs", stop()).catch((error: unknown) => {
+        ignoreError(error);
+        participant.giveUp();
+      });
       await over;
     };
     const { key } = participant;
@@ -205,7 +208,7 @@ export class Scheduler implements ParticipantDeps {
       const key = `exit/${this.#connection.leaseIds.next()}`;
       this.#connection.raw
         .write(retraction, { idempotency: { kind: "once", key } })
-        .catch(() => {});
+        .catch(ignoreError);
     }
   }
 
@@ -239,7 +242,7 @@ export class Scheduler implements ParticipantDeps {
   async #revoke(lease: LeaseId): Promise<void> {
     if (this.#revoked.size >= revokedCountMax) this.#revoked.clear();
     this.#revoked.add(lease);
-    await this.#connection.raw.revoke(lease, { timeoutMs: partingMs }).catch(() => {});
+    await this.#connection.raw.revoke(lease, { timeoutMs: partingMs }).catch(ignoreError);
   }
 
   /**

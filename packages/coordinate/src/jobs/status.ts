@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
@@ -147,7 +148,8 @@ export function slotsOf({ jobs }: StorePlatform, { cron, timezone }: Schedule): 
     try {
       checkCronLength(cron);
       return jobs?.slotsOf(cron, timezone)(time);
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       return undefined;
     }
   };
@@ -164,7 +166,8 @@ function nameOf(key: ByteString): string | undefined {
   try {
     const name = decodeURIComponent(key.slice(jobsPrefix.length, -1));
     return jobKey(name) === key ? name : undefined;
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return undefined;
   }
 }

@@ -1,4 +1,4 @@
-import { inSection, RaftError, shown } from "@quorate/core";
+import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
 import { timeText } from "../locks/time-text.ts";
@@ -31,7 +31,7 @@ export function warnOfUnscheduledJobs(connection: Connection, isLeader: () => bo
   const alerts = new Alerts(overdueAlerts, { now: () => polledMs });
   let isCancelled = false;
   const poll = async (): Promise<void> => {
-    const jobs = isLeader() ? await overdueJobs(connection).catch(() => undefined) : undefined;
+    const jobs = isLeader() ? await overdueJobs(connection).catch(ignoreError) : undefined;
     if (isCancelled) return;
     polledMs += pollMs;
     const news = jobs?.filter(({ name }) => alerts.note(name)) ?? [];

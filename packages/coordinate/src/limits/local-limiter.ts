@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { type ByteString, counterIn, noLease, type Operation, type Revision } from "@quorate/store";
 import type { CallScope, Connection } from "../front/connection.ts";
@@ -156,7 +157,7 @@ export class LocalLimiter {
 
   /** Gives up the shares as far as their calls are counted. Never rejects, since the records also expire. */
   async release(): Promise<void> {
-    await this.#connection.raw.write(this.shares.release(this.usedParts)).catch(() => {});
+    await this.#connection.raw.write(this.shares.release(this.usedParts)).catch(ignoreError);
   }
 
   /** An exiting process cannot learn whether its counts arrive, so its member releases what they fill. */
@@ -164,7 +165,7 @@ export class LocalLimiter {
     void this.stop();
     void this.release();
     const rest = this.shares.release(this.#tallies.usedParts(this.#clock.now(), "once-sent"));
-    this.#connection.platform.writeAfter?.(this.#outbox.tickets, rest).catch(() => {});
+    this.#connection.platform.writeAfter?.(this.#outbox.tickets, rest).catch(ignoreError);
   }
 
   #mayDecide(now: Moment): boolean {
@@ -197,14 +198,13 @@ export class LocalLimiter {
     const atLeast = Math.max(tally.revision, tally.changedAt, share.grownAt);
     const timeoutMs = Math.min(localReadMs, Math.ceil(left.timeoutMs / 2));
     const options = { consistency: "local", atLeast, timeoutMs, signal: left.signal } as const;
-    return this.#connection.raw.range({ key: tally.key }, options).then(
-      ({ revision, entries: [entry] }) => {
+    return this.#connection.raw
+      .range({ key: tally.key }, options)
+      .then(({ revision, entries: [entry] }) => {
         if (entry === undefined) return { revision, value: 0, lease: noLease };
         const { lease, value } = entry;
         return { revision, value: lease === noLease ? undefined : counterIn(value), lease };
-      },
-      () => undefined,
-    );
+      }, ignoreError);
   }
 }
 

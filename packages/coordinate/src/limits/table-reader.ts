@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import type { CounterTable, Revision } from "@quorate/store";
 import type { StorePlatform } from "../front/platform.ts";
 import { type Moment, never } from "./moment.ts";
@@ -46,7 +47,7 @@ export class TableReader {
     this.#asksFromMs = Infinity;
     // Calls work without a table, and report by themselves what is wrong with the member.
     void counterTable()
-      .catch(() => undefined)
+      .catch(ignoreError)
       .then((table) => {
         this.#table = table;
         this.#asksFromMs = table === undefined ? clock.now() + retryMs : -Infinity;

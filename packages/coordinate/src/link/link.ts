@@ -1,4 +1,12 @@
-import { asError, assert, expected, hasCode, inSection, RaftError } from "@quorate/core";
+import {
+  asError,
+  assert,
+  expected,
+  hasCode,
+  ignoreError,
+  inSection,
+  RaftError,
+} from "@quorate/core";
 import { type AbortSignalLike, type Clock, isPromiseLike } from "@quorate/runtime";
 import { CallTable } from "./call-table.ts";
 import { type Batch, isLargerThan, Packer, Unpacker } from "./packing.ts";
@@ -194,7 +202,9 @@ export class Link {
       waitFor: (name, args, signal) => this.#call(kinds.wait, name, args, signal),
       tell: (name, args) => this.#post([kinds.note, name, args]),
       notify: (name, args) => {
-        if (this.#pending.size < unreadCountMax) this.#call(kinds.wait, name, args).catch(() => {});
+        if (this.#pending.size < unreadCountMax) {
+          this.#call(kinds.wait, name, args).catch(ignoreError);
+        }
       },
       ask: (name, args) => this.#ask(name, args),
     };

@@ -1,4 +1,12 @@
-import { assert, at, hasCode, isTransient, RaftError, withUnknownOutcome } from "@quorate/core";
+import {
+  assert,
+  at,
+  hasCode,
+  ignoreError,
+  isTransient,
+  RaftError,
+  withUnknownOutcome,
+} from "@quorate/core";
 import type { AbortSignalLike, Scope } from "@quorate/runtime";
 import {
   type Activity,
@@ -137,7 +145,9 @@ export class KeyClaim {
     const isOwn: Comparison = { key, target: "createRevision", is: "=", operand };
     const put: Operation = { kind: "put", key, value, keepLease: true };
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
-      this.#connection.write(transaction([isOwn], [put]), { signal: this.signal }).catch(() => {});
+      this.#connection
+        .write(transaction([isOwn], [put]), { signal: this.signal })
+        .catch(ignoreError);
     });
     this.#endings.push(() => timer.cancel());
   }
@@ -165,7 +175,7 @@ export class KeyClaim {
     this.#releasing ??= this.#connection
       .scope()
       .within(partingMs, this.#remove())
-      .catch(() => {});
+      .catch(ignoreError);
     if (end !== undefined) void this.#releasing.then(end);
     return this.#releasing;
   }
@@ -197,7 +207,7 @@ export class KeyClaim {
         .catch((error: unknown) => {
           const isRefused = error instanceof RaftError && error.outcome === "not-applied";
           if (!isRefused) this.#state = "unknown";
-          if (hasCode(error, "lease_not_found")) shared.lease.revoke().catch(() => {});
+          if (hasCode(error, "lease_not_found")) shared.lease.revoke().catch(ignoreError);
           throw error;
         });
       shared.gateRevision = Math.max(shared.gateRevision, revision);
@@ -226,17 +236,19 @@ export class KeyClaim {
 
   async #remove(): Promise<void> {
     try {
-      await this.#putting?.catch(() => {});
+      await this.#putting?.catch(ignoreError);
       if (this.#state === "absent") return;
       const lost = this.#shared.lease.signal;
       try {
         if (lost.reason instanceof HeldBackError) throw lost.reason;
         const first = this.#delete();
-        await first.catch(() =>
-          this.#connection.scope(lost).retry(() => this.#delete(), backoff, first),
-        );
+        await first.catch((failure: unknown) => {
+          ignoreError(failure);
+          return this.#connection.scope(lost).retry(() => this.#delete(), backoff, first);
+        });
       } catch (error) {
         if (error instanceof HeldBackError) await this.#deleteAbandoned();
+        else ignoreError(error);
       }
     } finally {
       this.#unuse();
@@ -281,7 +293,7 @@ export class KeyClaim {
       if (hasCode(cause, "permission_denied")) this.keys.splice(1);
       // A group that is short of memory refuses the put of the gate, but still accepts deletes.
       if (operation !== remove && hasCode(cause, "busy")) {
-        await connection.write(remove, {}).catch(() => {});
+        await connection.write(remove, {}).catch(ignoreError);
       }
       // Every failure is made transient, so that it is retried. Otherwise the key would block all
       // waiters for as long as the lease is renewed.

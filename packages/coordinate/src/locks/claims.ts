@@ -1,4 +1,5 @@
 import {
+  ignoreError,
   isDiskFull,
   isError,
   isTransient,
@@ -8,6 +9,7 @@ import {
 } from "@quorate/core";
 import {
   type AbortSignalLike,
+  allEnded,
   type CallOptions,
   checkCallOptions,
   type Timer,
@@ -95,7 +97,7 @@ export class KeyClaims {
       const error = new RaftError("closed", "the store is closed");
       closer.abort(error);
       for (const wait of this.#waiting.all()) wait.abort(() => error);
-      await connection.scope().within(windDownMs, Promise.allSettled(this.#working.all()));
+      await connection.scope().within(windDownMs, allEnded(this.#working.all()));
       await this.#leases.revokeAll();
     });
     void this.reaper.sweepEarlierRuns(closer.signal);
@@ -189,7 +191,8 @@ export class KeyClaims {
     if (this.closing.aborted) wait.abort(() => this.closing.reason);
     const first = this.#try(request, wait, progress);
     try {
-      return await first.catch(() => {
+      return await first.catch((failure: unknown) => {
+        ignoreError(failure);
         const shouldRetry = (error: unknown): boolean => isTransient((progress.failure = error));
         const again = (): Promise<KeyClaim | undefined> => this.#try(request, wait, progress);
         return this.connection.scope(wait).retry(again, { shouldRetry, ...backoff }, first);
@@ -210,7 +213,7 @@ export class KeyClaims {
    */
   async #lookUp({ text, lookUp }: Obstacle, waitedMs = 0): Promise<string> {
     const limitMs = Math.min(Math.max(Math.floor(waitedMs / 10), lookUpMsMin), lookUpMsMax);
-    const reading = lookUp?.().catch(() => undefined);
+    const reading = lookUp?.().catch(ignoreError);
     return (reading && (await this.connection.scope().within(limitMs, reading))) ?? text;
   }
 

@@ -1,4 +1,4 @@
-import { assert, RaftError, shown, withUnknownOutcome } from "@quorate/core";
+import { assert, ignoreError, RaftError, shown, withUnknownOutcome } from "@quorate/core";
 import { isSignal } from "@quorate/runtime";
 import { byteStringOf, type KeyValue, prefixRange, type Revision } from "@quorate/store";
 import { checkFields, type Fields, invalid } from "../front/checks.ts";
@@ -92,7 +92,7 @@ export class Leaders {
       const page = await scope.retry(() => connection.raw.range(queue, { signal }), backoff);
       // The keys of ended processes would delay a successor on another machine, which cannot see
       // that they have ended.
-      reaper.reap(page.entries, signal).catch(() => {});
+      reaper.reap(page.entries, signal).catch(ignoreError);
       const alive = page.entries.filter((entry) => !reaper.isGone(entry));
       const waitMs = challengers.waitMs(alive, clock.now());
       if (challengers.restartCount >= crashLoopCount) warnings.onCrashLoop(request.subject());

@@ -1,4 +1,4 @@
-import { assert, hasCode, shown } from "@quorate/core";
+import { assert, hasCode, ignoreError, shown } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
   type KeyRange,
@@ -101,7 +101,7 @@ export class Presences {
     };
     const listing = list();
     const watch = (): AsyncIterable<Participant[]> => {
-      listing.catch(() => {});
+      listing.catch(ignoreError);
       return this.#watch(this.#rangeOf(name, options), options);
     };
     return Object.assign(listing, { watch });

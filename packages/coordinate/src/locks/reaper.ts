@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import type { AbortSignalLike, Scope, Timer } from "@quorate/runtime";
 import {
   type ByteString,
@@ -93,10 +94,7 @@ export class Reaper {
         await this.reap(entries, signal);
       }
     };
-    await this.#connection
-      .scope(signal)
-      .retry(attempt, backoff)
-      .catch(() => {});
+    await this.#connection.scope(signal).retry(attempt, backoff).catch(ignoreError);
   }
 
   /**
@@ -132,7 +130,7 @@ export class Reaper {
         for (const { key } of await this.reap(entries, signal)) deleted.add(key);
       }
     };
-    follow().catch(() => {});
+    follow().catch(ignoreError);
     try {
       return await wait;
     } finally {

@@ -1,4 +1,4 @@
-import { hasCode } from "@quorate/core";
+import { hasCode, ignoreError } from "@quorate/core";
 import { type CallOptions, type Context, currentContext, Scope, WaitQueue } from "@quorate/runtime";
 import type { KeyRange, Revision, WatchBatch } from "@quorate/store";
 import type { Connection, OpenMirror } from "../front/connection.ts";
@@ -57,7 +57,12 @@ export class Tracker implements OpenMirror {
   begin(options: CallOptions): Promise<void> {
     const startMs = this.#connection.platform.clock.now();
     const loading = this.#load(options).then(() => this.freshness.onConfirmed(startMs));
-    void this.#asCheck(loading.catch(() => this.close()));
+    void this.#asCheck(
+      loading.catch((error: unknown) => {
+        ignoreError(error);
+        this.close();
+      }),
+    );
     return loading;
   }
 
@@ -194,6 +199,6 @@ export class Tracker implements OpenMirror {
   /** Waits until `isOver` returns true or `scope` ends. Never rejects. */
   async #until(scope: Scope, isOver: () => boolean): Promise<void> {
     if (isOver()) return;
-    await scope.until("a mirror", this.#waiters, () => isOver() || undefined).catch(() => {});
+    await scope.until("a mirror", this.#waiters, () => isOver() || undefined).catch(ignoreError);
   }
 }

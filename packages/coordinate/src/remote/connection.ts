@@ -1,4 +1,4 @@
-import { asError, assert, expected, hasCode, none, RaftError } from "@quorate/core";
+import { asError, assert, expected, hasCode, ignoreError, none, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   Alerts,
@@ -120,7 +120,7 @@ export class MemberConnection<Request> {
 
   /** Calls a method of the member's instance, even while it is joining. Never rejects. */
   async depart(how: "evict" | "leave" | "finish" | "close"): Promise<void> {
-    await this.#remote.call("depart", [how]).catch(() => {});
+    await this.#remote.call("depart", [how]).catch(ignoreError);
   }
 
   /** Call this if the member's thread has died. It is reported as a failure of the replica. */
@@ -176,6 +176,7 @@ export class MemberConnection<Request> {
       if (isDone) this.#heardAt = undefined;
       return isDone;
     } catch (error) {
+      ignoreError(error);
       return (
         !hasCode(error, "deadline_exceeded") ||
         clock.now() - (this.#heardAt ?? 0) > 1000 * silentSeconds
@@ -291,7 +292,7 @@ export class MemberConnection<Request> {
    * call first. Its answer has the final facts, and follows the answers to all calls that are under way.
    */
   async #release(refusal: RaftError, canPart: boolean): Promise<void> {
-    const parting = canPart ? this.#remote.call("part", []).catch(() => undefined) : undefined;
+    const parting = canPart ? this.#remote.call("part", []).catch(ignoreError) : undefined;
     this.#link.refuse(refusal);
     const facts = await parting;
     if (facts !== undefined) this.#open?.facts.settle(() => facts);

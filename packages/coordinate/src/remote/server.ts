@@ -1,4 +1,4 @@
-import { asError, assert, expected, none, RaftError } from "@quorate/core";
+import { asError, assert, expected, ignoreError, none, RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
   type Clock,
@@ -146,10 +146,9 @@ export class MemberServer<Request> {
   #afterTurn(then: () => void): void {
     if (!this.#link.isAnswering || this.#isAwaitingTurn) return then();
     this.#isAwaitingTurn = true;
-    const turn = this.#remote.waitFor("takeTurn", []).then(
-      () => (this.#isAwaitingTurn = false),
-      () => {},
-    );
+    const turn = this.#remote
+      .waitFor("takeTurn", [])
+      .then(() => (this.#isAwaitingTurn = false), ignoreError);
     // The writes that come with the answer reach the replica within this turn.
     void new Scope(this.#clock).within(turnMsMax, turn).then(() => this.#clock.defer(then));
   }
@@ -187,7 +186,7 @@ export class MemberServer<Request> {
 
   #end(): Promise<void> {
     const end = async (): Promise<void> => {
-      await this.#running?.replica.close().catch(() => {});
+      await this.#running?.replica.close().catch(ignoreError);
       // A call shows the error with which the member refuses all calls from now on.
       const refusal = await this.#running?.member.range({ key: "\0" }).catch(expected);
       const error =

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { messageOf, RaftError } from "@quorate/core";
+import { ignoreError, messageOf, RaftError } from "@quorate/core";
 import { usablePem } from "@quorate/node";
 import { errors, jwtVerify, SignJWT } from "jose";
 import { Code, EtcdError } from "../api/errors.ts";
@@ -50,7 +50,7 @@ export class Jwts {
 
   async #check(token: string): Promise<JwtClaims | undefined> {
     const algorithms = [this.#settings.method];
-    const checked = await jwtVerify(token, this.#checking, { algorithms }).catch(() => {});
+    const checked = await jwtVerify(token, this.#checking, { algorithms }).catch(ignoreError);
     const { username, revision, exp = Infinity } = checked?.payload ?? { exp: 0 };
     if (typeof username !== "string" || typeof revision !== "number") return undefined;
     const claims = { username, revision, exp };

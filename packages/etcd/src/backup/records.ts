@@ -1,4 +1,5 @@
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { ignoreError } from "@quorate/core";
 import type { Bytes, ByteString, KeyVersion, LeaseId, Revision } from "@quorate/store";
 import { fromWire, leaseFromWire, leaseToWire, noBytes } from "../api/bytes.ts";
 import { damaged, type FoundItem } from "../bolt/reader.ts";
@@ -38,7 +39,8 @@ export function decodeFields(message: Uint8Array): Fields {
       else if (type === WireType.LengthDelimited) found.set(field, reader.bytes());
       else reader.skip(type, field);
     }
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     throw damaged("a record is no message of protobuf");
   }
   const integer = (field: number): bigint => {

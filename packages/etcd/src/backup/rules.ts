@@ -5,6 +5,7 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
+import { ignoreError } from "@quorate/core";
 import type { AccessRules, ByteString, Permission, User } from "@quorate/store";
 import { fromWire, toWire } from "../api/bytes.ts";
 import { nameFromWire, nameToWire } from "../auth/names.ts";
@@ -60,7 +61,8 @@ function decodeMessage<Schema extends DescMessage>(
 ): MessageShape<Schema> {
   try {
     return fromBinary(schema, bytes);
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     throw damaged(`a record is no ${schema.name.toLowerCase()}`);
   }
 }

@@ -1,4 +1,5 @@
 import type { Message } from "@bufbuild/protobuf";
+import { ignoreError } from "@quorate/core";
 import { NodeClock } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { CachedStatus } from "../api/cached-status.ts";
@@ -109,7 +110,7 @@ export class Calls implements ExchangeDeps {
 
   inTurn(encode: () => Promise<void>): Promise<void> {
     const encoded = this.#encoding.then(encode);
-    this.#encoding = encoded.catch(() => {});
+    this.#encoding = encoded.catch(ignoreError);
     return encoded;
   }
 

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Message } from "@bufbuild/protobuf";
+import { ignoreError } from "@quorate/core";
 import type { Call, Sink } from "../api/call.ts";
 import { Code, EtcdError, etcdError } from "../api/errors.ts";
 import { Parts } from "../api/parts.ts";
@@ -178,7 +179,7 @@ export class Exchange implements Call, Sink<Answer> {
     if (this.#workCount === 0) return void quietly(work);
     this.#workCount += 1;
     const onWorkDone = (): void => this.#onWorkDone();
-    work.then(onWorkDone, onWorkDone);
+    void work.catch(ignoreError).then(onWorkDone);
   }
 
   /** The sink takes messages again. */
@@ -304,6 +305,6 @@ function deadlineExceeded(): EtcdError {
 
 /** `promise`, whose rejection nobody has to handle. */
 function quietly<Value>(promise: Promise<Value>): Promise<Value> {
-  promise.catch(() => {});
+  promise.catch(ignoreError);
   return promise;
 }

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import {
   type Bytes,
   type ByteString,
@@ -99,7 +99,7 @@ export class Queue {
       return await this.#wait(own);
     } catch (error) {
       // If this fails too, the key goes with its lease.
-      await this.#withdraw(own).catch(() => {});
+      await this.#withdraw(own).catch(ignoreError);
       throw error;
     }
   }

@@ -1,4 +1,4 @@
-import { expected, hexOf, type LogIndex, RaftError } from "@quorate/core";
+import { expected, hexOf, ignoreError, type LogIndex, RaftError } from "@quorate/core";
 import {
   type DiskFile,
   openSnapshotIn,
@@ -146,7 +146,10 @@ export class BackupWriter {
     const { origin } = group.claimant;
     await group.takeSnapshot();
     // A later snapshot may take the place of this one just before it is opened.
-    const { local, file } = await openLatest(disk).catch(() => openLatest(disk));
+    const { local, file } = await openLatest(disk).catch((error: unknown) => {
+      ignoreError(error);
+      return openLatest(disk);
+    });
     try {
       const index = await verifiedIndexOf(file, local, origin);
       return await use({ origin, index }, async (name) => {

@@ -1,5 +1,5 @@
 import { expected, type NodeId } from "@quorate/core";
-import type { Replica, ReplicaEvent, ReplicaOptions } from "@quorate/runtime";
+import { allEnded, type Replica, type ReplicaEvent, type ReplicaOptions } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { GroupRecord } from "../catalog/state.ts";
@@ -82,7 +82,7 @@ export class OpenCopy {
   /** Never rejects: a replica that cannot be closed well has failed, and has said so. */
   async close(): Promise<void> {
     this.follow(undefined);
-    await Promise.allSettled([this.replica.close()]);
+    await allEnded([this.replica.close()]);
     this.#end();
   }
 

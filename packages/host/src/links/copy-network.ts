@@ -1,4 +1,4 @@
-import { assert, type NodeId, RaftError } from "@quorate/core";
+import { assert, ignoreError, type NodeId, RaftError } from "@quorate/core";
 import {
   type Clock,
   type IdlePoint,
@@ -151,7 +151,8 @@ export class CopyNetwork implements Network, Liveness {
     if (end?.number !== to || end.admitted?.end !== from) return;
     try {
       this.#receiver?.onFrame(end.admitted.node, frame);
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       void this.close();
     }
   }
@@ -311,7 +312,8 @@ export class CopyNetwork implements Network, Liveness {
   #tell(event: (receiver: Receiver) => void): void {
     try {
       if (this.#receiver !== undefined) event(this.#receiver);
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       void this.close();
     }
   }

@@ -1,5 +1,6 @@
-import { assert, expected, membersOf, type NodeId, RaftError } from "@quorate/core";
+import { assert, expected, ignoreError, membersOf, type NodeId, RaftError } from "@quorate/core";
 import {
+  allEnded,
   type CallOptions,
   type Finding,
   refuse,
@@ -102,10 +103,7 @@ export class RunningHost implements Host {
       await this.#untilFree(named, call);
       const reviews = groupIdsOf(named).map(async (id) => copies.find(id)?.review());
       // The group is removed even if the disk here fails or takes too long.
-      await call.within(
-        Infinity,
-        Promise.all(reviews).catch(() => {}),
-      );
+      await call.within(Infinity, Promise.all(reviews).catch(ignoreError));
     });
   }
 
@@ -164,7 +162,7 @@ export class RunningHost implements Host {
             () => group.record === undefined || group.hosts.length > 0,
           );
         }
-        const saved = call.within(Infinity, Promise.allSettled([catalog.save(groupIdsOf(named))]));
+        const saved = call.within(Infinity, allEnded([catalog.save(groupIdsOf(named))]));
         await Promise.all([saved, this.#opened(groups, call)]);
         call.checkOpen();
         // Otherwise somebody has removed it meanwhile.
@@ -236,7 +234,7 @@ export class RunningHost implements Host {
     this.#parts.warnings.note("end", undefined, () => reason);
     this.#parts.warnings.flush();
     // Whoever closes it learns how that went.
-    void Promise.allSettled([this.close()]);
+    void allEnded([this.close()]);
   }
 }
 

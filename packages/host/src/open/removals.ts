@@ -1,4 +1,4 @@
-import { hasCode, type NodeId, RaftError, shown } from "@quorate/core";
+import { hasCode, ignoreError, type NodeId, RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Requests } from "../api/ports.ts";
@@ -160,6 +160,7 @@ export class Removals {
     const { links, electionMs } = this.#deps;
     const request = encodeRouted({ group: removal.named.first, method: "probe" });
     await links.ask(host, "route", request, electionMs).catch((error: unknown) => {
+      ignoreError(error);
       if (!hasCode(error, "unsupported_version")) return;
       removal.outdated.add(host);
       this.#review(removal);

@@ -1,6 +1,6 @@
 // Queries, answers and what queries throw, on their way between hosts.
 
-import { isError, messageOf, RaftError } from "@quorate/core";
+import { ignoreError, isError, messageOf, RaftError } from "@quorate/core";
 import type { ValueBytes } from "../api/ports.ts";
 
 const builtIns = [TypeError, RangeError, SyntaxError, ReferenceError, EvalError, URIError];
@@ -21,7 +21,8 @@ export function encodeThrown(values: ValueBytes, thrown: unknown): Uint8Array {
     try {
       values.encode(value);
       return true;
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       return false;
     }
   };

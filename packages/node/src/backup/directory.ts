@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, link, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { asError, messageOf, punctuated, RaftError } from "@quorate/core";
+import { asError, ignoreError, messageOf, punctuated, RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { NodeDisk } from "../disk/disk.ts";
@@ -78,7 +78,7 @@ export class DirectoryTarget implements BackupTarget {
     );
     for (const [name, atMs] of changedAt) {
       if (temporaryPattern.test(name) && nowMs - atMs > abandonedMs) {
-        await this.remove(name).catch(() => {});
+        await this.remove(name).catch(ignoreError);
       }
     }
     return files;
@@ -109,7 +109,7 @@ export class DirectoryTarget implements BackupTarget {
       await this.#fill(file, chunks);
       isNew = await this.#publish(temporaryName, name, bytes);
     } finally {
-      await this.remove(temporaryName).catch(() => {});
+      await this.remove(temporaryName).catch(ignoreError);
     }
     if (isNew) await this.#call(() => this.#syncNames());
     return isNew;
@@ -135,7 +135,7 @@ export class DirectoryTarget implements BackupTarget {
     if (file === undefined) return false;
     await this.#fill(file, this.#piecesOf(temporary, bytes)).catch(async (error: unknown) => {
       // On a mounted bucket, the name may have gone to another instance, whose claim must stay.
-      if (!name.startsWith("claim-")) await this.remove(name).catch(() => {});
+      if (!name.startsWith("claim-")) await this.remove(name).catch(ignoreError);
       throw error;
     });
     return true;

@@ -1,4 +1,5 @@
 import fs from "node:fs";
+import { ignoreError } from "@quorate/core";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 
@@ -81,7 +82,7 @@ export class AlignedMemory {
 
 async function restock({ bytes, free }: Shelf, probe: Probe): Promise<boolean> {
   // Without memory, or if the reads fail, there is still the cache.
-  const memory = await allocate(Math.max(bytes, slabBytes), probe).catch(() => undefined);
+  const memory = await allocate(Math.max(bytes, slabBytes), probe).catch(ignoreError);
   if (memory === undefined) return false;
   for (let start = 0; start < memory.length; start += bytes) {
     free.push(memory.subarray(start, start + bytes));

@@ -29,7 +29,7 @@ import { createHash, randomBytes } from "node:crypto";
 import fs from "node:fs/promises";
 import net from "node:net";
 import { join, resolve } from "node:path";
-import { processWide, RaftError } from "@quorate/core";
+import { orElse, processWide, RaftError } from "@quorate/core";
 import { type AbortSignalLike, checkWanted, Scope } from "@quorate/runtime";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -106,7 +106,7 @@ async function findSocket(directory: string): Promise<DirectoryHolder | undefine
       const pid = publishedName.exec(name)?.[1];
       if (pid === undefined) continue;
       // It may not be allowed to connect to another user's process, which also counts as alive.
-      const state = await probe(join(nearby.path, name)).catch(() => "alive");
+      const state = await probe(join(nearby.path, name)).catch(orElse("alive"));
       if (state !== "dead") return { pid: Number(pid) };
     }
     return undefined;

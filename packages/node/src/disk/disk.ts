@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { assert } from "@quorate/core";
+import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { isPlainName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
@@ -110,7 +110,7 @@ export class NodeDisk implements Disk {
       if (process.platform !== "linux") return new NodeFile(path, fd);
       const { O_WRONLY, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
       const directFd = isDirect
-        ? await openDescriptor(path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(() => undefined)
+        ? await openDescriptor(path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(ignoreError)
         : undefined;
       if (directFd !== undefined) return new NodeFile(path, fd, { directFd });
       return new NodeFile(path, fd, {

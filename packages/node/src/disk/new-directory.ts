@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { watchFileName } from "@quorate/forming";
 import { despiteReaders } from "./busy-files.ts";
 import { openNodeDisk } from "./disk.ts";
@@ -51,7 +51,7 @@ export async function makeInPlace(
   try {
     if (isThere) await removeUnfinished(path, "");
     // The parent need not exist, nor be readable.
-    else await removeUnfinished(dirname(path), basename(path)).catch(() => {});
+    else await removeUnfinished(dirname(path), basename(path)).catch(ignoreError);
     await make(aside);
     if (isThere) await moveFiles(aside, path);
     else await despiteReaders(() => rename(aside, path));

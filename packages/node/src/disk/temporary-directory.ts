@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { access, constants, lstat, mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { orElse } from "@quorate/core";
 import { temporaryDirectory, userId } from "../system/machine.ts";
 
 /**
@@ -46,8 +47,5 @@ async function isOwnDirectory(path: string): Promise<boolean> {
 }
 
 function succeeds(attempt: Promise<unknown>): Promise<boolean> {
-  return attempt.then(
-    () => true,
-    () => false,
-  );
+  return attempt.then(() => true, orElse(false));
 }

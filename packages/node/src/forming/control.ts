@@ -5,7 +5,7 @@
 // instance hangs up. Commands of other versions use this too, so words and fields may only be added.
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
-import { isErrorCode, messageOf, RaftError } from "@quorate/core";
+import { ignoreError, isErrorCode, messageOf, RaftError } from "@quorate/core";
 import type { Instance } from "@quorate/forming";
 import { type ContinuationPlan, Scope, shortListOf } from "@quorate/runtime";
 import {
@@ -74,7 +74,7 @@ export class ControlSocket {
     const listening = listenInDirectory(this.directory, controlLabel, (socket) =>
       this.#accept(socket),
     );
-    this.#remove = await listening.catch(() => undefined);
+    this.#remove = await listening.catch(ignoreError);
   }
 
   /** Answers for `instance` from now on. */

@@ -1,6 +1,6 @@
 import { promises as dns } from "node:dns";
 import { isIP } from "node:net";
-import { messageOf, RaftError, shown } from "@quorate/core";
+import { ignoreError, messageOf, RaftError, shown } from "@quorate/core";
 import { type Clock, inCurrentContext, Scope } from "@quorate/runtime";
 import { type Address, formatAddress, isPeerAddress, parseAddress } from "../addresses/address.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -103,6 +103,7 @@ export function discoveryOf(
         result.status === "fulfilled" ? result.value : [],
       );
       for (const [place, result] of results.entries()) {
+        if (result.status === "rejected") ignoreError(result.reason);
         if (result.status === "fulfilled" && sources[place]?.name !== undefined) {
           provenance.note(result.value);
         }
@@ -191,7 +192,8 @@ function resolverAt(server: string, text: string): dns.Resolver {
   const resolver = new dns.Resolver({ timeout: 1000, tries: 2 });
   try {
     resolver.setServers([server]);
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     throw wrongItem(text);
   }
   return resolver;

@@ -1,5 +1,5 @@
 import { isIP, isIPv6 } from "node:net";
-import { RaftError } from "@quorate/core";
+import { orElse, RaftError } from "@quorate/core";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import { type NetworkInterface, networkInterfaces } from "../system/machine.ts";
 import type { Discovery } from "./discovery.ts";
@@ -114,7 +114,7 @@ export async function defaultPlaces(
   if (discovery.port !== undefined && !discovery.isLoopback) {
     return [{ host: all, port: discovery.port }];
   }
-  const found = (await discovery.find().catch(() => [])).map(parseAddress);
+  const found = (await discovery.find().catch(orElse([]))).map(parseAddress);
   const isSpread = found.some(({ host }) => isElsewhere(host, interfaces));
   const own = found.flatMap(({ host, port }) => {
     if (isLoopback(host)) return { host: isSpread ? all : host, port };

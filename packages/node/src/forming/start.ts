@@ -1,4 +1,4 @@
-import { type ErrorCode, punctuated, RaftError, shown } from "@quorate/core";
+import { type ErrorCode, ignoreError, punctuated, RaftError, shown } from "@quorate/core";
 import { type BackupTarget, Instance } from "@quorate/forming";
 import {
   type AbortSignalLike,
@@ -307,15 +307,12 @@ function newInstance<Query, Answer>(
   warnOfWeakSync(warn);
   // Local processes lose nothing by a kill.
   if (discovery !== undefined) warnOfLostSignal(warn);
-  instance.joined.then(
-    (replica) => {
-      hasJoined = true;
-      setCallTimeout(replica, options.callTimeoutMs);
-      recorded = recordFailure(replica, home.path, guardedListener(options.onFlightRecord, warn));
-      if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
-    },
-    () => {},
-  );
+  instance.joined.then((replica) => {
+    hasJoined = true;
+    setCallTimeout(replica, options.callTimeoutMs);
+    recorded = recordFailure(replica, home.path, guardedListener(options.onFlightRecord, warn));
+    if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
+  }, ignoreError);
   return instance;
 }
 

@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { assert, RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
-import type { Disk } from "@quorate/runtime";
+import { allEnded, type Disk } from "@quorate/runtime";
 import { isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
@@ -150,7 +150,7 @@ export class HostDisks implements Disks {
       return this.#folder.syncDirectory();
     });
     this.#nextSync = sync;
-    this.#syncing = Promise.allSettled([sync]);
+    this.#syncing = allEnded([sync]);
     return sync;
   }
 }

@@ -2,8 +2,8 @@
 // have that, and few of them are busy at once: so a file here has one descriptor, and the rest while it is.
 
 import { join } from "node:path";
-import { assert } from "@quorate/core";
-import type { Clock, DiskFile } from "@quorate/runtime";
+import { assert, ignoreError } from "@quorate/core";
+import { allEnded, type Clock, type DiskFile } from "@quorate/runtime";
 import { isPlainName } from "@quorate/wal";
 import { NodeDisk, openFile } from "../disk/disk.ts";
 import { openLocalFile, syncLocalDirectory } from "./local-directory.ts";
@@ -230,7 +230,7 @@ class GroupFile implements DiskFile {
     const [quick, before] = [this.#quick, [this.#changing, this.#resting]];
     this.#quick = undefined;
     // All that was written through them is either durable, or synced through the first one.
-    this.#resting = Promise.allSettled(before).then(() => quick?.close().catch(() => {}));
+    this.#resting = allEnded(before).then(() => quick?.close().catch(ignoreError));
     return this.#resting;
   }
 
@@ -258,7 +258,7 @@ class GroupFile implements DiskFile {
 
   /** If this fails, as for want of descriptors, the file works as before. */
   async #hasten(disk: NodeDisk, name: string): Promise<void> {
-    this.#quick = await disk.open(name).catch(() => undefined);
+    this.#quick = await disk.open(name).catch(ignoreError);
     if (this.name !== name) await this.rest();
   }
 }

@@ -1,5 +1,5 @@
 import net from "node:net";
-import { none, RaftError } from "@quorate/core";
+import { ignoreError, none, RaftError } from "@quorate/core";
 import { type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress } from "../addresses/address.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -73,7 +73,7 @@ export class TcpListener implements Listener {
   async close(): Promise<void> {
     this.silence();
     // A server that is closed while it starts to listen never reports that it is listening, either.
-    await this.#listening?.catch(() => {});
+    await this.#listening?.catch(ignoreError);
     const servers = [this.#server, this.#twin];
     await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
   }

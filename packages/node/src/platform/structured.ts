@@ -1,5 +1,5 @@
 import { isStructured, type Untyped, type ValueCodec } from "@quorate/coordinate";
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { decodeData, encodeData } from "@quorate/typed";
 
 /**
@@ -21,7 +21,8 @@ export const structured: ValueCodec<Untyped> = {
     if (!isStructured(bytes)) return jsonIn(bytes);
     try {
       return decodeData(bytes);
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       // JSON may begin with a tab or a line end, which are tags too.
       return jsonIn(bytes);
     }

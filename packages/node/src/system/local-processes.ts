@@ -13,6 +13,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { ignoreError } from "@quorate/core";
 import { isUnused, type ProcessTable, processTable } from "./process-table.ts";
 
 const slotCount = 4096;
@@ -84,7 +85,8 @@ export class LocalProcesses {
     const slot = Buffer.alloc(slotBytes);
     try {
       if (this.#file !== undefined) readSync(this.#file, slot, 0, slotBytes, positionOf(name));
-    } catch {
+    } catch (error) {
+      ignoreError(error);
       slot.fill(0);
     }
     return slot;
@@ -119,8 +121,9 @@ function openSlots(directory: string): number | undefined {
     const isOwn = user === undefined || (stat.uid === user && (stat.mode & 0o022) === 0);
     if (stat.isFile() && stat.nlink === 1 && isOwn) return file;
     closeSync(file);
-  } catch {
+  } catch (error) {
     // Without it, a process counts until its lease ends.
+    ignoreError(error);
   }
   return undefined;
 }

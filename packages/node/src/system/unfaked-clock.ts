@@ -1,5 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { scheduler } from "node:timers/promises";
+import { ignoreError } from "@quorate/core";
 import type { Clock, Context, Timer } from "@quorate/runtime";
 import { captureContext } from "./context.ts";
 
@@ -25,10 +26,7 @@ function wait(delayMs: number, ref: boolean, callback: () => void): () => void {
     scheduler,
     given,
   );
-  Promise.resolve(waiting).then(
-    () => signal.aborted || callback(),
-    () => {},
-  );
+  Promise.resolve(waiting).then(() => signal.aborted || callback(), ignoreError);
   return () => cancelling.abort("cancelled");
 }
 

@@ -1,8 +1,11 @@
+import { ignoreError } from "@quorate/core";
+
 /** The result of `ask`; undefined if it throws. */
 export function unlessRefused<Answer>(ask: () => Answer): Answer | undefined {
   try {
     return ask();
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return undefined;
   }
 }

@@ -1,4 +1,11 @@
-import { entryMemoryBytes, type LogIndex, none, RaftError, type RaftNode } from "@quorate/core";
+import {
+  entryMemoryBytes,
+  ignoreError,
+  type LogIndex,
+  none,
+  RaftError,
+  type RaftNode,
+} from "@quorate/core";
 import type { SnapshotStore } from "@quorate/wal";
 import type { MemoryUse } from "../api/status.ts";
 import type { CompleteMemoryOptions } from "../options/memory.ts";
@@ -97,8 +104,9 @@ export class MemoryGuard {
   get use(): MemoryUse {
     try {
       this.measure();
-    } catch {
+    } catch (error) {
       // The state machine is broken, which stops the replica elsewhere. The status must be able to say so.
+      ignoreError(error);
     }
     const { memoryBytesMax } = this.#options;
     return {

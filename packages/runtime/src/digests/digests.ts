@@ -2,6 +2,7 @@ import {
   at,
   type Entry,
   hexOf,
+  ignoreError,
   type LogIndex,
   membersOf,
   type NodeId,
@@ -265,7 +266,7 @@ export class Digests {
       `after entry ${index} of term ${term} the state of node ${node.id} has the digest ` +
       `${known.get(node.id) ?? ""}, and ${theirs}`;
     // If the disk cannot be marked, the node can start again, and will then detect the difference again.
-    this.#marking = markDiverged(this.#options.disk, detail).catch(() => undefined);
+    this.#marking = markDiverged(this.#options.disk, detail).catch(ignoreError);
     loop.fail(new RaftError("diverged", detail));
   }
 

@@ -14,6 +14,7 @@ import { newSnapshotId } from "../snapshots/source.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
+import { allEnded } from "../time/all-ended.ts";
 
 /** What the backups of a replica work with. */
 export interface BackupsDeps {
@@ -87,7 +88,7 @@ export class Backups {
       this.#running = undefined;
       this.#pin = "none";
     });
-    this.#running = Promise.allSettled([work]);
+    this.#running = allEnded([work]);
     try {
       return await scope.wait("the backup", work);
     } finally {

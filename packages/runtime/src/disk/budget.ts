@@ -1,3 +1,4 @@
+import { orElse } from "@quorate/core";
 import type { Reserve, SnapshotStore, StoredSnapshot, Wal } from "@quorate/wal";
 
 /** What shares a disk. */
@@ -96,7 +97,7 @@ export class DiskBudget {
     }
     const writtenBytes = store.unfinishedBytes;
     this.#seen = { logBytes: log.bytes, storedBytes: store.bytes, writtenBytes, isBusy };
-    const freeBytes = await this.#deps.freeBytes().catch(() => Infinity);
+    const freeBytes = await this.#deps.freeBytes().catch(orElse(Infinity));
     const room = freeBytes + reserve.looseBytes;
     const usable = room * (1 - marginShare);
     // Neither the reserve nor a write gives way to a snapshot that will not fit anyway.

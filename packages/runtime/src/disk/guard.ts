@@ -1,4 +1,4 @@
-import { isDiskFull, RaftError, type Ticks } from "@quorate/core";
+import { ignoreError, isDiskFull, RaftError, type Ticks } from "@quorate/core";
 import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
@@ -296,7 +296,8 @@ export class DiskGuard {
       (isOut) => {
         this.#isOutOfFiles = isOut;
       },
-      () => {
+      (error: unknown) => {
+        ignoreError(error);
         this.#isOutOfFiles = false;
       },
     );

@@ -40,6 +40,7 @@ import { replicaStatusOf } from "./status.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
 import { type Context, currentContext } from "../time/context.ts";
+import { allEnded } from "../time/all-ended.ts";
 
 const noOptions: ProposalOptions = {};
 
@@ -504,11 +505,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#ticker?.stop();
     this.#parts.observer.contacts.clear();
     await this.#context(() => this.#parts.stop(closed, pending));
-    await Promise.allSettled([
-      this.#log.close(),
-      this.#store.close(),
-      this.#options.network.close(),
-    ]);
+    await allEnded([this.#log.close(), this.#store.close(), this.#options.network.close()]);
     if (this.#options.unlockDisk !== undefined) await this.#options.unlockDisk();
   }
 }

@@ -44,6 +44,7 @@ import { type DiskLockOptions, withDiskLock } from "../start/disk-lock.ts";
 import { StartDisk } from "../start/disk.ts";
 import { Scope } from "../time/scope.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
+import { allEnded } from "../time/all-ended.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
 type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
@@ -152,7 +153,7 @@ async function open<Query, Answer>(
     return loop;
   } catch (error) {
     if (loop === undefined) {
-      await Promise.allSettled([wal.wal.abandon(), wal.snapshots.close(), network.close()]);
+      await allEnded([wal.wal.abandon(), wal.snapshots.close(), network.close()]);
     } else await loop.close();
     // An abort is reported as such, even if the state machine threw another error when the abort
     // ended its chunks.

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import type { AbortSignalLike } from "../api/replica.ts";
 
 /**
@@ -70,8 +70,9 @@ export function listen(signal: AbortSignalLike, onAbort: () => void): (() => voi
   return () => {
     try {
       unlisten();
-    } catch {
+    } catch (error) {
       // The call has settled, so nothing that the signal still reports can change it.
+      ignoreError(error);
     }
   };
 }

@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { allEnded } from "../time/all-ended.ts";
 
 /**
  * The state of an instance that the users of its replica need. An instance outlasts its replicas, and
@@ -43,14 +44,14 @@ export class InstanceLife {
   /** Calls the functions that were given to `onEnding`, and resolves once all of them have settled. */
   async stopWork(): Promise<void> {
     this.#isEnding = true;
-    await Promise.allSettled(Array.from(this.#stops, (stop) => stop()));
+    await allEnded(Array.from(this.#stops, (stop) => stop()));
   }
 
   /** Closes `sessions`. Never rejects, since a session that stays open expires. */
   async closeSessions(timeoutMs: number): Promise<void> {
     const sessions = [...this.sessions];
     this.sessions.clear();
-    await Promise.allSettled(sessions.map((session) => session.close({ timeoutMs })));
+    await allEnded(sessions.map((session) => session.close({ timeoutMs })));
   }
 }
 

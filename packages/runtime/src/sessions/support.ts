@@ -1,4 +1,4 @@
-import { type Entry, RaftError } from "@quorate/core";
+import { type Entry, ignoreError, RaftError } from "@quorate/core";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { checked, type Given, inTurn } from "../state/results.ts";
 import { decodeHeaded, hasSessionHead } from "./command.ts";
@@ -55,7 +55,7 @@ export class SessionSupport {
       });
     }
     if (isPromiseLike<unknown>(problem)) {
-      problem.then(undefined, () => {});
+      problem.then(undefined, ignoreError);
       return new RaftError(
         "invalid_argument",
         "commandFlaw has returned a promise: make it synchronous",

@@ -1,4 +1,4 @@
-import { RaftError, type Snapshot } from "@quorate/core";
+import { ignoreError, RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
 import type { Random } from "../api/ports.ts";
 import { type SnapshotChunks, SnapshotContent, snapshotFailed, type Watch } from "./content.ts";
@@ -79,7 +79,7 @@ export async function writeSnapshot(
   } catch (error) {
     await writer.abort();
     // If the state machine fails again, the first failure is the one to report.
-    await watch("the iterator of `save` to end", content.close()).catch(() => undefined);
+    await watch("the iterator of `save` to end", content.close()).catch(ignoreError);
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-import { entryMemoryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { entryMemoryBytes, ignoreError, type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { StoredSnapshot } from "@quorate/wal";
 import type { Snapshotter } from "./snapshotter.ts";
 
@@ -21,7 +21,7 @@ export async function prepareForJoiner(
   snapshotter.compact();
   if (!isLong || bytes < shareMin * (newest?.contentBytes ?? 0)) return;
   // A failure is reported elsewhere, and the log will do.
-  await snapshotter.take().catch(() => {});
+  await snapshotter.take().catch(ignoreError);
 }
 
 /** The part of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. */

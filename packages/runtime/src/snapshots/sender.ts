@@ -1,5 +1,6 @@
 import {
   assert,
+  ignoreError,
   type InstallSnapshot,
   type LogIndex,
   type Message,
@@ -260,7 +261,7 @@ export class SnapshotSender {
 
   async #close(source: SnapshotSource): Promise<void> {
     // A file that was only read has nothing to lose.
-    if (!(source instanceof PinnedSource)) return source.close().catch(() => undefined);
+    if (!(source instanceof PinnedSource)) return source.close().catch(ignoreError);
     const task = this.#deps.background.task("release-state");
     try {
       const what = "`chunks` to end and `release` to return";

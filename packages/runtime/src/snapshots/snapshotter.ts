@@ -1,8 +1,10 @@
 import {
   assert,
   type Entry,
+  ignoreError,
   type LogIndex,
   none,
+  orElse,
   origin,
   RaftError,
   shown,
@@ -180,7 +182,7 @@ export class Snapshotter {
   async freeSpace(extent: "some" | "urgent" | "all"): Promise<boolean> {
     const { log, store } = this.#deps;
     // A failure has killed the log, and is reported by its next write.
-    const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(() => false));
+    const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
     const keepsNeeded = extent === "some";
     const frees = (end: LogIndex): boolean =>
@@ -194,7 +196,7 @@ export class Snapshotter {
       if (extent !== "all" || !log.frees(index)) return true;
     }
     // The failure is reported elsewhere, and the next attempt follows soon.
-    await this.take().catch(() => undefined);
+    await this.take().catch(ignoreError);
     await this.#compactor.compactAll(keepsNeeded);
     return true;
   }

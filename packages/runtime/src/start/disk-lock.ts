@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import { refuse } from "../options/check.ts";
 
 /** How `openReplica` keeps others away from its disk. */
@@ -34,7 +35,7 @@ export async function withDiskLock<Opened>(
   const release = async (): Promise<void> => lock.release();
   let releasing: Promise<void> | undefined;
   // A lock that could not be released refuses the next opener, which reports it.
-  const unlockDisk = (): Promise<void> => (releasing ??= release().catch(() => {}));
+  const unlockDisk = (): Promise<void> => (releasing ??= release().catch(ignoreError));
   try {
     return await open(unlockDisk);
   } catch (error) {

@@ -3,7 +3,7 @@ import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, punctuated, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { NodeClock } from "@quorate/node";
-import type { GroupUpdate, MemberSilence } from "@quorate/runtime";
+import { allEnded, type GroupUpdate, type MemberSilence } from "@quorate/runtime";
 import { Cursors, viewOf } from "../overview/group-view.ts";
 import { Source } from "../overview/source.ts";
 import { times } from "./survey.ts";
@@ -37,7 +37,7 @@ export class GroupSurvey {
     }
     this.#sources = [...hosts.keys()];
     const asked = Array.from(hosts, ([source, host]) => this.#ask(source, host));
-    await networkScope().within(times.graceMs, Promise.allSettled(asked));
+    await networkScope().within(times.graceMs, allEnded(asked));
     const reporter = { id, clusterId: this.#name };
     const view = viewOf(reporter, this.#sources, Date.now(), (source) =>
       this.#silenceOf(source, hosts.get(source) ?? none),

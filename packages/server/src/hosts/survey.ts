@@ -1,7 +1,7 @@
 import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { CopyReport, GroupSummary, Host, HostReport, HostsUpdate } from "@quorate/host";
-import { type Finding, findingKey, ranked } from "@quorate/runtime";
+import { allEnded, type Finding, findingKey, ranked } from "@quorate/runtime";
 import { decodeHostReport } from "./report.ts";
 
 /** The time between two rounds, and how long one waits for answers, in milliseconds. */
@@ -42,10 +42,7 @@ export class HostSurvey {
     for (const [id, { heardMs }] of this.#heard) {
       if (!alive.includes(id) || performance.now() - heardMs > presentMs) this.#heard.delete(id);
     }
-    await networkScope().within(
-      times.graceMs,
-      Promise.allSettled(alive.map((id) => this.#ask(id))),
-    );
+    await networkScope().within(times.graceMs, allEnded(alive.map((id) => this.#ask(id))));
     const summaries = groups.map((group) => this.#summaryOf(group, alive));
     return {
       clusterId: this.#host.inspector.catalog.status().clusterId,

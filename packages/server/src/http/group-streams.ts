@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf } from "@quorate/client/internal";
+import { ignoreError } from "@quorate/core";
 import { type Finding, type GroupUpdate, ranked, type ReplicaStatus } from "@quorate/runtime";
 import { type AccessRules, type Caller, root } from "@quorate/store";
 import { Cursors } from "../overview/group-view.ts";
@@ -105,7 +106,10 @@ export class GroupStreams {
       // For the next update. A bug shows when the stream begins again.
       this.#deps.jobFindings(caller).then(
         (found) => void (ofJobs = found),
-        () => response.destroy(),
+        (error: unknown) => {
+          ignoreError(error);
+          response.destroy();
+        },
       );
     };
   }

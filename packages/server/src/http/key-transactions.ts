@@ -1,5 +1,5 @@
 import { apiErrorOf, JsonFields } from "@quorate/client/internal";
-import { hasCode, none, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, none, RaftError } from "@quorate/core";
 import type {
   DeleteOperation,
   LeaseId,
@@ -97,11 +97,11 @@ export async function putWithTtl(
   }
   // If a revoke or a renewal fails, the lease still expires, and not before `ttlMs` after the first attempt.
   const revoke = async (): Promise<unknown> =>
-    isGranted && store.revoke(lease, left()).catch(() => {});
+    isGranted && store.revoke(lease, left()).catch(ignoreError);
   try {
     const written = await writeIf(store, { ...put, lease }, { ...options, ...left() });
     if (written.unmetAt !== undefined) await revoke();
-    else if (!isGranted && !written.isReplay) await store.renew(lease, left()).catch(() => {});
+    else if (!isGranted && !written.isReplay) await store.renew(lease, left()).catch(ignoreError);
     return written;
   } catch (error) {
     if (hasCode(error, "key_not_found")) await revoke();

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { extname } from "node:path";
 import { ApiError } from "@quorate/client";
-import { shortened } from "@quorate/core";
+import { ignoreError, shortened } from "@quorate/core";
 import type { WholeAnswer } from "./answer.ts";
 import { encoded, type Encoding, encodingFor } from "../page/encoding.ts";
 import type { PageFiles } from "../page/files.ts";
@@ -80,7 +80,10 @@ export class HttpPage {
     if (variant === undefined) {
       variant = this.#compressing.then(async () => tagged(await encoded(bytes, encoding)));
       this.#variants.set(key, variant);
-      this.#compressing = variant.catch(() => this.#variants.delete(key));
+      this.#compressing = variant.catch((error: unknown) => {
+        ignoreError(error);
+        this.#variants.delete(key);
+      });
     }
     return variant;
   }

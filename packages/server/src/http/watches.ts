@@ -10,6 +10,7 @@ import {
   splitTarget,
   watchIn,
 } from "@quorate/client/internal";
+import { ignoreError } from "@quorate/core";
 import type { WatchRequest } from "@quorate/store";
 import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
@@ -191,7 +192,8 @@ export class HttpWatches {
       try {
         await catchUp(this.#replica, { timeoutMs });
         this.#caughtUpAt = performance.now();
-      } catch {
+      } catch (error) {
+        ignoreError(error);
         if (performance.now() - this.#caughtUpAt < timeoutMs) return;
         const message =
           `this node has not followed a leader for ${Math.round(timeoutMs)} ms: ` +

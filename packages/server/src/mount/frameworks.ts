@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { orElse } from "@quorate/core";
 import type { Visit, VisitHandler } from "./visit.ts";
 
 /** A request of Node.js, possibly with the fields that Express adds, or a request of Fastify. */
@@ -95,7 +96,7 @@ function webStreamOf(body: Readable): ReadableStream<Uint8Array> {
   return new ReadableStream({
     async pull(controller) {
       // The page notices a body that is cut short. A server would log an error for every tab that is closed.
-      const { value } = await chunks.next().catch(() => ({ value: undefined }));
+      const { value } = await chunks.next().catch(orElse({ value: undefined }));
       if (value === undefined) controller.close();
       else controller.enqueue(value);
     },

@@ -1,7 +1,7 @@
 import { ApiError } from "@quorate/client";
 import { networkScope, type Relay, relayOf } from "@quorate/client/internal";
 import type { Store } from "@quorate/coordinate";
-import { messageOf, RaftError } from "@quorate/core";
+import { messageOf, orElse, RaftError } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { Warn } from "@quorate/node";
 import { Alerts, isPromiseLike, whenChanged } from "@quorate/runtime";
@@ -57,7 +57,7 @@ export class MountedStore {
     let check = this.#checks.get(isLocal);
     if (check === undefined) {
       check = this.#check(isLocal ? "local" : "linearizable")
-        .catch(() => false)
+        .catch(orElse(false))
         .finally(() => this.#checks.delete(isLocal));
       this.#checks.set(isLocal, check);
     }

@@ -1,5 +1,5 @@
 import { expected, isTransient, none, type Term } from "@quorate/core";
-import type { Scope } from "@quorate/runtime";
+import { allEnded, type Scope } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
 import { ChoreRunner } from "../group/chore.ts";
 import type { Group } from "../group/group.ts";
@@ -157,7 +157,7 @@ export class Checkpoints {
    */
   async untilFirst(id: LeaseId, scope: Scope): Promise<void> {
     if (this.#leadership.term === none || !this.#parts.group.isSoleVoter) return;
-    const recorded = this.markUnheld(id).then(() => Promise.allSettled(this.#proposals));
+    const recorded = this.markUnheld(id).then(() => allEnded(this.#proposals));
     await scope.wait("a checkpoint", recorded).catch(expected);
   }
 
@@ -177,7 +177,7 @@ export class Checkpoints {
     const counts = timings.map(({ proposedCount }) => proposedCount);
     // After this wait, every checkpoint that was in flight is either in the log or will never
     // count.
-    await Promise.allSettled(this.#proposals);
+    await allEnded(this.#proposals);
     await group.propose(timings.map(({ key }) => ({ kind: "renewed", id: key })));
     for (const [place, one] of timings.entries()) {
       one.clearedCount = Math.max(one.clearedCount, counts[place] ?? 0);

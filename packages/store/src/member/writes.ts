@@ -1,5 +1,5 @@
 import { at, RaftError } from "@quorate/core";
-import { checkCallOptions, Envelope, Scope } from "@quorate/runtime";
+import { allEnded, checkCallOptions, Envelope, Scope } from "@quorate/runtime";
 import {
   checkStep,
   formatOf,
@@ -292,7 +292,7 @@ export class Writes {
     }
     this.#queuedCount += 1;
     const turn = this.#untilTurn(batch);
-    this.#queue = Promise.allSettled([this.#queue, turn]).then(() => {
+    this.#queue = allEnded([this.#queue, turn]).then(() => {
       this.#queuedCount -= 1;
       if (this.#queuedCount === 0) this.#queue = undefined;
     });

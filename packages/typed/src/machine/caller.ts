@@ -1,4 +1,4 @@
-import { messageOf, RaftError } from "@quorate/core";
+import { ignoreError, messageOf, RaftError } from "@quorate/core";
 import {
   type ArgumentSchema,
   type CallOptions,
@@ -122,12 +122,9 @@ export class Caller {
     if (nowMs - this.#formatAskedMs < formatMs) return;
     this.#formatAskedMs = nowMs;
     const query: NewFieldsQuery = { kind: "new-fields", isForFormat: true };
-    this.#replica.read(query, { consistency: "local" }).then(
-      ({ answer }) => {
-        if (typeof answer === "number" && answer > this.#used()) this.#used = () => answer;
-      },
-      () => {},
-    );
+    this.#replica.read(query, { consistency: "local" }).then(({ answer }) => {
+      if (typeof answer === "number" && answer > this.#used()) this.#used = () => answer;
+    }, ignoreError);
   }
 
   /** The replica, which is as good as closed once it is in another group than it is now. */

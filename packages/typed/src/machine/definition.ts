@@ -1,4 +1,4 @@
-import { isOn, isSafe, messageOf, shownForNumber } from "@quorate/core";
+import { ignoreError, isOn, isSafe, messageOf, shownForNumber } from "@quorate/core";
 import { type ArgumentSchema, type Clock, refuse } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
 
@@ -233,7 +233,7 @@ function functionsOf(option: string, functions: unknown): ReadonlyMap<string, St
         const result: unknown = Reflect.apply(given, functions, [state, ...args]);
         if (!(result instanceof Promise)) return result;
         // Left unhandled, its rejection would end the process of every replica.
-        result.catch(() => {});
+        result.catch(ignoreError);
         throw new TypeError(mustNotWait);
       };
       return [name, run];

@@ -1,4 +1,4 @@
-import { hasCode, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, RaftError } from "@quorate/core";
 import { type Clock, lifeOf, retryingTimeoutMsOf, Scope } from "@quorate/runtime";
 import type { ReplicatedReplica } from "./caller.ts";
 import type { Platform } from "./definition.ts";
@@ -48,6 +48,7 @@ async function listenOn(
   const begin = () => replica.read(query, { consistency: "local" });
   const again = (): void =>
     void begin().catch((error: unknown) => {
+      ignoreError(error);
       if (isOver || (life?.isRejoining !== true && !hasCode(error, "unavailable"))) return;
       clock.setTimer(retryMs, again).keepAlive?.(false);
     });
@@ -95,7 +96,7 @@ async function listenOnCopies(
     const listening = listenOn(copy, platform.clock, (change, state) => {
       onBegun?.();
       return isLeft ? undefined : listener(change, state);
-    }).catch(() => undefined);
+    }).catch(ignoreError);
     leave = () => {
       isLeft = true;
       void listening.then((end) => end?.());

@@ -1,4 +1,4 @@
-import { isError, RaftError } from "@quorate/core";
+import { ignoreError, isError, RaftError } from "@quorate/core";
 import { decodeData } from "../values/decoder.ts";
 import { encodeData } from "../values/encoder.ts";
 import { fieldOf, isObject, itemsOf } from "../values/plain.ts";
@@ -37,7 +37,8 @@ export function encodeThrown(
 ): Uint8Array {
   try {
     return isError(thrown) ? encodeError(thrown, classes) : padded([kinds.thrown, thrown]);
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return encodeError(new Error("the command threw something that cannot be sent"), classes);
   }
 }
@@ -54,7 +55,8 @@ function encodeError(error: Error, classes: ReadonlyMap<string, ErrorClass>): Ui
     try {
       fields.set(key, Reflect.get(error, key));
       bytes = padded(parts);
-    } catch {
+    } catch (failure) {
+      ignoreError(failure);
       fields.delete(key);
     }
   }

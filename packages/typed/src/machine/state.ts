@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { put, shallowCopyOf } from "../values/plain.ts";
 import { Transaction } from "../drafts/transaction.ts";
@@ -46,7 +46,7 @@ export class KeptState {
     this.#isMeasuring = true;
     this.#hasChanged = false;
     const end = (): void => void (this.#isMeasuring = false);
-    this.digest().then(end, end);
+    void this.digest().catch(ignoreError).then(end);
   }
 
   /** Whether it has ever been given an initial field of this name. */

@@ -7,7 +7,7 @@ export class SerialQueue {
     const turn = this.#last.then(call);
     this.#last = turn.then(
       () => undefined,
-      () => undefined,
+      (_goesToCaller: unknown) => undefined,
     );
     return turn;
   }

@@ -1,6 +1,7 @@
 import {
   type Entry,
   type EntryId,
+  ignoreError,
   isSafe,
   none,
   RaftError,
@@ -172,7 +173,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
     await snapshots.prune();
     await reserve.restore();
   } catch (error) {
-    await Promise.allSettled([wal.abandon(), snapshots.close()]);
+    await Promise.all([wal.abandon().catch(ignoreError), snapshots.close().catch(ignoreError)]);
     throw error;
   }
   const { newest } = snapshots;
@@ -214,7 +215,7 @@ async function find(disk: Disk, options: WalOptions): Promise<Found> {
     const early =
       bytesMax === Infinity
         ? undefined
-        : await findSnapshots(disk, identity, undefined).catch(() => undefined);
+        : await findSnapshots(disk, identity, undefined).catch(ignoreError);
     const covered = early && {
       index: newestOf(early.files)?.stored.snapshot.index ?? none,
       bytesMax,

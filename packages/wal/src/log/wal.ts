@@ -4,9 +4,11 @@ import {
   type Entry,
   type EntryId,
   type HardState,
+  ignoreError,
   isDiskFull,
   type LogIndex,
   none,
+  orElse,
 } from "@quorate/core";
 import { type Batch, batchBytesIn, encodeBatch } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
@@ -284,10 +286,10 @@ export class Wal {
     this.#file = undefined;
     await Promise.all([file?.close(), this.#next.close()]);
     // What cannot be removed now is removed at the next start.
-    await this.#kept.drop().catch(() => false);
+    await this.#kept.drop().catch(orElse(false));
     if (lastNumber === 0) return;
     // A disk that cannot take the mark leaves the log as a crash would, which loses nothing.
-    await setMark(this.#disk, "closed", this.#incarnation, [lastNumber]).catch(() => {});
+    await setMark(this.#disk, "closed", this.#incarnation, [lastNumber]).catch(ignoreError);
   }
 
   async #compact(index: LogIndex, mayKeep: boolean): Promise<EntryId> {
@@ -324,7 +326,7 @@ export class Wal {
 
   /** Whether the log and its snapshot would fit into the free space twice, as far as the disk tells. */
   async #hasPlentyOfRoom(): Promise<boolean> {
-    const freeBytes = (await this.#disk.freeBytes?.().catch(() => Infinity)) ?? Infinity;
+    const freeBytes = (await this.#disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
     return freeBytes >= 2 * (this.bytes + (this.#snapshots.newest?.contentBytes ?? 0));
   }
 

@@ -1,4 +1,4 @@
-import { AssertionError, type Entry, isDiskFull } from "@quorate/core";
+import { AssertionError, type Entry, ignoreError, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
@@ -230,7 +230,8 @@ export class NextSegment {
       (next) => {
         this.#spare = { kind: "ready", next };
       },
-      () => {
+      (failure: unknown) => {
+        ignoreError(failure);
         // The append that needs the room will report a full disk; any other error has killed the log.
         this.#spare = { kind: "none" };
       },

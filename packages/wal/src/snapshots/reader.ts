@@ -1,4 +1,4 @@
-import { assert, RaftError, viewOf } from "@quorate/core";
+import { assert, ignoreError, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import { corrupt, remedied } from "../files/damage.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
@@ -97,7 +97,7 @@ export class FileSnapshotReader implements SnapshotReader {
       // The next piece is read while this one is used. If that fails, it is told when its turn has come.
       const next = first + groupBlockCount;
       ahead = next < count ? this.#readPiece(next, found) : undefined;
-      ahead?.catch(() => undefined);
+      ahead?.catch(ignoreError);
       yield piece.content;
     }
     if (found === checksum) return;

@@ -1,4 +1,4 @@
-import { assert, isDiskFull, RaftError, viewOf } from "@quorate/core";
+import { assert, ignoreError, isDiskFull, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { FileHeader } from "../files/header.ts";
@@ -213,7 +213,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
         this.#step = undefined;
         this.#stepFailure = { error };
         // Frees the room now, even if no call follows. If one does, it rejects with the same error.
-        this.#attempt(async () => this.#checkSteps()).catch(() => undefined);
+        this.#attempt(async () => this.#checkSteps()).catch(ignoreError);
       },
     );
   }

@@ -1,4 +1,4 @@
-import { type Entry, isMember, type NodeId } from "@quorate/core";
+import { type Entry, ignoreError, isMember, type NodeId } from "@quorate/core";
 import { findDamage, openWal } from "@quorate/wal";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { incarnationBytes } from "@quorate/wire";
@@ -145,7 +145,8 @@ async function opens<Query, Answer>(
     const reader = await snapshots.read(snapshots.newest);
     for await (const chunk of reader.chunks()) if (chunk.length === 0) return false;
     return true;
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return false;
   }
 }

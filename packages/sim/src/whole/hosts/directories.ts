@@ -1,5 +1,5 @@
 import type { Disks } from "@quorate/host";
-import type { Disk } from "@quorate/runtime";
+import { allEnded, type Disk } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import type { Boot, Crash } from "../computers/computer.ts";
@@ -37,7 +37,7 @@ export class Directories {
   /** Loses a directory for good. Only while no process runs. */
   async lose(name: string): Promise<void> {
     this.#contents.delete(name);
-    await Promise.allSettled([this.root.remove(name), this.root.syncDirectory()]);
+    await allEnded([this.root.remove(name), this.root.syncDirectory()]);
   }
 
   /** Lets each directory grow by `roomBytes` from now on. */

@@ -1,4 +1,4 @@
-import { asError, type NodeId, RaftError } from "@quorate/core";
+import { asError, ignoreError, type NodeId, RaftError } from "@quorate/core";
 import { type Host, partsOf } from "@quorate/host";
 import type { CallOptions } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
@@ -156,7 +156,7 @@ export class HostOperator {
     work: () => Promise<void>,
   ): void {
     const done = this.#last[subject].then(work);
-    this.#last[subject] = done.catch(() => {});
+    this.#last[subject] = done.catch(ignoreError);
     this.#track(kind, done);
   }
 

@@ -1,6 +1,6 @@
 import type { Processes as ProcessesPort } from "@quorate/coordinate";
 import { assert, type NodeId, RaftError } from "@quorate/core";
-import type { ReplicaStatus } from "@quorate/runtime";
+import { allEnded, type ReplicaStatus } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Draw } from "../../engine/draw.ts";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
@@ -276,7 +276,7 @@ export class Platform
   /** Lets time pass until `call` has settled. */
   async done<Result>(call: Promise<Result>): Promise<Result> {
     let isSettled = false;
-    void Promise.allSettled([call]).then(() => (isSettled = true));
+    void allEnded([call]).then(() => (isSettled = true));
     await this.demand("call-not-settled", this.#healMs, () => isSettled);
     return call;
   }

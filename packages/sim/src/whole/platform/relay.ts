@@ -1,5 +1,5 @@
 import { asError, hasCode, RaftError } from "@quorate/core";
-import { type CallOptions, Scope, whenAborted } from "@quorate/runtime";
+import { allEnded, type CallOptions, Scope, whenAborted } from "@quorate/runtime";
 import type {
   Operation,
   RawPage,
@@ -192,7 +192,7 @@ export class Relay implements RawStore {
       outcome = "unknown";
       const left = Object.assign({}, options, deadline.left);
       const answer = this.#ask(server, () => make(server.raw, left, server));
-      await wait(Promise.allSettled([answer]).then(() => this.#travel()));
+      await wait(allEnded([answer]).then(() => this.#travel()));
       const told = await answer;
       if (told !== gone) return told;
     }

@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import type { DiskFault, DiskOperation, MemoryDisk } from "@quorate/wal/testing";
 import type { Life, Microseconds, Timeline } from "./timeline.ts";
@@ -97,7 +98,7 @@ export class TimedDisk implements Disk {
     this.#inFlight.clear();
     for (const { call, take } of inFlight) {
       // Nobody hears the result.
-      if (takesEffect(call)) take().catch(() => {});
+      if (takesEffect(call)) take().catch(ignoreError);
     }
   }
 
@@ -171,7 +172,7 @@ export class TimedDisk implements Disk {
         this.#memory.intercept = undefined;
         this.#deps.after(call, name);
         if (this.#life.isAlive) taken.then(resolve, reject);
-        else taken.catch(() => {});
+        else taken.catch(ignoreError);
       };
       this.#timeline.add(latency, "disk", complete, this.#life);
     });

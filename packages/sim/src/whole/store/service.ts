@@ -1,5 +1,5 @@
 import { assembleMember, type MemberAssembly, type StorePlatform } from "@quorate/coordinate";
-import { type Entry, type NodeId, RaftError } from "@quorate/core";
+import { type Entry, ignoreError, type NodeId, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
@@ -203,6 +203,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
         const known = replica.members.list().members.find(({ id }) => id === to);
         if (machine.keyCount > 0 && known?.incarnation !== undefined) return answer;
         answer.catch((error: unknown) => {
+          ignoreError(error);
           if (error instanceof RaftError && error.code === "unavailable") this.#format.excuse(to);
         });
         return answer;

@@ -1,4 +1,4 @@
-import type { NodeId } from "@quorate/core";
+import { ignoreError, type NodeId } from "@quorate/core";
 import { type App, callOf } from "../apps/app.ts";
 import { type GroupShadow, isQuorum } from "../checkers/group-shadow.ts";
 import type { OneLog } from "../checkers/one-log.ts";
@@ -102,7 +102,7 @@ function beginAlone<Query, Answer>(
   const call = number === undefined ? undefined : callOf(world.app, world.seed, number);
   if (call?.kind !== "write") return;
   const write = (): void => {
-    host.replica?.propose(call.command).catch(() => {});
+    host.replica?.propose(call.command).catch(ignoreError);
     world.later(electionMsOf(world.plan), write);
   };
   write();
