@@ -1,6 +1,9 @@
 /** The most commands in the first call of `apply`, when nothing is known about their cost. */
 const firstCountMax = 32;
 
+/** How many commands may wait for `apply` although no call has shown that it keeps up with them. */
+const unmeasuredCountMax = 512;
+
 /** A call may have this many times as many commands as one that was measured. */
 const growthMax = 8;
 
@@ -52,10 +55,13 @@ export class BatchSize {
     return this.#countMax;
   }
 
-  /** How many commands take about `ms`, but at least those of two calls. Undefined before the first call. */
-  countWithin(ms: number): number | undefined {
-    if (this.#commandMs === undefined) return undefined;
-    return Math.max(2, Math.max(ms, 2 * this.#callMs) / this.#commandMs);
+  /** How many commands take about `ms`, but at least those of two calls. */
+  countWithin(ms: number): number {
+    if (this.#commandMs === undefined) return unmeasuredCountMax;
+    const estimated = Math.max(2, Math.max(ms, 2 * this.#callMs) / this.#commandMs);
+    // After one delayed call, commands can seem to cost nothing. So the last call's rate limits the estimate.
+    const measured = (ms * this.#earlierCount) / this.#earlierMs;
+    return Math.min(estimated, Math.max(measured, 2 * this.#countMax, unmeasuredCountMax));
   }
 
   /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */

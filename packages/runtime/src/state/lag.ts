@@ -10,9 +10,6 @@ const stalledTimeouts = 2;
  */
 const workMsMax = 500;
 
-/** How many commands a leader lets into its log before it has measured a call of `apply`. */
-const unmeasuredCountMax = 512;
-
 /** How time is counted. */
 export interface LagTiming {
   readonly tickMs: number;
@@ -62,7 +59,7 @@ export class ApplyLag {
   /** Whether a leader should append no further command now. */
   get isFull(): boolean {
     const { lastIndex, appliedIndex } = this.#node;
-    const countMax = this.#batchSize.countWithin(this.#workMsMax) ?? unmeasuredCountMax;
+    const countMax = this.#batchSize.countWithin(this.#workMsMax);
     return lastIndex - appliedIndex >= countMax || this.waitingTicks >= this.#timeoutTicks;
   }
 
