@@ -107,6 +107,7 @@ export class MemberNode {
       random: new SeededRandom(seed),
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       isConnected: () => true,
+      deliveredIndex: () => 0,
       seemsRunning: () => true,
       refusal: () => this.refusal,
       wake,

@@ -136,6 +136,24 @@ test("an add waits for a restore that blocks the learner's event loop", async ()
   expect(await finish()).toBe("resolved");
 });
 
+test("an add waits for a restore that blocks before the learner has acknowledged its snapshot", async () => {
+  const cluster = await compacted(1);
+  (await joiner(cluster, 2))();
+  const { replica, disk } = cluster.node(2);
+  // The acknowledgement waits for a sync, and the restore does not.
+  replica.subscribe(({ kind }) => {
+    if (kind === "snapshot-received") disk.holdsSyncs = true;
+  });
+  const { members } = cluster.leader.replica;
+  const add = new Watched(members.add({ id: 2, address: "" }, { timeoutMs: 5000 }));
+  await cluster.until(() => disk.holdsSyncs);
+  cluster.clockOf(2).block(10_000);
+  await cluster.run(10_000, 50);
+  disk.release();
+  await cluster.until(() => add.isSettled);
+  expect(add.code).toBe("resolved");
+});
+
 test("an add waits for a learner that falls silent between its snapshot and the log", async () => {
   const cluster = await compacted(1);
   (await joiner(cluster, 2))();

@@ -44,6 +44,7 @@ export function newMembers<Query, Answer>(
     electionTimeoutMs: tickMs * electionTimeoutTicks,
     forgetsRemoved: options.instance !== undefined,
     isConnected: (peer) => parts.observer.contacts.isConnected(peer),
+    deliveredIndex: (peer) => parts.sender.deliveredIndex(peer),
     seemsRunning: (peer) => parts.observer.contacts.seemsRunning(peer),
     isAway: (peer) => options.liveness?.isAway(peer) === true,
     survey: parts.state.survey,

@@ -51,6 +51,8 @@ export interface MembersDeps {
   isConnected(id: NodeId): boolean;
   /** Whether the process of a node seems to exist, even if it answers nothing. */
   seemsRunning(id: NodeId): boolean;
+  /** The index of the last snapshot that this leader has delivered to a node, or `none`. */
+  deliveredIndex(id: NodeId): LogIndex;
   /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
   isAway?(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
@@ -240,6 +242,7 @@ export class Members {
       survey,
       extend,
       isTurnTaken: () => [...this.#operations].some(({ hasTurn }) => hasTurn),
+      deliveredIndex: (id) => this.#deps.deliveredIndex(id),
       seemsRunning: (id) => this.#deps.seemsRunning(id),
       membership: () => this.#informed(),
       changedIndex: () => this.#changedIndex,

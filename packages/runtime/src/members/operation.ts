@@ -45,6 +45,8 @@ export interface MemberOperationDeps {
   readonly extend: ExtendCall;
   /** Whether the process of a node seems to exist, even if it answers nothing. */
   readonly seemsRunning: (id: NodeId) => boolean;
+  /** The index of the last snapshot that this leader has delivered to a node, or `none`. */
+  deliveredIndex(id: NodeId): LogIndex;
   /** Whether any operation `hasTurn`. */
   isTurnTaken(): boolean;
   /** Why nothing can be appended now; undefined if something can. */
@@ -308,12 +310,15 @@ export class MemberOperation implements CallBody {
   ): boolean {
     const { electionTimeoutMs, survey, seemsRunning } = this.#deps;
     const { isResumed = false } = this.#asked;
+    // A restore can block the learner before the acknowledgement of its snapshot has left.
+    const receivedIndexOf = (id: NodeId): LogIndex =>
+      Math.max(matchIndexOf(id), this.#deps.deliveredIndex(id));
     const takesLong =
-      now - this.#beganMs >= electionTimeoutMs && ids.some((id) => matchIndexOf(id) > none);
+      now - this.#beganMs >= electionTimeoutMs && ids.some((id) => receivedIndexOf(id) > none);
     if (haveLog || takesLong || isResumed) {
       const extend = (ms: number): void => this.#extend(ms);
       const hasReceived = (id: NodeId): boolean =>
-        matchIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
+        receivedIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
       const silenceMs = electionTimeoutMs / 2;
       this.#restoreWait ??= new RestoreWait(ids, now, {
         survey,

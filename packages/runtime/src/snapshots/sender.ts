@@ -5,6 +5,7 @@ import {
   type LogIndex,
   type Message,
   type NodeId,
+  none,
   RaftError,
   type RaftNode,
   type Term,
@@ -138,6 +139,12 @@ export class SnapshotSender {
   /** How large the state is at least, by the snapshots that were sent, in bytes. */
   get sentBytes(): number {
     return Math.max(this.#deliveredBytes, ...this.sending.map(({ ackedBytes }) => ackedBytes));
+  }
+
+  /** The index of the last snapshot that `peer` has received in full in this term, or `none`. */
+  deliveredIndex(peer: NodeId): LogIndex {
+    const delivered = this.#delivered.get(peer);
+    return delivered?.term === this.#deps.node.term ? delivered.index : none;
   }
 
   /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
