@@ -49,6 +49,12 @@ const preloads = ["bytecode-cache.cjs", "late-optimizer.cjs"]
   .map((name) => `--require ${JSON.stringify(join(root, "scripts/suite", name))}`)
   .join(" ");
 
+/**
+ * These save processor time in `npm test`. Long tests run on Node.js as users have it, and so do the tests
+ * that run alone, which may measure. A thread has the flags of its process.
+ */
+const patches: Options = { execArgv: [...v8Flags], env: { ...childEnv, NODE_OPTIONS: preloads } };
+
 const withProcesses: Options = {
   pool: "forks",
   env: childEnv,
@@ -76,9 +82,7 @@ const projects: readonly Options[] = [
     name: "real",
     include: filesOf("real"),
     exclude: loners,
-    // Threads have those of their process. Tests that run alone may measure, and keep the defaults.
-    execArgv: [...v8Flags],
-    env: { ...childEnv, NODE_OPTIONS: preloads },
+    ...(!isLong && patches),
     isolate: false,
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],

@@ -1,4 +1,4 @@
-// The processes that tests start load this first. It keeps the bytecode of the bundle on disk, which saves
+// The processes of `npm test` load this first. It keeps the bytecode of the bundle on disk, which saves
 // a quarter of the time in which a node starts. Node.js 20 has no such cache of its own.
 const { hash } = process.getBuiltinModule("node:crypto");
 const { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } =

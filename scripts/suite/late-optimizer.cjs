@@ -1,4 +1,4 @@
-// The processes that tests start load this first. In a node that lives for some seconds, the optimizing
+// The processes of `npm test` load this first. In a node that lives for some seconds, the optimizing
 // compiler of Node.js 20 takes half of the processor time. This keeps it for the code that is really hot.
 const { setInterval, clearInterval } = process.getBuiltinModule("node:timers");
 const { setFlagsFromString } = process.getBuiltinModule("node:v8");
