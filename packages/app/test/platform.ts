@@ -204,10 +204,15 @@ export class Platform {
     for (const host of hosts) this.#mount(host, this.target);
   }
 
-  /** Ends all cuts, those from the target too. */
-  heal(): void {
+  /** Ends the cuts between pods. */
+  reconnect(): void {
     this.#cuts = [];
     this.cut([], []);
+  }
+
+  /** Ends all cuts, those from the target too. */
+  heal(): void {
+    this.reconnect();
     this.connectToTarget([...this.#mounts.keys()]);
   }
 

@@ -5,8 +5,10 @@ import session from "express-session";
 import type { Store } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { fetchFresh } from "../../processes/fetch.ts";
+import { testProcesses } from "../../processes/of-test.ts";
 import { longTest } from "../../suite/effort.ts";
 import { importedBlock } from "../imported.ts";
+import { emptyProject, inProject, savedBlock } from "../project.ts";
 import { recipeGroup } from "./group.ts";
 
 interface Recipe {
@@ -89,6 +91,40 @@ longTest("a session follows each kind of value in cookie.expires", async () => {
   await visit("/0/expires/-1000");
   await group.advance("2s");
   expect(await visit("/1")).toBe("nobody");
+});
+
+/** It logs in with a cookie that lasts until the browser is closed, and returns a moment later. */
+const browserSession = `
+  import { once } from "node:events";
+  import { setTimeout } from "node:timers/promises";
+  import express from "express";
+  import session from "express-session";
+  import { defaultStore } from "quorate";
+  import { SessionStore } from "./sessions.js";
+  const store = new SessionStore(await defaultStore());
+  const server = express()
+    .use(session({ store, secret: "s", resave: false, saveUninitialized: false }))
+    .get("/login", ({ session }, _, next) => {
+      session.cookie.expires = false;
+      Object.assign(session, { user: "ann" }).save(next);
+    })
+    .use(({ session }, response) => response.set("connection", "close").send(session.user ?? "nobody"))
+    .listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = "http://127.0.0.1:" + server.address().port;
+  const [cookie] = (await fetch(url + "/login")).headers.get("set-cookie").split(";");
+  await setTimeout(2000);
+  console.log("user:", await (await fetch(url, { headers: { cookie } })).text());`;
+
+longTest("a real process keeps a session whose cookie.expires is false", async () => {
+  const processes = testProcesses();
+  const folder = emptyProject(processes);
+  savedBlock("docs/recipes/sessions.md", "sessions.ts", folder);
+  const app = processes.node(
+    ["--input-type=module", "--eval", browserSession],
+    inProject(folder, { QUORATE_DISCOVER: "local" }),
+  );
+  expect(await app.printed(/^user: (.*)\n/m, 120_000)).toBe("ann");
 });
 
 longTest("a slow request that only reads undoes neither a change nor a logout", async () => {
