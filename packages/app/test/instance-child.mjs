@@ -87,10 +87,8 @@ async function serve() {
       mayFound: (origin) => say(`asked for ${origin}`) || true,
     }),
   });
-  const job = ["* * * * * *", "report", () => say("ran")];
-  if (has("job") && !has("calm")) schedule(...job);
+  if (has("job")) schedule("* * * * * *", "report", () => say("ran"));
   const store = await opening;
-  if (has("job") && has("calm")) store.schedule(...job);
   if (has("copy")) {
     const copy = await import(pathToFileURL("dist/index.mjs").href);
     const onForming = ({ kind }) => say(`the copy has ${kind}`);

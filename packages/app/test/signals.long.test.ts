@@ -2,20 +2,14 @@
 import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
-import { describe, test, type TestContext } from "vitest";
-import { type Machine, newMachine } from "./instances.ts";
+import { describe, test } from "vitest";
+import { newMachine } from "./instances.ts";
 
 const local = { QUORATE_DISCOVER: "local" };
 const threads = [
   { where: "its own thread", QUORATE_THREAD: "1" },
   { where: "the application's thread", QUORATE_THREAD: "0" },
 ];
-
-/** A member that is signalled during an election may end without leaving, so a stall must cause none. */
-async function calmMachine(context: TestContext): Promise<Pick<Machine, "start">> {
-  const { start } = await newMachine(context);
-  return { start: (variables, ...words) => start(variables, "calm", ...words) };
-}
 
 describe.concurrent.for(threads)(
   "an instance on $where",
@@ -24,7 +18,7 @@ describe.concurrent.for(threads)(
     const placed = { ...local, QUORATE_THREAD };
 
     test("gives up its vote at a signal, which then ends the process", async (context) => {
-      const { start } = await calmMachine(context);
+      const { start } = await newMachine(context);
       const leaver = await start(placed, "passive", "job").ready();
       const other = await start(local).ready();
       await other.getsSecondVoter(start(local));
@@ -37,7 +31,7 @@ describe.concurrent.for(threads)(
     });
 
     test("stays usable while a handler drains, and lets a second signal end the process", async (context) => {
-      const { start } = await calmMachine(context);
+      const { start } = await newMachine(context);
       const leaver = await start(placed, "handler").ready();
       const other = await start(placed, "handler").ready();
       await other.getsSecondVoter(start(local));
@@ -53,7 +47,7 @@ describe.concurrent.for(threads)(
     });
 
     test("leaves when its terminal closes, but not at a SIGHUP that it handles", async (context) => {
-      const { start } = await calmMachine(context);
+      const { start } = await newMachine(context);
       const leaver = await start(placed, "reloads", "terminal").ready();
       leaver.process.signal("SIGHUP");
       await leaver.says(/^reloading$/m);
@@ -61,18 +55,18 @@ describe.concurrent.for(threads)(
       await other.getsSecondVoter(start(local));
       context.expect(leaver.process.output).not.toMatch(/^left /m);
       context.expect(await leaver.end()).toEqual({ status: null, signal: "SIGHUP" });
-      context.expect(leaver.process.output).toMatch(/^left /m);
+      context.expect(leaver.process.stdout).toMatch(/^left /m);
       await other.seesVoters(1);
       context.expect(other.origins).toEqual(leaver.origins);
     });
 
     test("gives up its vote before the server of Next.js exits", async (context) => {
-      const { start } = await calmMachine(context);
+      const { start } = await newMachine(context);
       const leaver = await start(placed, "next").ready();
       const other = await start(local).ready();
       await other.getsSecondVoter(start(local));
       context.expect(await leaver.process.stop("SIGTERM")).toEqual({ status: 143, signal: null });
-      context.expect(leaver.process.output).toMatch(/^left /m);
+      context.expect(leaver.process.stdout).toMatch(/^left /m);
       await other.seesVoters(1);
     });
   },

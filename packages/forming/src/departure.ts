@@ -3,7 +3,7 @@ import { type Clock, type InstanceLife, Scope } from "@quorate/runtime";
 import { backupTimes } from "./backup/limits.ts";
 import type { Backups } from "./backups.ts";
 import type { Member } from "./member.ts";
-import { stepOfLeaver } from "./rules/leaver.ts";
+import { type Leaver, stepOfLeaver } from "./rules/leaver.ts";
 import { times } from "./rules/limits.ts";
 import type { Policy } from "./rules/policy.ts";
 
@@ -61,12 +61,12 @@ export class Departure<Query, Answer> {
   }
 
   async #leave(): Promise<void> {
-    const { backups, policy } = this.#deps;
+    const { backups } = this.#deps;
     const member = this.#deps.member();
     if (member === undefined) return;
     member.reporter.hurry();
     backups?.onLeaving();
-    const isReleased = await this.#release(member, policy.desertedMs);
+    const isReleased = await this.#release(member, { wasReleased: false });
     await backups?.afterLeaving();
     if (isReleased) this.#deps.onLeft();
   }
@@ -89,27 +89,44 @@ export class Departure<Query, Answer> {
       return;
     }
     member.reporter.askAgain();
-    await this.#release(member, 0);
+    await this.#release(member, { wasReleased: true });
   }
 
-  /** Waits for the leader to let `member` go, and returns whether it did. */
-  async #release(member: Member<Query, Answer>, desertedMs: number): Promise<boolean> {
+  /** Waits for the leader to let the instance go, and returns whether it did. */
+  async #release(
+    first: Member<Query, Answer>,
+    { wasReleased }: Pick<Leaver, "wasReleased">,
+  ): Promise<boolean> {
     const { clock, scope, policy } = this.#deps;
     for (const beganAt = clock.now(); scope.isRunning; await new Scope(clock).sleep(10)) {
-      const { reporter, isVoter, isLeaderless, reachesMajority } = member;
+      // The instance may have joined again meanwhile.
+      const member = this.#deps.member() ?? first;
+      const { replica, lease, reporter, isVoter, isLeaderless, reachesMajority } = member;
       const step = stepOfLeaver({
         waitedMs: clock.now() - beganAt,
-        leaveWaitMs: policy.leaveWaitMs,
         mayGo: reporter.mayGo,
         isCaughtUp: reporter.isCaughtUp,
-        isEvictedForGood: this.isEvicted && !policy.dataDirLasts && !member.isReplaced,
-        ...{ desertedMs, isVoter, isLeaderless, reachesMajority },
+        isNeeded: !member.isReplaced && (isVoter || lease.record.needed.includes(replica.id)),
+        isEvicted: this.isEvicted,
+        ...{ policy, wasReleased, isLeaderless, reachesMajority },
       });
-      if (step === "overdue") this.#deps.warn(overdue(member.replica.id, policy));
+      if (step === "overdue") this.#deps.warn(overdue(replica.id, policy));
+      if (step === "cut-off") this.#deps.warn(cutOff(replica.id));
       if (step !== "wait") return step === "released";
     }
     return false;
   }
+}
+
+function cutOff(id: NodeId): RaftError {
+  return inSection(
+    "an-instance-does-not-shut-down-gracefully",
+    new RaftError(
+      "unavailable",
+      `node ${id} shuts down without having handed over its vote, because it reaches no leader. The group ` +
+        'may then lack a majority. Run "npx quorate status" in another instance before you stop the next one',
+    ),
+  );
 }
 
 function overdue(id: NodeId, { leaveWaitMs }: Policy): RaftError {

@@ -166,3 +166,24 @@ test("a local leaver that reaches no majority holds up its process for less than
   await world.done(at(two, 0).instance.leave());
   expect(world.clock.now() - beganAt).toBeLessThan(1000);
 });
+
+test("a voter that leaves without a leader or a majority says that it keeps its vote", async () => {
+  const world = new World();
+  const leaver = at(await world.joined(3), 0);
+  world.split([leaver.address]);
+  await world.until(() => leaver.instance.status().phase === "stranded", 100);
+  await world.leave([leaver]);
+  expect(leaver.warnings.at(-1)?.reason).toContain("without having handed over its vote");
+});
+
+test("a voter that leaves before a late election waits for it, and hands over its vote", async () => {
+  const world = new World();
+  const leaver = at(await world.joined(3), 0);
+  const repair = world.loseFrames();
+  await world.until(() => leaver.instance.status().phase === "stranded", 100);
+  const leaving = leaver.instance.close();
+  await world.run(1000);
+  repair();
+  await world.done(leaving);
+  expect(kindsOf(leaver)).toContain("left");
+});

@@ -92,6 +92,13 @@ export class Instances extends MemoryGroup<Started<unknown, unknown>, [Chosen<un
     }
   }
 
+  /** Loses all frames between members until the returned function is called. Connections stay open. */
+  loseFrames(): () => void {
+    let copyCount = 0;
+    for (const hub of this.#hubs.values()) hub.meddle(() => copyCount);
+    return () => void (copyCount = 1);
+  }
+
   override run(ms: number, stepMs = 50): Promise<void> {
     return super.run(ms, stepMs);
   }

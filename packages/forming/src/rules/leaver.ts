@@ -1,30 +1,46 @@
+import type { Policy } from "./policy.ts";
+
 /** A member that has asked its leader to let it go. */
 export interface Leaver {
+  readonly policy: Pick<Policy, "kind" | "leaveWaitMs" | "desertedMs" | "dataDirLasts">;
   readonly waitedMs: number;
-  readonly leaveWaitMs: number;
-  /** After this long, the wait goes on only while a majority of the voters is connected. */
-  readonly desertedMs: number;
   readonly mayGo: boolean;
+  /** Whether a leader has let the member go before, so that it only asks for the sake of a newcomer. */
+  readonly wasReleased: boolean;
   readonly isCaughtUp: boolean;
-  readonly isVoter: boolean;
+  /** Whether the group depends on the member, which votes, or is needed by the lease record. */
+  readonly isNeeded: boolean;
   readonly isLeaderless: boolean;
   readonly reachesMajority: boolean;
-  /** Whether the platform is ending the instance, and its directory ends with it. */
-  readonly isEvictedForGood: boolean;
+  /** Whether the platform is ending the instance, and will start a replacement. */
+  readonly isEvicted: boolean;
 }
 
-/**
- * Decides whether a leaver goes on waiting. Otherwise it was `released` by its leader, finds the wait
- * `futile`, or is `overdue`.
- */
-export function stepOfLeaver(leaver: Leaver): "wait" | "released" | "futile" | "overdue" {
-  const { waitedMs, isVoter } = leaver;
+/** What a leaver does next. It ends with a warning if it is `overdue` or `cut-off`. */
+export type LeaverStep =
+  | "wait"
+  /** Its leader has let it go. */
+  | "released"
+  /** Waiting would not help, and the group loses nothing. */
+  | "futile"
+  /** It has a leader, but nobody has taken its place in time. */
+  | "overdue"
+  /** No leader can take its vote from it. */
+  | "cut-off";
+
+/** Decides whether a leaver goes on waiting. */
+export function stepOfLeaver(leaver: Leaver): LeaverStep {
+  const { policy, waitedMs, wasReleased, isNeeded, isLeaderless, reachesMajority } = leaver;
   // A learner that has caught up waits too: it may be promoted until the leader knows that it is leaving.
-  if (!leaver.isCaughtUp && !isVoter) return "futile";
+  if (!leaver.isCaughtUp && !isNeeded) return "futile";
   if (leaver.mayGo) return "released";
-  const isDeserted = waitedMs >= leaver.desertedMs && !leaver.reachesMajority;
-  // On a machine that is being drained, the others may only be slow. The data must not end with this voter.
-  const mustStay = leaver.isEvictedForGood && isVoter;
-  if (isDeserted || (leaver.isLeaderless && !mustStay)) return "futile";
-  return waitedMs >= leaver.leaveWaitMs ? "overdue" : "wait";
+  const isDeserted = !reachesMajority && (wasReleased || waitedMs >= policy.desertedMs);
+  const isOverdue = waitedMs >= policy.leaveWaitMs;
+  if (!isDeserted && !isLeaderless) return isOverdue ? "overdue" : "wait";
+  if (!isNeeded || policy.dataDirLasts) return "futile";
+  // A majority may be about to elect a leader. On a machine that is being drained, the others may only be
+  // slow.
+  if (!isDeserted && !isOverdue && (reachesMajority || leaver.isEvicted)) return "wait";
+  // Local processes that are stopped together lose one another, and their folders keep all data.
+  return wasReleased || (policy.kind === "folders" && !isLeaderless) ? "futile" : "cut-off";
 }
