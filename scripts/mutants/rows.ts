@@ -252,6 +252,8 @@ const forming: readonly Row[] = [
   row("F45", "a group serves although its claim is released"),
   row("F46", "a stranger is taken for a successor"),
   row("F47", "a target that is not shared counts as an arbiter"),
+  row("F48", "a move to another target pauses the group"),
+  row("F49", "a group begins without the backup that one of its instances has found"),
 ];
 
 const hosts: readonly Row[] = [

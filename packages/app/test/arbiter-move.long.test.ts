@@ -66,6 +66,28 @@ async function movesInTurns(how: "replaced" | "restarted", context: TestContext)
   await expectKept(context, moved, writesOf(old));
 }
 
+async function movesAtOnce(context: TestContext): Promise<void> {
+  const { platform, old, start } = await beforeMove(context);
+  await untilArbitrated(old);
+  const moved = await allReady(old.map(() => start()));
+  // The machine of one old pod freezes just as the other two leave.
+  const [frozen, ...leaving] = old;
+  frozen.process.signal("SIGSTOP");
+  await platform.stop(leaving, "SIGTERM");
+  await platform.stop([frozen], "SIGKILL");
+  await Promise.all([untilSaved(platform.target), untilArbitrated(moved)]);
+  await expectOneGroup(context, moved, "a");
+}
+
+async function restoresBesideEmptyTargets(context: TestContext): Promise<void> {
+  const { platform, oldTarget, old, start } = await beforeMove(context, {
+    QUORATE_LEAVE_WAIT_MS: "1000",
+  });
+  await platform.stop(old, "SIGTERM");
+  const mounted = platform.start({ variables: { QUORATE_BACKUP: oldTarget } });
+  await expectOneGroup(context, await allReady([mounted, start(), start()]), "a");
+}
+
 async function movesWithDirectories(context: TestContext): Promise<void> {
   const lasting = { QUORATE_DATA_DIR_LASTS: "1" };
   const { platform, old, restart } = await beforeMove(context, lasting);
@@ -90,6 +112,11 @@ describe.concurrent("a group moves to another backup target", { timeout: 360_000
   test("while its pods are replaced one by one", (context) => movesInTurns("replaced", context));
 
   test("while its pods restart one by one", (context) => movesInTurns("restarted", context));
+  test("while the old pods leave together, and one of them freezes", movesAtOnce);
+  test(
+    "without founding an empty store, if only one new pod finds the backup",
+    restoresBesideEmptyTargets,
+  );
   test("if all pods restart together with their directories", movesWithDirectories);
   test("with its last backup, if all pods are replaced together", movesWithBackup);
 });

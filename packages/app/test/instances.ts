@@ -95,6 +95,6 @@ export async function newMachine(context: TestContext): Promise<Machine> {
 }
 
 /** Resolves once all are ready. */
-export function allReady(apps: readonly App[]): Promise<App[]> {
+export function allReady<One extends App>(apps: readonly One[]): Promise<One[]> {
   return Promise.all(apps.map((app) => app.ready()));
 }

@@ -1,9 +1,10 @@
+import type { Watcher } from "./backup/watcher.ts";
 import type { Folder } from "./folder.ts";
 import { formatsOf, type InstanceOptions } from "./options.ts";
 import type { Prober } from "./prober.ts";
 import type { Replicas } from "./replicas.ts";
 import { randomHex } from "./rules/origin.ts";
-import type { Announcement, InstanceMembership, Watch } from "./rules/view.ts";
+import type { Announcement, InstanceMembership } from "./rules/view.ts";
 
 /** Composes the current announcement of an instance, and owns its token. */
 export class Announcer<Query, Reply> {
@@ -13,7 +14,7 @@ export class Announcer<Query, Reply> {
   hasMoved: boolean | undefined;
   /** What a person has ordered this instance to do, while that order is in force. */
   order: "continue" | "resume" | undefined;
-  readonly #watch: () => Watch | undefined;
+  readonly #watcher: Watcher | undefined;
   readonly #options: InstanceOptions<Query, Reply>;
   readonly #folder: Folder;
   readonly #replicas: Replicas<Query, Reply>;
@@ -27,9 +28,9 @@ export class Announcer<Query, Reply> {
     folder: Folder,
     replicas: Replicas<Query, Reply>,
     prober: () => Pick<Prober, "known" | "service">,
-    watch: () => Watch | undefined,
+    watcher: Watcher | undefined,
   ) {
-    this.#watch = watch;
+    this.#watcher = watcher;
     this.#options = options;
     this.#folder = folder;
     this.#replicas = replicas;
@@ -57,7 +58,8 @@ export class Announcer<Query, Reply> {
       format: formatsOf(this.#options).newest,
       continues: onLoss === "continue" || this.order === "continue",
       isOrdered: this.order === "continue",
-      watch: this.#watch(),
+      watch: this.#watcher?.watch,
+      backup: this.#watcher === undefined ? "" : this.#watcher.backupName,
       known: member?.isInTouch === true ? member.network.addresses : this.#prober().known,
       accepted: state.kind === "accepted" ? state.founding.origin : undefined,
       member: member?.membership ?? this.#unopened(),

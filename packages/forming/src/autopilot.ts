@@ -230,10 +230,11 @@ export class Autopilot {
       ({ healthyMs = 0, isLeaving }) => healthyMs > times.proven && !isLeaving,
     );
     if (!this.#mayDecide(status, members)) return now - this.#startedAt < firstReportsMs;
-    const plan = planVoters(members, this.#deps.lease.record.needed);
+    const { needed } = this.#deps.lease.record;
+    const plan = planVoters(members, needed);
     const leavers = members.filter(
       (member) =>
-        member.isLeaving && !this.#released.has(member.id) && mayGo(member, plan, members),
+        member.isLeaving && !this.#released.has(member.id) && mayGo(member, plan, members, needed),
     );
     const timeoutMs = changeTimeouts * status.electionTimeoutMs;
     if (leavers.length === 0 && !this.#admissions.isEmpty) {
@@ -252,7 +253,12 @@ export class Autopilot {
       timeoutMs,
       isTimeoutFixed: true,
     });
-    for (const { id } of leavers) this.#released.set(id, { isNotified: false });
+    // A record that names a leaver may have been on its way.
+    for (const { id } of leavers) {
+      if (!this.#deps.lease.record.needed.includes(id)) {
+        this.#released.set(id, { isNotified: false });
+      }
+    }
     return true;
   }
 

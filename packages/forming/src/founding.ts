@@ -1,6 +1,7 @@
 // The steps of founding a group. All founders must accept the proposal, and then the user's `mayFound` must
-// allow it. The founding takes effect when the proposer has written its log. With a backup target, the
-// proposer must also win the claim to that. A group that begins from a backup is no founding of this kind.
+// allow it. The founding takes effect when the proposer has written its log. With a backup target, each
+// founder first reads its own, and the proposer must win the claim. A group that begins from a backup is no
+// founding of this kind.
 import { assert, expected, messageOf, none, RaftError } from "@quorate/core";
 import { allEnded, Scope } from "@quorate/runtime";
 import type { Beginning } from "./backup/restorer.ts";
@@ -37,7 +38,10 @@ export function seekerOf<Query, Reply>(parts: InstanceParts<Query, Reply>): Seek
 
 /** Returns what is wrong with the backup target in place of a wait for other instances, which it outlasts. */
 export function explained<Query, Reply>(parts: InstanceParts<Query, Reply>, wait: Wait): Wait {
-  const isForOthers = wait.cause === "too-few" || wait.cause === "proposer";
+  const isForOthers =
+    wait.cause === "too-few" ||
+    wait.cause === "proposer" ||
+    (wait.cause === "backup elsewhere" && parts.own.announcement.backup === "");
   const obstacle = isForOthers ? obstacleInTarget(parts) : undefined;
   // The group may be about to come in sight, and the target is then no cause for a warning.
   return obstacle === undefined
@@ -118,9 +122,16 @@ export async function accept<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
 ): Promise<string | undefined> {
-  const { folder, prober, own } = parts;
+  const { folder, prober, own, backups } = parts;
   if (folder.hasLog) return "it belongs to a group";
-  const objection = objectionTo(founding, seekerOf(parts), prober.view());
+  // The proposer's target may be another, such as an empty directory in the place of a mount.
+  await backups?.watcher.poll();
+  if (!parts.isRunning()) return "it is shutting down";
+  const objection =
+    objectionTo(founding, seekerOf(parts), prober.view()) ??
+    (backups?.watcher.watch?.origin === founding.origin
+      ? undefined
+      : obstacleInTarget(parts)?.reason);
   if (objection === undefined) await folder.set({ kind: "accepted", token: own.token, founding });
   return objection;
 }
@@ -145,7 +156,7 @@ export async function begin<Query, Reply>(
   if (id === 1) prober.hurry();
 }
 
-/** What a founder can tell about earlier groups without reading the backup target. */
+/** What a founder other than the proposer tells about earlier groups. */
 function pastOf<Query, Reply>({ policy }: InstanceParts<Query, Reply>): Past {
   if (policy.hasTarget) return "left-to-proposer";
   return policy.kind === "folders" ? "empty-directory" : "unknown";

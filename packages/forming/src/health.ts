@@ -88,6 +88,7 @@ export class Health {
       awaitsReplacement: report?.awaitsReplacement === true,
       address: report?.address,
       policy: report?.policy,
+      targetSetting: report?.targetSetting,
       lasts: report?.lasts ?? false,
     };
   }

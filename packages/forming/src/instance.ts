@@ -131,6 +131,7 @@ export class Instance<Query, Answer> {
         name: options.processName,
         lasts: policy.dataDirLasts,
         policy: policy.kind,
+        targetSetting: backups?.setting,
         address: endpoint.address,
         isStarting: this.#state.kind !== "ready",
         isLeaving: this.#departure.isLeaving,
@@ -277,7 +278,7 @@ export class Instance<Query, Answer> {
       folder,
       replicas,
       () => prober,
-      () => this.#backups?.watcher.watch,
+      this.#backups?.watcher,
     );
     const prober: Prober = new Prober({
       clock,

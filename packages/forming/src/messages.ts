@@ -77,6 +77,8 @@ export interface Report {
   readonly address?: string | undefined;
   /** The kind of the member's policy. Versions up to 0.4.0 send none. */
   readonly policy?: string | undefined;
+  /** The checksum of the member's setting for its backup target. Versions up to 0.6.0 send none. */
+  readonly targetSetting?: number | undefined;
   /** Whether a person has ordered the member to serve without the backup target. */
   readonly isOrdered?: boolean | undefined;
   /** Whether the member knows that another group has taken the place of its own. */
@@ -207,11 +209,13 @@ const announcement = objectOf<Announcement>({
     objectOf<Watch>({
       number: whole,
       origin: originOrEmpty,
+      round: optional(whole),
       forMs: whole,
       promisedMs: optional(whole),
       isUnused: optional(flag),
     }),
   ),
+  backup: optional(text),
   known: itemsOf(text),
   accepted: optional(origin),
   member: optional(membership),
@@ -271,6 +275,7 @@ const report = objectOf<Report>({
   isStarting: optional(flag),
   address: optional(text),
   policy: optional(text),
+  targetSetting: optional(whole),
   isOrdered: optional(flag),
   isReplaced: optional(flag),
   lostClaim: optional(claimIdShape),

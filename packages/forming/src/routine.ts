@@ -17,8 +17,8 @@ const fragile = waitFor(
   20_000,
   "this instance is not ready until the group could survive the loss of another instance: this one " +
     "must be able to become a voter, and every voter that does not answer must have been replaced. If " +
-    "this lasts, check whether its version is too old for the group's data, or the instances are short " +
-    "of CPU time",
+    "this lasts, check whether its version is too old for the group's data, the instances are short of CPU " +
+    "time, or the backup target fails while the disk of a voter is full",
 );
 
 /** Returns what a member waits for that has a leader, or undefined if it waits for nothing. */

@@ -16,7 +16,7 @@ export const rudenessMutants: readonly Mutant[] = [
     id: "F24-ready-beside-dead-voter",
     property: "AVAIL",
     ...catchers,
-    patches: [patch("rules/voters", " && voters.every(isAble))", ")")],
+    patches: [patch("rules/voters", " && voters.every(isAble);", ";")],
     why: "The rollout kills the next voter before the last one has been replaced.",
   },
   {
@@ -81,5 +81,15 @@ export const rudenessMutants: readonly Mutant[] = [
     ...catchers,
     patches: [patch("rules/voters", "if (leaver.awaitsReplacement) return false;", "")],
     why: "A drain ends all instances before the first replacement has started.",
+  },
+  {
+    id: "F28-single-voter-waits-for-proof",
+    property: "AVAIL",
+    ...scenarios("rudeness"),
+    patches: [
+      patch("rules/voters", "|| voters.length < 3 ||", "|| voters.length === 2 ||"),
+      patch("rules/voters", "!isGrowing &&", "voters.length !== 2 &&"),
+    ],
+    why: "A rollout kills the only voter, although three new instances are ready.",
   },
 ];

@@ -1,7 +1,11 @@
 import type { Mutant } from "../mutant.ts";
-import { patch } from "./parts.ts";
+import { patch, scenarios } from "./parts.ts";
 
 const inMemory = { level: "unit", tests: ["packages/forming/test/succession.test.ts"] } as const;
+const withTwoTargets = {
+  level: "unit",
+  tests: ["packages/forming/test/different-targets.test.ts"],
+} as const;
 
 /** Bugs in how a group tells a successor from a stranger, and its target from another. */
 export const successionMutants: readonly Mutant[] = [
@@ -81,5 +85,72 @@ export const successionMutants: readonly Mutant[] = [
     ...inMemory,
     patches: [patch("lease/clock", "now + this.#skippedMs", "now")],
     why: "Machines that wake acknowledge under a lease that has run out.",
+  },
+  {
+    id: "F47-watch-of-another-target",
+    property: "LIN",
+    ...withTwoTargets,
+    patches: [
+      patch("backup/watcher", "if (round !== undefined && round !== watched.round) return;", ""),
+    ],
+    why: "A claim lapses at once, because one of its number has lapsed in the former target.",
+  },
+  {
+    id: "F48-leaver-goes-while-needed",
+    property: "AVAIL",
+    ...withTwoTargets,
+    patches: [
+      patch("rules/voters", "if (needed.includes(leaver.id)) return false;", ""),
+      patch("autopilot", "!this.#deps.lease.record.needed.includes(id)", "true"),
+    ],
+    why: "A leaver ends before its waiver, which the group then waits for.",
+  },
+  {
+    id: "F48-learner-not-asked",
+    property: "AVAIL",
+    ...withTwoTargets,
+    patches: [patch("lease/sharing", " || this.#beginsMove(one)", "")],
+    why: "The old voters keep their right until it is too late to waive it.",
+  },
+  {
+    id: "F48-unreadable-target-trusted",
+    property: "AVAIL",
+    ...withTwoTargets,
+    patches: [patch("rules/lease", "unable.length > 0", "false")],
+    why: "A leader stays named, although no other voter could write a claim without it.",
+  },
+  {
+    id: "F48-former-target-is-newer",
+    property: "AVAIL",
+    ...scenarios("mistakes"),
+    patches: [patch("lease/holder", " && !isForgotten", "")],
+    why: "A return to the former target is taken for a restore of the disks.",
+  },
+  {
+    id: "F49-founder-trusts-proposer",
+    property: "DUR",
+    ...withTwoTargets,
+    patches: [
+      patch(
+        "founding",
+        '  await backups?.watcher.poll();\n  if (!parts.isRunning()) return "it is shutting down";',
+        "",
+      ),
+    ],
+    why: "An instance without its mount founds an empty group with those that have the backup.",
+  },
+  {
+    id: "F49-defers-to-empty-target",
+    property: "AVAIL",
+    ...withTwoTargets,
+    patches: [patch("rules/loss", ' && backup !== ""', "")],
+    why: "All wait for an instance that has no backup to restore.",
+  },
+  {
+    id: "F49-any-backup-restored",
+    property: "DUR",
+    ...withTwoTargets,
+    patches: [patch("rules/loss", "otherBackupIn(own, view);", "undefined as Wait | undefined;")],
+    why: "An outdated backup is restored beside the current one.",
   },
 ];

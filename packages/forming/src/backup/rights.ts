@@ -130,8 +130,9 @@ function ofStranger(holder: string, origin: string): RaftError {
   return new RaftError(
     "wrong_identity",
     `the backup target belongs to the group ${shortOrigin(holder)}, which the group ${shortOrigin(origin)} ` +
-      "must not replace. Give each group a target of its own. If the other group was only a trial, or is " +
-      "gone for good, move all files out of the target",
+      "must not replace. If both groups run, give each a target of its own. If the target has the right " +
+      "data, stop all instances, empty their data directories, and start them with this target. Only if " +
+      "nobody needs that data, as after a trial, move all files out of the target",
   );
 }
 

@@ -1,4 +1,4 @@
-import { expected, RaftError } from "@quorate/core";
+import { expected, none, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";
 import { carriedMsMax, type TargetView, type WatchedClaim } from "../rules/claim.ts";
@@ -21,7 +21,7 @@ export interface WatcherDeps {
 }
 
 /** A claim, and what this instance has learned about it. */
-interface Watched extends Pick<Watch, "number" | "origin"> {
+interface Watched extends Pick<Watch, "number" | "origin" | "round"> {
   forMs: number;
   /** The time up to which `forMs` counts. */
   countedAt: number;
@@ -54,15 +54,23 @@ export class Watcher {
   /** What this instance tells the others. */
   get watch(): Watch | undefined {
     if (this.#watched === undefined) return undefined;
-    const { number, origin, forMs, promisedSince } = this.#watched;
+    const { number, origin, round, forMs, promisedSince } = this.#watched;
     const { clock, restorer } = this.#deps;
     return {
       number,
       origin,
+      round,
       forMs: Math.floor(forMs),
       promisedMs: promisedSince === undefined ? undefined : Math.floor(clock.now() - promisedSince),
       isUnused: this.#watched.isUnused || restorer.hasGivenUp(this.#watched),
     };
+  }
+
+  /** See `Announcement.backup`. A damaged backup counts, since not every instance knows of the damage. */
+  get backupName(): string | undefined {
+    if (this.#result === undefined) return undefined;
+    const survey = this.beginning?.survey;
+    return (survey?.backups[0] ?? survey?.seeds[0])?.name ?? "";
   }
 
   get view(): TargetView {
@@ -97,9 +105,10 @@ export class Watcher {
   }
 
   /** Takes over what another instance knows, or this one has promised, if it is about the same claim. */
-  learn({ number, origin, forMs, promisedMs, isUnused = false }: Watch): void {
+  learn({ number, origin, round, forMs, promisedMs, isUnused = false }: Watch): void {
     const [watched, now] = [this.#watched, this.#deps.clock.now()];
     if (watched?.number !== number || watched.origin !== origin) return;
+    if (round !== undefined && round !== watched.round) return;
     watched.isUnused ||= isUnused;
     if (promisedMs !== undefined) watched.promisedSince ??= now - promisedMs;
     if (this.beginning === undefined || forMs <= watched.forMs + now - watched.countedAt) return;
@@ -121,11 +130,13 @@ export class Watcher {
     if (this.#isReadOnly || carriedMs > 0) await this.#probe(lastNumberIn(survey));
     const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];
     const [watched, hasWorked] = [this.#watched, this.beginning !== undefined];
+    const round = survey.claim?.lease?.round ?? none;
     this.#result = result;
-    if (watched?.number !== number || watched.origin !== origin) {
+    if (watched?.number !== number || watched.origin !== origin || watched.round !== round) {
       const fresh = {
         number,
         origin,
+        round,
         forMs: carriedMs,
         countedAt: now,
         promisedSince: undefined,

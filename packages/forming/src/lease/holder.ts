@@ -9,7 +9,6 @@ import {
   type LeaderFacts,
   type LeaseRecord,
   markOf,
-  namesOf,
   nextRecord,
   noArbiterIn,
   type RecordedTerm,
@@ -18,8 +17,8 @@ import { times } from "../rules/limits.ts";
 import { randomHex } from "../rules/origin.ts";
 import { type Grounds, type Permit, permitOf } from "../rules/permit.ts";
 import type { Policy } from "../rules/policy.ts";
-import type { ClaimPlace } from "../rules/standing.ts";
-import type { SeenMember } from "../rules/voters.ts";
+import { type ClaimPlace, isLater } from "../rules/standing.ts";
+import { needsLeaver, type SeenMember } from "../rules/voters.ts";
 import type { Gate } from "./gate.ts";
 import { decodeConfirmation, encodeLeaseMessage, type Grant, sentPermitOf } from "./messages.ts";
 import { SharingCheck } from "./sharing.ts";
@@ -59,7 +58,7 @@ type Finding =
 /** How often the holder polls, in milliseconds: usually, and at first while it waits for the log. */
 const pollMs = 1000;
 const eagerMs = 2;
-/** How long leavers wait at most until the record lets them go, in milliseconds. */
+/** How long the record may hold up the change that demotes leavers, in milliseconds. */
 const leaversMs = 500;
 
 /**
@@ -98,6 +97,7 @@ export class LeaseHolder {
     this.#scope = new Scope(deps.clock);
     this.#sharing = new SharingCheck({
       clock: deps.clock,
+      setting: deps.target?.setting,
       ask: (to, request, timeoutMs) => deps.link.ask(to, request, timeoutMs),
       onAnswer: () => this.wake(),
     });
@@ -130,17 +130,14 @@ export class LeaseHolder {
   }
 
   /**
-   * Whether voters are about to be named. Until then, the group would not survive the loss of its majority.
+   * Whether the names in the record are about to change. Until voters are named, the group would not survive
+   * the loss of its majority. Until those that cannot stay named have waived, one crash could pause it.
    */
   get isNaming(): boolean {
     if (this.#deps.policy.kind !== "target") return false;
-    const facts = this.#facts();
-    if (noArbiterIn(facts) !== undefined) return false;
-    return (
-      this.owesClaim ||
-      nextRecord(this.#deps.record(), { ...facts, isShared: this.#sharing.mayBeShared }) !==
-        undefined
-    );
+    const [record, facts] = [this.#deps.record(), this.#facts()];
+    if (noArbiterIn(facts) !== undefined) return record.needed.length > 0;
+    return this.owesClaim || !facts.isShared || nextRecord(record, facts) !== undefined;
   }
 
   /** Polls until `stop` is called, or until a leader without a target has nothing left to do. */
@@ -177,12 +174,11 @@ export class LeaseHolder {
   async prepareLeaving(): Promise<void> {
     const { clock } = this.#deps;
     const waiting = new Scope(clock, undefined, leaversMs);
-    const isNeeded = ({ id, isLeaving, isResponsive }: SeenMember): boolean =>
-      isLeaving && isResponsive && this.#deps.record().needed.includes(id);
     while (this.#scope.isRunning && !this.#isNeedless && !waiting.isOverdue()) {
       const { members, isDraining, target, hasLease } = this.#facts();
       const awaitsLease = isDraining && this.mayClaim && target === "untried" && !hasLease;
-      if (!this.#poll() && !awaitsLease && !members.some(isNeeded)) return;
+      const isNeeded = needsLeaver(members, this.#deps.record().needed);
+      if (!this.#poll() && !awaitsLease && !isNeeded) return;
       await waiting.sleep(2 * eagerMs);
     }
   }
@@ -210,14 +206,17 @@ export class LeaseHolder {
 
   /** Compares what the target has with the group's log. Call this only if `mayClaim`. */
   onSurvey(survey: Survey): void {
-    const { origin } = this.#deps.succession;
+    const { origin, standing } = this.#deps.succession;
     if (this.#deps.policy.obeysTarget) this.#recognize(survey);
     const [record, { claim, seenMs }, number] = [this.#deps.record(), survey, lastNumberIn(survey)];
     const { round = none, mark } = claim?.lease ?? {};
+    // A target that the group has left long ago has a claim of a term that the record no longer lists.
+    const isForgotten =
+      round < (record.terms[0]?.from ?? none) && isLater(standing.confirmed, { round, number });
     const isUnknown =
       claim?.origin === origin &&
       (Math.max(claim.index, round) > this.#deps.link.node.appliedIndex ||
-        (mark !== undefined && !knows(record, mark)));
+        (mark !== undefined && !isForgotten && !knows(record, mark)));
     const before = this.#finding;
     // The log may outgrow a claim that has no mark, but does not come to know it by that.
     const isSame = "number" in before && before.number === number;
@@ -325,9 +324,7 @@ export class LeaseHolder {
     if (!this.#isCurrent) return true;
     const [record, facts, finding] = [deps.record(), this.#facts(), this.#finding];
     const { round } = facts;
-    const unable = namesOf(this.#sharing.withVerdict("unreadable"));
-    this.noArbiter =
-      noArbiterIn(facts) ?? (unable === "" ? undefined : `${unable} cannot read the backup target`);
+    this.noArbiter = noArbiterIn(facts);
     this.difference = differenceIn(facts);
     this.#refresh();
     this.#askNeeded(record);
@@ -372,6 +369,7 @@ export class LeaseHolder {
       settings:
         this.#written && deps.target ? [deps.target.setting, ...this.#sharing.settings] : [],
       differing,
+      unableToRead: this.#sharing.withVerdict("unreadable"),
       waived: this.#waived,
       isDraining: deps.isDraining(),
       isOrdered: now < this.#orderedUntil,

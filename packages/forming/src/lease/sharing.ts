@@ -9,6 +9,8 @@ import { decodeConfirmation, encodeLeaseMessage } from "./messages.ts";
 /** What the check of a target needs from the leader. */
 export interface SharingDeps extends Pick<InnerHost<never, unknown>, "ask"> {
   readonly clock: Clock;
+  /** The checksum of the leader's setting for its target. */
+  readonly setting: number | undefined;
   /** Called when a member has answered. */
   onAnswer(): void;
 }
@@ -36,7 +38,7 @@ export class SharingCheck {
   /** The `staleCount` of a member that has not connected since. */
   #staleCount = 0;
   #latest: { readonly claim: ClaimPlace; readonly count: number } | undefined;
-  /** The other voters and needed members, as of the last poll. */
+  /** The other voters, the needed members and the learners with another setting, as of the last poll. */
   #concerned: readonly SeenMember[] = [];
 
   constructor(deps: SharingDeps) {
@@ -46,15 +48,6 @@ export class SharingCheck {
   /** Whether every voter that answers has found a claim of this leader. */
   get isShared(): boolean {
     return this.#unproven.length === 0;
-  }
-
-  /** Whether that may be so in a moment. */
-  get mayBeShared(): boolean {
-    const now = this.#deps.clock.now();
-    return this.#unproven.every(({ id }) => {
-      const { verdict, asked } = this.#checkOf(id);
-      return verdict === undefined && now - (asked?.at ?? now) < times.target;
-    });
   }
 
   /** Whether a member can only be asked after a further claim. */
@@ -100,7 +93,7 @@ export class SharingCheck {
       if (!members.some((member) => member.id === id)) this.#checks.delete(id);
     }
     this.#concerned = members.filter(
-      ({ id, isLeader, isVoter }) => !isLeader && (isVoter || needed.includes(id)),
+      (one) => !one.isLeader && (one.isVoter || needed.includes(one.id) || this.#beginsMove(one)),
     );
     const [latest, now] = [this.#latest, this.#deps.clock.now()];
     if (latest === undefined) return;
@@ -121,6 +114,15 @@ export class SharingCheck {
       ({ id, isResponsive, policy }) =>
         isResponsive && policy !== undefined && this.#checkOf(id).verdict !== "shared",
     );
+  }
+
+  /**
+   * Whether a learner has another setting for the target. It may lead soon, and the voters must have waived
+   * their right by then, since they may be gone.
+   */
+  #beginsMove({ targetSetting, isLeaving, hasEnded, silentMs }: SeenMember): boolean {
+    const isOther = targetSetting !== undefined && targetSetting !== this.#deps.setting;
+    return isOther && !isLeaving && !hasEnded && silentMs < times.dead;
   }
 
   #checkOf(id: NodeId): Check {

@@ -13,7 +13,7 @@ export type Past =
   | "unused-target"
   /** A group has claimed the backup target, and has ended before its first backup. */
   | "used-target"
-  /** There is a backup target, and the founder that has read it tells what it shows. */
+  /** There is a backup target, and the proposer tells what it shows. */
   | "left-to-proposer";
 
 type Founded = FormingEvent & { readonly kind: "founded" };

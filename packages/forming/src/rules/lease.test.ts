@@ -35,8 +35,8 @@ const facts: LeaderFacts = {
   ...{
     isShared: true,
     differing: [],
+    unableToRead: [],
     settings: [],
-
     writtenRound: 10,
     waived: new Map(),
     isDraining: false,

@@ -102,6 +102,8 @@ export interface LeaderFacts {
   readonly isShared: boolean;
   /** The members that have not found such a claim. The target then counts as `failing`. */
   readonly differing: readonly SeenMember[];
+  /** The members that have failed to read their target. As leaders, they could not renew the lease. */
+  readonly unableToRead: readonly SeenMember[];
   /** For each member that has waived its right, up to which round. */
   readonly waived: ReadonlyMap<NodeId, number>;
   /** Whether the leader has been ready, is leaving, and has yet to end. */
@@ -165,6 +167,9 @@ export function noArbiterIn(facts: LeaderFacts): string | undefined {
       : "its backup target fails";
   }
   if (target === "unconditional") return "its backup target has no conditional writes";
+  // The question to a voter also fails if that has died, and the other voters then need their right.
+  const unable = facts.unableToRead.filter((one) => !one.isVoter || isPresent(one));
+  if (unable.length > 0) return `${namesOf(unable)} cannot read the backup target`;
   const other = members.find((one) => isPresent(one) && one.policy !== "target");
   if (other === undefined) return undefined;
   return `node ${other.id} has ${other.policy === undefined ? "an earlier version" : "other settings"}`;
@@ -178,7 +183,7 @@ export function differenceIn({ members, differing }: LeaderFacts): string | unde
 }
 
 /** Returns the names by which people know these instances. */
-export function namesOf(members: readonly SeenMember[]): string {
+function namesOf(members: readonly SeenMember[]): string {
   return members.map(({ id, name, address }) => name ?? address ?? `node ${id}`).join(" and ");
 }
 

@@ -27,6 +27,7 @@ import {
   joinsIn,
   type MemberAnnouncement,
   membersIn,
+  otherBackupIn,
   otherIn,
   pausedGroup,
   refusalIn,
@@ -184,7 +185,10 @@ export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossSt
   );
 }
 
-/** Decides the next step if only a backup is left. The instance with the lowest token restores it. */
+/**
+ * Decides the next step if only a backup is left. Of the instances that find it, the one with the lowest
+ * token restores it. If they find different backups, a person chooses by giving the order to one of them.
+ */
 function stepWithoutLogs(
   own: Announcement,
   { policy }: Loss,
@@ -193,6 +197,11 @@ function stepWithoutLogs(
 ): LossStep {
   const isOrdered = isOrderedIn(own, view);
   const others = announcementsIn(view);
+  const difference = otherBackupIn(own, view);
+  if (difference !== undefined && own.isOrdered !== true) {
+    const choice = 'Or run "npx quorate continue" in the instance whose backup is to be restored';
+    return { ...difference, reason: `${difference.reason}. ${choice}` };
+  }
   const right = claim && rightTo(claim, { own, policy, isOrdered }, view);
   if (!isOrdered) {
     const stranger = strangerIn(view, "No group is founded while discovery names that address");
@@ -206,16 +215,23 @@ function stepWithoutLogs(
   if (right?.kind === "wait") return withCommand(right);
   // Instances that keep coming and going must not hold up a claim that has been watched for long.
   const stillMs = Math.max(view.stillMs, claim?.forMs ?? 0);
-  if (stillMs < (others.length + 1 < policy.expect ? times.fewer : times.still)) {
+  if (stillMs < lookingMs(others, policy)) {
     return waitFor(
       "unsettled",
       30_000,
       "it is looking for other instances before it restores a backup",
     );
   }
-  const first = others.find(({ token }) => token < own.token);
-  if (first !== undefined) return deferralTo(first);
+  const first = others.find(({ token, backup }) => token < own.token && backup !== "");
+  if (first !== undefined && difference === undefined) return deferralTo(first);
   return { kind: "take-over", from: "backup", claim: "needed", isProven: right?.isProven === true };
+}
+
+/** Returns for how long the same `others` must have been in sight before an instance restores a backup. */
+function lookingMs(others: readonly Announcement[], { expect }: Policy): number {
+  // An instance that has yet to read its target may find another backup there.
+  if (others.some(({ backup }) => backup === undefined)) return times.target;
+  return others.length + 1 < expect ? times.fewer : times.still;
 }
 
 /** Returns for how long the best log must have been without a leader until an order takes effect. */

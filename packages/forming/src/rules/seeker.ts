@@ -11,6 +11,7 @@ import {
   hasMajority,
   joinsIn,
   membersIn,
+  otherBackupIn,
   strangerIn,
   unseenIn,
   type View,
@@ -77,7 +78,10 @@ export function stepOfSeeker(seeker: Seeker, view: View): SeekerStep {
 
 /** Returns why `seeker` does not accept `founding`, or undefined if it does. */
 export function objectionTo(founding: Founding, seeker: Seeker, view: View): string | undefined {
-  const { own, accepted } = seeker;
+  const { own, accepted, target } = seeker;
+  if (target.kind === "read" && target.backup !== undefined) {
+    return `its backup target has ${target.backup.name}. Give all instances the same target`;
+  }
   if (accepted?.origin === founding.origin) return undefined;
   // A proposer pursues one founding at a time, so its new proposal replaces its earlier one.
   if (accepted !== undefined && at(accepted.founders, 0).token !== at(founding.founders, 0).token) {
@@ -112,11 +116,13 @@ function stepOfFounder(token: string, founding: Founding, view: View): SeekerSte
 }
 
 /** Returns the reason, if any, that forbids a founding however many instances would take part. */
-function obstacleOf({ policy }: Seeker, view: View): Wait | undefined {
+function obstacleOf({ own, policy }: Seeker, view: View): Wait | undefined {
   const group = leaderlessIn(view);
   if (group !== undefined) return group;
   const stranger = strangerIn(view, "No group is founded while discovery names that address");
   if (stranger !== undefined) return stranger;
+  const backup = otherBackupIn(own, view);
+  if (backup !== undefined) return backup;
   const mayFound = policy.mayFound || view.undiscovered !== undefined;
   return mayFound ? unseenIn(view, "no new group is founded") : forbidden;
 }

@@ -42,6 +42,11 @@ export interface Announcement {
   readonly isOrdered?: boolean | undefined;
   /** What the instance knows of the newest claim in the backup target, while it has no leader. */
   readonly watch?: Watch | undefined;
+  /**
+   * The name of the newest backup in the instance's target. It is empty if the instance has no target, cannot
+   * read it, or has found no backup there. It is undefined until the instance has looked, and up to 0.6.0.
+   */
+  readonly backup?: string | undefined;
   /** The addresses of the other instances that this one knows. They become candidates of the receiver. */
   readonly known: readonly string[];
   /** The origin of the founding that the instance has accepted, until it has written its log. */
@@ -54,6 +59,10 @@ export interface Announcement {
 export interface Watch {
   readonly number: number;
   readonly origin: string;
+  /**
+   * A group uses the numbers again in another target, but not in the same round. Up to 0.6.0, this is absent.
+   */
+  readonly round?: number | undefined;
   /** For how long the claim has been the newest while the target worked, in milliseconds. */
   readonly forMs: number;
   /** If a voter that the claim names has promised: for how long it has confirmed nobody, in milliseconds. */
@@ -327,6 +336,17 @@ export function refusalIn({ probes }: View): Wait | undefined {
     };
   }
   return undefined;
+}
+
+/** Returns the wait of an instance in whose sight another has found a different backup, if there is one. */
+export function otherBackupIn({ backup: own }: Announcement, view: View): Wait | undefined {
+  const other = announcementsIn(view).find(({ backup = "" }) => backup !== "" && backup !== own);
+  if (own === undefined || other?.backup === undefined) return undefined;
+  const reason =
+    `this instance starts no group, because ${other.address} finds ${other.backup} in its backup target, ` +
+    `and this instance finds ${own || "no backup"}. Give all instances the same QUORATE_BACKUP, and check ` +
+    "that a directory is mounted on every machine";
+  return { ...waitFor("backup elsewhere", 5000, reason), code: "invalid_options" };
 }
 
 /** Creates a wait with the code `unavailable`, for a cause that is not a mistake in the configuration. */

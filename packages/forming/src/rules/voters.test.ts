@@ -63,6 +63,7 @@ test.each([
   ["voter, seasoned learner", "1,2 +"],
   ["voter, learner", "1 + 2"],
   ["voter, 2 learner", "1,2,3 +"],
+  ["voter, 2 unproven learner", "1,2,3 +"],
   ["seasoned voter, 2 learner", "1 + 2,3"],
   ["leaving voter, unproven learner", "2 + 1"],
   ["voter, 2 leaving voter, learner", "1 + 2,3,4"],
@@ -120,8 +121,24 @@ test.each([
 });
 
 test.each([
+  ["leaving voter, 2 voter", [1], false],
+  ["leaving learner, 3 voter", [1], false],
+  ["leaving voter, 2 voter", [2, 3], true],
+  ["2 leaving voter, voter", [2], true],
+  ["3 leaving voter", [2], false],
+  ["2 leaving voter, dead leaving voter", [3], true],
+])("of %s, the first may go while %j are needed: %s", (text, needed, expected) => {
+  const members = membersOf(text);
+  expect(mayGo(at(members, 0), planVoters(members, needed), members, needed)).toBe(expected);
+});
+
+test.each([
   ["3 voter, unproven learner", true],
   ["voter, learner", true],
+  ["voter, 2 unproven learner", false],
+  ["voter, unknown learner, learner", false],
+  ["voter, unknown dead learner, learner", true],
+  ["seasoned voter, 2 learner", true],
   ["3 voter, behind learner", false],
   ["2 voter, learner", false],
   ["2 voter, down voter, learner", false],

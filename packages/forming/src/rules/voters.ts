@@ -31,6 +31,8 @@ export interface SeenMember {
   readonly address?: string | undefined;
   /** The policy that the member has reported. Versions up to 0.4.0 report none. */
   readonly policy: string | undefined;
+  /** The checksum of the setting for its backup target that the member has reported, if any. */
+  readonly targetSetting?: number | undefined;
   /** Whether the member's data directory outlasts its process, so that it can return with its log. */
   readonly lasts: boolean;
 }
@@ -61,14 +63,30 @@ export function planVoters(members: Members, needed: readonly NodeId[] = []): Vo
 
 /**
  * Whether `leaver` may end once `plan` is in effect. A voter whose data ends with it waits as long as
- * another member may still replace it.
+ * another member may still replace it. A leaver that the lease record has as `needed` waits too, since a
+ * leader with another target could never do without it. So do the voters that must commit the record without
+ * it.
  */
-export function mayGo(leaver: SeenMember, plan: VoterPlan, members: Members): boolean {
+export function mayGo(
+  leaver: SeenMember,
+  plan: VoterPlan,
+  members: Members,
+  needed: readonly NodeId[] = [],
+): boolean {
+  if (needed.includes(leaver.id)) return false;
+  if (plan.voters.includes(leaver.id) && needsLeaver(members, needed)) return false;
   if (leaver.lasts || !plan.voters.includes(leaver.id)) return true;
   if (leaver.awaitsReplacement) return false;
   return !members.some(
     ({ isLeaving, isConnected, hasReported, silentMs }) =>
       !isLeaving && (isConnected || hasReported) && silentMs < times.dead,
+  );
+}
+
+/** Whether a member that is leaving, and can still waive its right, is among those that are `needed`. */
+export function needsLeaver(members: Members, needed: readonly NodeId[]): boolean {
+  return members.some(
+    ({ id, isLeaving, isResponsive }) => isLeaving && isResponsive && needed.includes(id),
   );
 }
 
@@ -80,7 +98,13 @@ export function mayBeReady(id: NodeId, members: Members): boolean {
   const voters = members.filter(({ isVoter }) => isVoter);
   const healthy = members.filter(isSpare);
   if (![...voters, ...healthy].some((member) => member.id === id)) return false;
-  return healthy.length === 0 || (voters.length !== 2 && voters.every(isAble));
+  if (healthy.length === 0) return true;
+  // A leader that has just restarted hears from its learners one after the other.
+  const spares = [...healthy, ...members.filter(isAwaitedLearner)];
+  const isGrowing =
+    voters.length < 3 &&
+    healthy.some((spare) => mayVoteBeside(voters, spare, spares, voters.length));
+  return !isGrowing && voters.every(isAble);
 }
 
 function wantedVoters(members: Members): Members {
@@ -93,8 +117,8 @@ function wantedVoters(members: Members): Members {
   const doubtful = staying.filter((voter) => !able.includes(voter));
   if (staying.length === voters.length && doubtful.length > 0) return voters;
 
-  // Two voters can lose nobody, so any third is a gain.
-  const proven = healthy.filter((spare) => isUrgent || voters.length === 2 || isProven(spare));
+  // Fewer than three voters can lose nobody, so a learner need not prove itself first.
+  const proven = healthy.filter((spare) => isUrgent || voters.length < 3 || isProven(spare));
   const spares = proven.filter((spare) => mayVoteBeside(staying, spare, proven, voters.length));
   const count = wantedVoterCount(voters.length, [...staying, ...spares]);
   const sure = filled(filled([], able, count), spares, count);
@@ -201,6 +225,10 @@ function closeness({ zone, host }: SeenMember, others: Members): number {
 
 function isSpare({ isVoter, isLeaving, healthyMs }: SeenMember): boolean {
   return !isVoter && !isLeaving && healthyMs !== undefined;
+}
+
+function isAwaitedLearner({ isVoter, hasReported, hasEnded, silentMs }: SeenMember): boolean {
+  return !isVoter && !hasReported && !hasEnded && silentMs < times.proven;
 }
 
 function isAble({ isResponsive, isStalled }: SeenMember): boolean {
