@@ -7,12 +7,19 @@ import {
   probeImpatiently,
   suspendMajority,
 } from "../../src/whole/platform/episodes/mistakes.ts";
+import {
+  endings,
+  moveToUnreadableTarget,
+  moveWhileLeaving,
+  returnToFormerTarget,
+} from "../../src/whole/platform/episodes/moves.ts";
 import { settle } from "../../src/whole/platform/episodes/steps.ts";
 import {
   emptyTarget,
   forgetMount,
   moveAfterTrial,
   moveTarget,
+  restoreWithoutMount,
   useStrangersTarget,
 } from "../../src/whole/platform/episodes/wrong-targets.ts";
 import type { Platform } from "../../src/whole/platform/platform.ts";
@@ -93,4 +100,26 @@ for (const [who, lost] of [
       expectOneSuccessor((platform) => probeImpatiently(platform, lost, how)),
     );
   }
+}
+
+for (const ending of endings) {
+  longTest(`48: a group serves after a move that ends with ${ending}`, () =>
+    expectHarmless((platform) => moveWhileLeaving(platform, ending)),
+  );
+}
+
+for (const fault of ["refusing", "unreachable"] as const) {
+  longTest(`48: a group survives a crash during a move to a target that is ${fault}`, () =>
+    expectHarmless((platform) => moveToUnreadableTarget(platform, fault)),
+  );
+}
+
+longTest("48: a late return to the former target is not taken for a loss", () =>
+  expectHarmless(returnToFormerTarget),
+);
+
+for (const place of [0, 1, 2]) {
+  longTest(`49: the backup is restored although instance ${place + 1} lacks its mount`, () =>
+    expectOneSuccessor((platform) => restoreWithoutMount(platform, place)),
+  );
 }

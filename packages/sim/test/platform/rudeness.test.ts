@@ -7,6 +7,7 @@ import {
   drain,
   killApart,
   rollByKills,
+  rollOutOfCrashesInTurns,
   rollOutOfCrashLoop,
   surgeByKills,
 } from "../../src/whole/platform/episodes/rudeness.ts";
@@ -115,6 +116,27 @@ longTest("28: a sound version is rolled out while all instances crash in a loop"
   await rollOutOfCrashLoop(platform);
   await platform.heal();
   expect(platform.running.filter((process) => old.includes(process))).toEqual([]);
+});
+
+for (const seed of [1, 2, 3]) {
+  longTest(`28: a rollout ends with a majority after crashes in turns, seed ${seed}`, async () => {
+    const platform = await formed(3, { seed, options });
+    platform.origins.mayBeContinued = true;
+    await rollOutOfCrashesInTurns(platform);
+    await platform.heal();
+    expect(platform.voters).toHaveLength(3);
+  });
+}
+
+longTest("28: a learner takes over from a single voter that is killed", async () => {
+  const platform = await formed(3, { options });
+  await platform.stop(followersOf(platform));
+  const { leader } = platform;
+  await platform.ready([platform.startOne()]);
+  platform.kill([leader]);
+  platform.origins.mayBeContinued = true;
+  await platform.heal();
+  expect(platform.leader.has("continued")).toBe(true);
 });
 
 longTest("29: all are evicted together, and wait for replacements that start later", async () => {

@@ -1,12 +1,8 @@
 import type { Processes } from "@quorate/coordinate";
 import type { FormingOptions } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
-import {
-  episodeNamesOf,
-  type EpisodeName,
-  type Membership,
-  type PlatformPlan,
-} from "../plan/platform-plan.ts";
+import { episodeNamesOf, type EpisodeName, type Membership } from "../plan/episode-names.ts";
+import type { PlatformPlan } from "../plan/platform-plan.ts";
 import type { PlatformCheckers } from "./checkers/all.ts";
 import type { CheckedTarget } from "./checkers/backups.ts";
 import type { Group } from "./checkers/origins.ts";

@@ -1,4 +1,4 @@
-import type { EpisodeName } from "../../plan/platform-plan.ts";
+import type { EpisodeName } from "../../plan/episode-names.ts";
 import type { Platform } from "../platform.ts";
 import { breakTarget, loseAll, loseAllBesideFaultyTarget } from "./backups.ts";
 import {
@@ -47,12 +47,14 @@ import {
   turmoilBesideFaultyTarget,
 } from "./misleading.ts";
 import { orderWithoutTarget, probeImpatiently, suspendMajority } from "./mistakes.ts";
+import { moveToUnreadableTarget, moveWhileLeaving, returnToFormerTarget } from "./moves.ts";
 import { leaveStraggler, putDisksBack, returnAfterRelease, returnLate } from "./old-directories.ts";
 import {
   crashBesideOne,
   drain,
   killApart,
   rollByKills,
+  rollOutOfCrashesInTurns,
   rollOutOfCrashLoop,
   surgeByKills,
 } from "./rudeness.ts";
@@ -70,6 +72,7 @@ import {
   forgetMount,
   moveAfterTrial,
   moveTarget,
+  restoreWithoutMount,
   useStrangersTarget,
 } from "./wrong-targets.ts";
 
@@ -144,6 +147,12 @@ export const episodes: Readonly<Record<EpisodeName, (platform: Platform) => Prom
   "suspended-machines": suspendMajority,
   "impatient-probe": probeImpatiently,
 
+  "move-while-leaving": moveWhileLeaving,
+  "move-to-unreadable-target": moveToUnreadableTarget,
+  "return-to-former-target": returnToFormerTarget,
+  "restore-without-mount": restoreWithoutMount,
+  "roll-out-of-crashes-in-turns": rollOutOfCrashesInTurns,
+
   "blocked-loops": (platform) => demandNoElection(platform, () => blockLoops(platform)),
   "hopeless-task": blockEachLeader,
   "slow-answers": (platform) => slowDownAnswers(platform, 300),
@@ -195,6 +204,7 @@ export const losses: ReadonlySet<EpisodeName> = new Set([
   "order-without-target",
   "suspended-machines",
   "impatient-probe",
+  "roll-out-of-crashes-in-turns",
 ]);
 
 /**

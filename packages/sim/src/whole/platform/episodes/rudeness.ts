@@ -1,11 +1,12 @@
 // Episodes in which the platform kills where it should signal, or ends instances before their replacements
 // run.
-import { keepsVotes } from "../../plan/platform-plan.ts";
+import { at } from "@quorate/core";
+import { hasArbiter, keepsVotes } from "../../plan/platform-plan.ts";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import type { Platform } from "../platform.ts";
 import type { AppProcess } from "../process.ts";
-import { recover } from "./recovery.ts";
-import { replace, restartInPlace, restartInTurn } from "./steps.ts";
+import { recover, untilServing } from "./recovery.ts";
+import { replace, restartInPlace, restartInTurn, settle } from "./steps.ts";
 
 /** Brings the service to at least three instances, since a smaller group can lose no voter. */
 export async function fillUp(platform: Platform): Promise<void> {
@@ -93,6 +94,49 @@ export async function rollOutOfCrashLoop(platform: Platform): Promise<void> {
     // A directory that is said to last comes back, as that of a StatefulSet does.
     if (keepsVotes(platform.plan)) await restartInTurn(platform, deleted);
   }
+}
+
+/**
+ * Three instances crash in turns, so that no two meet: each lives for 5 s, and is then down for 20 s. A
+ * rollout kills one of them whenever a new instance is ready, and the one that leads last. Its end must leave
+ * a group that serves.
+ */
+export async function rollOutOfCrashesInTurns(platform: Platform): Promise<void> {
+  const { dns, draw, plan } = platform;
+  if (!hasArbiter(plan)) return;
+  await platform.stop(platform.running.slice(3));
+  await settle(platform);
+  const loops = platform.running.map((process, place) => ({
+    process,
+    startMs: platform.now() + 8300 * (place + 1),
+    unlist: dns.keep([process.address]),
+  }));
+  const goOnCrashing = (): void => {
+    for (const loop of loops.filter(({ startMs }) => platform.now() >= startMs)) {
+      if (!loop.process.life.isAlive) loop.process = restartInPlace(platform, loop.process);
+      if (platform.now() < loop.startMs + 5000) continue;
+      platform.kill([loop.process]);
+      loop.startMs += 25_000;
+    }
+  };
+  platform.kill(platform.running);
+  const gapMs = draw.pick([0, 500, 2000]);
+  while (loops.length > 0) {
+    const fresh = platform.startOne({ address: `new-${platform.processes.length}:7001` });
+    for (const endMs = platform.now() + 240_000; !fresh.isReady; goOnCrashing()) {
+      if (platform.now() > endMs) {
+        throw new WholeLivenessFailure("not-recovered", fresh.forming?.waitsFor ?? fresh.name);
+      }
+      await platform.pass(100, () => fresh.isReady);
+    }
+    const place = loops.findIndex(({ process }) => process.origin !== fresh.origin);
+    const { process, unlist } = at(loops.splice(Math.max(0, place), 1), 0);
+    if (process.life.isAlive) platform.kill([process]);
+    unlist();
+    await platform.pass(gapMs);
+  }
+  await platform.pass(10_000);
+  await untilServing(platform, 10_000);
 }
 
 /** Evicts all instances together. Their replacements start some seconds later. */

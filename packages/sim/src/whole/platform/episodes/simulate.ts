@@ -1,17 +1,20 @@
 import { Draw } from "../../../engine/draw.ts";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import {
-  calmPlatformPlan,
-  drawPlatformPlan,
   type EpisodeName,
   episodeNamesOf,
-  hasArbiter,
   type Membership,
   misleadingEpisodes,
   mistakeEpisodes,
+  rudeEpisodes,
+  troubledDeployEpisodes,
+} from "../../plan/episode-names.ts";
+import {
+  calmPlatformPlan,
+  drawPlatformPlan,
+  hasArbiter,
   type PlatformPlan,
   platformPlanShape,
-  rudeEpisodes,
 } from "../../plan/platform-plan.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../../scripted/simulation.ts";
 import type { RunReport, Writer } from "../../scripted/world.ts";
@@ -54,7 +57,12 @@ export async function runPlatform(plan: PlatformPlan, writer?: Writer): Promise<
 async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> {
   const { plan, conditions, origins } = platform;
   await platform.heal();
-  const needingThree = [...rudeEpisodes, ...misleadingEpisodes, ...mistakeEpisodes];
+  const needingThree = [
+    ...rudeEpisodes,
+    ...misleadingEpisodes,
+    ...mistakeEpisodes,
+    ...troubledDeployEpisodes,
+  ];
   if (needingThree.some((one) => one === name)) await fillUp(platform);
   platform.tell(() => `episode ${name}`);
   platform.count(name);

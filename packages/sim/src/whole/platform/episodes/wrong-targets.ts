@@ -6,6 +6,7 @@ import { hasArbiter, hasTarget, keepsVotes } from "../../plan/platform-plan.ts";
 import type { CheckedTarget } from "../checkers/backups.ts";
 import type { Platform } from "../platform.ts";
 import type { AppProcess } from "../process.ts";
+import { endAll } from "./backups.ts";
 import { partition } from "./confusion.ts";
 import { deploy, roll } from "./deploys.ts";
 import { turmoil } from "./faults.ts";
@@ -105,6 +106,28 @@ export async function forgetMount(platform: Platform): Promise<void> {
   await demandProtection(platform);
 }
 
+/** All instances are stopped, and one of the next three lacks the mount of the target. */
+export async function restoreWithoutMount(
+  platform: Platform,
+  place: number = platform.draw.below(3),
+): Promise<void> {
+  const { plan, backupTarget: mounted, checkers } = platform;
+  if (!hasTarget(plan)) return;
+  await settle(platform);
+  const keys = await endAll(platform, "signal");
+  const isReleased = mounted.checker.hasReleased(checkers.group);
+  for (let count = 0; count < 3; count++) {
+    const lacksMount = isReleased && count === place;
+    platform.startOne({ target: lacksMount ? platform.newTarget(mounted.setting) : mounted });
+  }
+  if (!isReleased) await recover(platform);
+  await platform.heal();
+  platform.leader.group.inherit(keys);
+  await demandDifferenceTold(platform);
+  await rollTo(platform, mounted);
+  await demandProtection(platform);
+}
+
 /** All files are removed from the target. The group must say so, and must not wait for its next backup. */
 export async function emptyTarget(platform: Platform): Promise<void> {
   if (!hasTarget(platform.plan)) return;
@@ -151,7 +174,7 @@ async function startTrial(
 }
 
 /** Gives `target` to all instances that lack it, with their directories or with empty ones. */
-async function rollTo(platform: Platform, target: CheckedTarget): Promise<void> {
+export async function rollTo(platform: Platform, target: CheckedTarget): Promise<void> {
   const old = serviceOf(platform).filter(({ setup }) => setup.target !== target);
   platform.backupTarget = target;
   await (keepsVotes(platform.plan) || platform.draw.chance(500) ? deploy : roll)(platform, old);
@@ -159,7 +182,7 @@ async function rollTo(platform: Platform, target: CheckedTarget): Promise<void> 
 }
 
 /** The group must serve on, leave the `target` of another group alone, and say how to free it. */
-async function rollToStranger(platform: Platform, target: CheckedTarget): Promise<void> {
+export async function rollToStranger(platform: Platform, target: CheckedTarget): Promise<void> {
   const { group } = platform.checkers;
   const saved = target.backupNames;
   await rollTo(platform, target);
@@ -191,7 +214,8 @@ async function demandDifferenceTold(platform: Platform): Promise<void> {
   );
 }
 
-async function demandWarning(platform: Platform, text: string): Promise<void> {
+/** Some instance of the service must soon have warned with the words `text`. */
+export async function demandWarning(platform: Platform, text: string): Promise<void> {
   const isTold = ({ warnings }: AppProcess): boolean =>
     warnings.some(({ reason }) => reason.includes(text));
   if (await passUntil(platform, noticeMs, () => serviceOf(platform).some(isTold))) return;
@@ -199,7 +223,7 @@ async function demandWarning(platform: Platform, text: string): Promise<void> {
 }
 
 /** Within `ms`, the target must have all writes so far, and be the arbiter if the options allow one. */
-async function demandProtection(
+export async function demandProtection(
   platform: Platform,
   ms: number = noticeMs + (platform.plan.options.backupIntervalMs ?? 0),
 ): Promise<void> {
