@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { configurations } from "./model/bounds.ts";
 import { guards, histories } from "./model/checks.ts";
+import { foundingConfigurations, rolloutConfigurations } from "./model/forming.ts";
 import {
   type BoundedModel,
   compile,
@@ -23,6 +24,8 @@ const models = [
   ...modelsOf("arbiter.pml", configurations),
   ...modelsOf("targets.pml", targetConfigurations),
   ...modelsOf("meetings.pml", meetingConfigurations),
+  ...modelsOf("founding.pml", foundingConfigurations),
+  ...modelsOf("rollout.pml", rolloutConfigurations),
 ];
 
 const checks: readonly Check[] = [
@@ -35,8 +38,9 @@ const checks: readonly Check[] = [
       text: "the promises hold",
     };
   }),
-  ...Object.entries(guards).map(([name, [where, sought, rule]]) => {
-    return { name, where, without: name, sought, text: `${sought} needs ${name}: ${rule}` };
+  ...Object.entries(guards).map(([name, [where, sought, rule, ...keptBy]]) => {
+    const text = `${sought} needs ${name}: ${rule} [${keptBy.join(", ")}]`;
+    return { name, where, without: name, sought, text };
   }),
   ...Object.entries(histories).map(([name, [where, events]]) => {
     return { name, where, without: "nothing", sought: name, text: `${name} can happen: ${events}` };

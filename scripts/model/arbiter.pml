@@ -95,7 +95,7 @@ proctype ClaimWrite(byte i) {
 proctype Upload(byte i) {
   do
   STEP(backups[i].progress == sent, backups[i].progress = landed)
-  STEP(i > 0 && backups[i].progress != 0 && backups[i].progress != sent, prune(i))
+  STEP(i > 0 && backups[i].progress != 0 && GUARD(pruneAfterUpload, backups[i].progress != sent), prune(i))
   od
 }
 

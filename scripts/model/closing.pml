@@ -1,12 +1,12 @@
 /* Backups of members, and releasing the claim. */
 
-#define MAY_WRITE(i) (IDLE(i) && newest.group == OLD && GUARD(memberKnowsClaim, KNOWS(i)))
+#define MAY_WRITE(i) (IDLE(i) && GUARD(memberYields, newest.group == OLD) && GUARD(memberKnowsClaim, KNOWS(i)))
 
 /* A member's claim has the round and the names of the one before, and never an earlier place in the log. */
 inline sendAsMember(i, why) {
   send(i, why);
   WHEN(!HAS(memberCopiesRound)) writes[i].claim.round = applied[i].round; writes[i].claim.named = applied[i].named END;
-  WHEN(PAST && applied[i].index > newest.index)
+  WHEN(PAST && HAS(memberAdvancesMark) && applied[i].index > newest.index)
     writes[i].claim.term = applied[i].term; writes[i].claim.index = applied[i].index
   END
 }

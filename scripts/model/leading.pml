@@ -43,6 +43,7 @@ inline elect(i) {
 
 /* A new leader applies all earlier entries, and commits a round with its term. */
 inline settle() {
+  WHEN(!HAS(recordAfterApplying)) record.named = applied[leader].named; record.needed = applied[leader].needed END;
   WHEN(PAST && HAS(ownTerm))
     record.termEnds[record.term] = record.index + 1;
     record.term = electionCount;
@@ -56,14 +57,15 @@ inline settle() {
 #define CLAIMED (HAS(dropByClaim) && GUARD(dropAfterClaim, written == record.round))
 #define HAS_WAIVED(v) (HAS(dropByWaiver) && waived[v] >= (HAS(currentWaiver) -> record.round : 1) -> BIT(v) : 0)
 #define DROPPABLE \
-  (record.needed & ~record.named & (CLAIMED -> VOTERS : HAS_WAIVED(0) | HAS_WAIVED(1) | HAS_WAIVED(2)))
+  (record.needed & (HAS(namedStayNeeded) -> ~record.named : VOTERS) & \
+   (CLAIMED -> VOTERS : HAS_WAIVED(0) | HAS_WAIVED(1) | HAS_WAIVED(2)))
 
 inline drop() {
   record.needed = record.needed & ~DROPPABLE
 }
 
 inline setNamed(voters) {
-  record.needed = record.needed | voters;
+  WHEN(HAS(namedAreNeeded)) record.needed = record.needed | voters END;
   record.named = voters;
   commitRound()
 }
@@ -74,6 +76,7 @@ inline setNamed(voters) {
 
 inline renew(i) {
   send(i, renewal);
+  WHEN(!HAS(leaseAfterAnswer)) lease = true END;
   writes[i].claim.group = OLD;
   writes[i].claim.round = applied[i].round;
   writes[i].claim.named = (HAS(commitBeforeClaim) -> applied[i].named : VOTERS);
@@ -81,7 +84,7 @@ inline renew(i) {
     writes[i].claim.closing = (applied[i].closers != 0 -> applied[i].closing : 0);
     WHEN(HAS(idsOfOneClosing)) writes[i].claim.ids = 0 END
   END;
-  writes[i].claim.released = false;
+  WHEN(HAS(renewalHolds)) writes[i].claim.released = false END;
   WHEN(PAST) writes[i].claim.term = applied[i].term; writes[i].claim.index = applied[i].index END
 }
 

@@ -54,7 +54,7 @@ hidden byte k;
 #define DESCENDS(i, j) ((members[i].parents & (BIT(GROUP(j)) | members[j].parents | TAKEN(j))) != 0)
 #define ARE_RELATED(i, j) GUARD(strangersStay, DESCENDS(i, j) || DESCENDS(j, i))
 #define RANKS_BELOW(i, j) (HAS(claimPrevails) && DESCENDS(i, j) != DESCENDS(j, i) -> DESCENDS(i, j) : GROUP(i) > GROUP(j))
-#define FOLLOWS(i, j) (LEADER(GROUP(i)) == NOBODY && GROUP(j) > GROUP(i))
+#define FOLLOWS(i, j) (GUARD(followIfLeaderless, LEADER(GROUP(i)) == NOBODY) && GROUP(j) > GROUP(i))
 #define GIVES_WAY(i, j) \
   (GUARD(bidderStays, !members[i].isBidding || groups[GROUP(j)].lease) && \
    (HAS_REPLACED(j, i) || !HAS(replacedChooses) && members[i].isReplaced || \
@@ -88,7 +88,7 @@ inline giveUpLog(i) {
 
 inline confirm(i, list) {
   members[i].hasConfirmed = true; members[i].taken = members[i].taken | list;
-  members[i].parents = 0; members[i].isBidding = false
+  WHEN(HAS(claimEndsBid)) members[i].parents = 0; members[i].isBidding = false END
 }
 
 inline learnFromFellow(i) {
@@ -102,7 +102,7 @@ inline learnFromFellow(i) {
 inline writeClaim(g) {
   WHEN(holder != g)
     groups[holder].gaveWayTo = groups[holder].gaveWayTo | BIT(g);
-    holderTook = holderTook | BIT(holder); holder = g
+    holderTook = holderTook * HAS(inheritTaken) | BIT(holder); holder = g
   END;
   lapsed = false;
   for (k : 0 .. GROUPS - 1) { groups[k].hasSentBid = false }
@@ -142,7 +142,7 @@ inline begin(hasClaim, list, ancestors) {
 /* A third member, which knows what member i knows, is ordered to continue without the target. */
 inline order(i) {
   EVENT(orderThenClaim, 1, groupCount == 1);
-  begin(false, members[i].taken, members[i].parents | BIT(GROUP(i)))
+  begin(false, members[i].taken, members[i].parents * HAS(inheritParents) | BIT(GROUP(i)))
 }
 
 inline takeOver() {

@@ -9,6 +9,7 @@ inline restart(i) {
     WHEN(record.closing > barred[i]) barred[i] = record.closing END
   END;
   WHEN(!HAS(durablePromise)) endPromise(i) END;
+  WHEN(!HAS(quietAfterRestart) && promised[i] != 0) quiet = quiet | BIT(i) END;
   WHEN(!HAS(durableWaiver)) waived[i] = 0 END;
   EVENT(restartAfterRelease, 2, newest.released)
 }

@@ -2,7 +2,8 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf, run } from "../child.ts";
 import { root } from "../tree.ts";
-import { guards, histories, promises } from "./checks.ts";
+import { guards, histories } from "./checks.ts";
+import { promises } from "./guards/guard.ts";
 
 /** A number, a switch or a set, which the model gets as a macro. */
 type Bound = number | boolean | readonly Bound[];

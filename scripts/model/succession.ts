@@ -71,6 +71,7 @@ const least: TargetBounds = {
 export type TargetConfiguration =
   | "moves"
   | "returns"
+  | "watches"
   | "joiners"
   | "trials"
   | "mounts"
@@ -92,6 +93,7 @@ export const targetConfigurations: Readonly<Record<TargetConfiguration, TargetBo
     copies: true,
     returns: true,
   },
+  watches: { ...least, changes: 3, claims: 3, moves: 2, moving: [0, 2], namings: [[], [0, 2]] },
   joiners: {
     ...least,
     changes: 3,

@@ -12,7 +12,7 @@ inline promise(i) {
 
 inline becomeQuiet(i) {
   quiet = quiet | BIT(i);
-  WHEN(IN(i, permit.needed)) expireConfirmations() END
+  WHEN(IN(i, permit.needed) && HAS(confirmationFromSending)) expireConfirmations() END
 }
 
 #define MAY_END_PROMISE(i) (promised[i] != 0 && promised[i] < (HAS(promiseUntilClaim) -> written : record.round))
@@ -40,9 +40,9 @@ inline takeOver(i, why, best) {
   send(i, why);
   copyClaim(writes[i].claim, noClaim);
   writes[i].claim.group = newest.group + 1;
-  writes[i].claim.kept = newest.kept;
+  WHEN(HAS(inheritKept)) writes[i].claim.kept = newest.kept END;
   findBackup(backupCount);
-  scratch = best != NEWCOMER && GUARD(newestData, IS_NEWER(applied[best], backups[found]));
+  scratch = best != NEWCOMER && HAS(bestLog) && GUARD(newestData, IS_NEWER(applied[best], backups[found]));
   writes[i].data = (scratch -> applied[best].data : backups[found].data);
   WHEN(!wasPutBack)
     CHECK(dataKept, SUBSET(backups[found].data, writes[i].data));

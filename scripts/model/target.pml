@@ -24,7 +24,8 @@ inline supersede() {
   for (j : 0 .. LATE) {
     WHEN(writes[j].progress == sent && HAS(conditionalWrite)) forget(j) END
   }
-  lapsed = false; unused = false;
+  WHEN(HAS(watchOfClaim)) lapsed = false END;
+  unused = false;
   WHEN(HAS(promiseOfClaim)) heard = false END;
   permit.predates = permit.confirmed
 }
@@ -40,7 +41,7 @@ inline land(w) {
   :: writes[w].purpose == lastRow -> tookLastRow = true
   :: else
   fi;
-  unused = w == LATE && newest.group != OLD;
+  unused = GUARD(unusedIfGivenUp, w == LATE) && newest.group != OLD;
   EVENT(restartAfterRelease, 1, newest.released);
   /* Only the answers to the leader and to an instance that takes over change anything. */
   WHEN(w == LATE || newest.group == OLD && (w != leader || writes[w].purpose != renewal)) forget(w) END
@@ -66,7 +67,8 @@ inline abandon(w) {
 /* The wait outlasts every lease and every permit that was counted from before the claim landed. */
 inline lapseClaim() {
   lapsed = true;
-  lease = false; permit.leased = false;
+  WHEN(HAS(lapseOutlastsLease)) lease = false END;
+  WHEN(HAS(permitFromSending)) permit.leased = false END;
   WHEN(permit.predates && (HAS(permitExpires) || permit.needed != 0)) expireConfirmations() END
 }
 
@@ -100,7 +102,7 @@ inline prune(b) {
     WHEN(backups[j].progress == landed)
       before = before | backups[j].data;
       if
-      :: j < b && !IN(j, scratch) -> backups[j].progress = pruned
+      :: j != b && GUARD(pruneEarlier, j < b) && !IN(j, scratch) -> backups[j].progress = pruned
       :: else -> after = after | backups[j].data
       fi
     END

@@ -73,7 +73,6 @@ inline learn(i, claim) {
 inline write() {
   CHECK(dataKept, HERE.group != NEW);
   claimCount++;
-  WHEN(HAS_LOST_CLAIMS) finders = 0; asked = 0; written = 0 END;
   HERE.group = OLD; HERE.number++; HERE.id = ID(round, HERE.number); HERE.named = named;
   HERE.isRecent = true; HERE.hasPromise = false
 }
@@ -101,7 +100,7 @@ inline find(i) {
 
 #define KEEPS_RIGHT(i) (IN(i, named) || ROUND(written) < round && voters[i].waived < round)
 #define STILL_NEEDED (needed & (KEEPS_RIGHT(0) | KEEPS_RIGHT(1) << 1 | KEEPS_RIGHT(2) << 2))
-#define SETTING_OF(i) (IN(i, finders) << voters[i].setting)
+#define SETTING_OF(i) (GUARD(settingsOfFinders, IN(i, finders)) << voters[i].setting)
 #define MAY_NAME(set) ((set & ~named) == 0 || written != 0 && GUARD(nameFinders, (set & ~named & ~finders) == 0))
 
 #define WAIVING (needed & ~named & ~PROMISERS)
@@ -124,18 +123,23 @@ inline setNamed(set) {
 }
 
 inline elect(i) {
-  leader = i; round++; written = 0; asked = 0; finders = 0
+  leader = i; round = round + HAS(roundOfLeader); written = 0; asked = 0; finders = 0
 }
 
 /* Taking over */
 
 #define MAY_PROMISE(i) \
   (OF(i).group == OLD && IN(i, OF(i).named) && voters[i].waived < ROUND(OF(i).id) && \
-   OF(i).id >= voters[i].confirmed && GUARD(noPromiseAfterMove, voters[i].keptSetting == voters[i].setting))
+   GUARD(noPromiseAfterMove, voters[i].keptSetting == voters[i].setting))
 
-/* This includes the waits for the claim to lapse, and for the voter's confirmations to run out. */
-inline promise(i) {
-  WHEN(OF(i).isRecent) lease = false END;
+/* An instance with the other target may tell voter i for how long it has watched the claim there. */
+#define OTHER(i) targets[1 - voters[i].target]
+#define ADOPTS_WATCH(i) \
+  (OTHER(i).group == OLD && OTHER(i).number == OF(i).number && GUARD(watchOfRound, ROUND(OTHER(i).id) == ROUND(OF(i).id)))
+
+/* This includes the waits for the claim in `watched` to lapse, and for the voter's confirmations to run out. */
+inline promise(i, watched) {
+  WHEN(targets[watched].isRecent) lease = false END;
   WHEN(ROUND(OF(i).id) > voters[i].promised) voters[i].promised = ROUND(OF(i).id) END;
   OF(i).hasPromise = true
 }
@@ -194,7 +198,7 @@ inline emptyTarget(t) {
 inline restart(i) {
   moveCount++;
   voters[i].target = 1 - voters[i].target;
-  asked = asked & ~BIT(i); finders = finders & ~BIT(i);
+  WHEN(HAS(askAfterRestart)) asked = asked & ~BIT(i); finders = finders & ~BIT(i) END;
   WHEN(!HAS(durableStanding)) voters[i].confirmed = 0 END;
   WHEN(i == leader) lease = false; elect(i) END
 }
@@ -209,7 +213,10 @@ inline changeMount(i) {
   WHEN(wasCopied) hasHiddenCopy = true END
 }
 
-/* A new instance with the other setting takes the place of voter i. No claim names its id. */
+/*
+ * A new instance with the other setting takes the place of voter i. No claim names its id. Voter i is not needed any
+ * more: that is the guard neededStays, whose removal rollout.pml checks.
+ */
 inline exchange(i) {
   changeSetting(i);
   voters[i].keptSetting = voters[i].setting; voters[i].promised = 0; voters[i].waived = 0;
@@ -264,7 +271,8 @@ proctype Member(byte i) {
   STEP(voters[i].confirmed < voters[leader].confirmed, learn(i, voters[leader].confirmed))
   STEP(voters[i].confirmed > voters[leader].confirmed, learn(leader, voters[i].confirmed))
   STEP(written != 0 && !IN(i, finders) && FINDS(i) && MATTERS(i), find(i))
-  STEP(IN(i, PROMISING) && !hasBegun && MAY_PROMISE(i), promise(i))
+  STEP(IN(i, PROMISING) && !hasBegun && MAY_PROMISE(i), promise(i, voters[i].target))
+  STEP(IN(i, PROMISING) && !hasBegun && MAY_PROMISE(i) && ADOPTS_WATCH(i), promise(i, 1 - voters[i].target))
   STEP(IN(i, PROMISERS) && voters[i].promised < ROUND(written), voters[i].promised = 0)
   STEP(moveCount < MOVES && IN(i, MOVING) && (RETURNS || voters[i].target == 0), changeSetting(i))
   STEP(moveCount < MOVES && IN(i, REMOUNTING), changeMount(i))
