@@ -15,6 +15,7 @@ import type { MemberLease } from "./lease/member.ts";
 import type { Receipt, Report, Roster } from "./messages.ts";
 import { type RosterDeps, RosterDraft } from "./roster.ts";
 import { times } from "./rules/limits.ts";
+import type { Policy } from "./rules/policy.ts";
 import { mayBeReady, mayGo, planVoters, type SeenMember } from "./rules/voters.ts";
 
 /** What the autopilot needs from the leader's replica and instance. */
@@ -24,6 +25,7 @@ export interface AutopilotDeps
     HealthDeps,
     RosterDeps {
   readonly clock: Clock;
+  readonly policy: Policy;
   readonly lease: MemberLease;
   /** Ends when the member stops. It bounds the short waits that the end of a term does not cut short. */
   readonly memberScope: Scope;
@@ -210,7 +212,7 @@ export class Autopilot {
     const members = this.#observe();
     // Once the member is ready, all others may be killed. So the roster in its receipt must be current.
     this.#publish(members);
-    return mayBeReady(id, members);
+    return mayBeReady(id, members, this.#deps.policy.expect);
   }
 
   #observe(): readonly SeenMember[] {
@@ -231,7 +233,7 @@ export class Autopilot {
     );
     if (!this.#mayDecide(status, members)) return now - this.#startedAt < firstReportsMs;
     const { needed } = this.#deps.lease.record;
-    const plan = planVoters(members, needed);
+    const plan = planVoters(members, needed, this.#deps.policy.expect);
     const leavers = members.filter(
       (member) =>
         member.isLeaving && !this.#released.has(member.id) && mayGo(member, plan, members, needed),

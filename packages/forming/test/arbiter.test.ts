@@ -3,7 +3,7 @@ import { lifeOf } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { reasonsOf, saved } from "./backed-up.ts";
+import { backedUp, reasonsOf, saved } from "./backed-up.ts";
 import { group, lossWaitMs } from "./arbitrated.ts";
 import { MemoryTarget } from "./memory-target.ts";
 import { kindsOf, replicaOf, World } from "./world.ts";
@@ -239,4 +239,26 @@ describe("a person's order", () => {
     await world.run(1000);
     await expect(instance.continue()).rejects.toThrow("No instance in sight has any data");
   });
+});
+
+longTest("a late copy of the disks that follows an early one counts as a restore too", async () => {
+  const { world, target, options } = backedUp();
+  const chosen = { expect: 1, dataDirLasts: true, ...options };
+  let one = at(await world.joined(1, chosen), 0);
+  const restartAndWrite = async (copy?: Map<string, Uint8Array>): Promise<void> => {
+    const disk = world.kill(one.pid).main;
+    if (copy !== undefined) await world.done(putBack(disk, copy));
+    one = at(await world.joined(1, { disk, address: one.address, ...chosen }), 0);
+    await world.write(one, "a");
+    await world.run(3000);
+  };
+  await restartAndWrite();
+  const early = await world.done(contentOf(one.disk));
+  // The late copy has forgotten the terms of the early one.
+  for (let count = 0; count < 17; count++) await restartAndWrite();
+  const late = await world.done(contentOf(one.disk));
+  await restartAndWrite(early);
+  const { name } = at(target.backups, 0);
+  await restartAndWrite(late);
+  expect(reasonsOf(one).join()).toContain(`keeps its backups, up to ${name}`);
 });

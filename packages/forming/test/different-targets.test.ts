@@ -25,8 +25,10 @@ describe("new instances with different targets", () => {
     await world.write(old[0], "b");
     await world.leave(old);
     const startThree = (place: number, backupTarget: MemoryTarget | undefined): Process[] =>
-      [0, 1, 2].flatMap((each) => world.add(1, each === place ? { backupTarget } : options));
-    return { world, stale, startThree };
+      [0, 1, 2].flatMap((each) =>
+        world.add(1, each === place ? { ...options, backupTarget } : options),
+      );
+    return { world, target, stale, startThree };
   }
 
   // In one of the three places, the odd instance has the lowest token.
@@ -43,10 +45,16 @@ describe("new instances with different targets", () => {
     });
 
     test("let a person choose between two backups", async () => {
-      const { world, stale, startThree } = await ended();
+      const { world, target, stale, startThree } = await ended();
       const all = startThree(place, stale);
       const chosen = at(all, (place + 1) % 3);
-      await world.run(10_000);
+      // Neither an outage before the first reading nor a long one after it hides the newer backup.
+      for (const outageMs of [3000, 8000]) {
+        target.fail();
+        await world.run(outageMs);
+        target.repair();
+        await world.run(7000);
+      }
       expect(all.flatMap(kindsOf)).toEqual([]);
       expect(reasonsOf(chosen).join()).toContain("in the instance whose backup is to be restored");
       await world.done(chosen.instance.continue());

@@ -54,3 +54,13 @@ test("one of two voters does not leave with its vote because their link is down 
   await world.write(staying, "a");
   expect(await world.read(staying)).toBe("a");
 });
+
+test("two newcomers that die at once do not take down a service of one instance", async () => {
+  const world = new World();
+  const [single] = await world.joined(1, { expect: 1 });
+  const newcomers = await world.joined(2, { expect: 1 });
+  await world.run(500);
+  for (const { pid } of newcomers) world.kill(pid);
+  await world.write(single, "a");
+  expect(await world.read(single)).toBe("a");
+});

@@ -86,10 +86,7 @@ export const rudenessMutants: readonly Mutant[] = [
     id: "F28-single-voter-waits-for-proof",
     property: "AVAIL",
     ...scenarios("rudeness"),
-    patches: [
-      patch("rules/voters", "|| voters.length < 3 ||", "|| voters.length === 2 ||"),
-      patch("rules/voters", "!isGrowing &&", "voters.length !== 2 &&"),
-    ],
+    patches: [patch("rules/voters", " || (length === 1 && expect > 1)", "")],
     why: "A rollout kills the only voter, although three new instances are ready.",
   },
 ];

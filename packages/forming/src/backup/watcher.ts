@@ -37,6 +37,8 @@ export class Watcher {
   /** The result of the last poll. */
   #result: Beginning | RaftError | undefined;
   #watched: Watched | undefined;
+  /** The newest backup at the last poll that has succeeded. An outage must not hide it from the others. */
+  #backupName: string | undefined;
   /** When the first of the polls began that have failed in a row. */
   #failingSince = 0;
   /** Whether the last test of a write has failed. Each poll then repeats it. */
@@ -68,9 +70,10 @@ export class Watcher {
 
   /** See `Announcement.backup`. A damaged backup counts, since not every instance knows of the damage. */
   get backupName(): string | undefined {
-    if (this.#result === undefined) return undefined;
-    const survey = this.beginning?.survey;
-    return (survey?.backups[0] ?? survey?.seeds[0])?.name ?? "";
+    const { clock, policy } = this.#deps;
+    const hasFailedForLong =
+      this.#result instanceof RaftError && clock.now() - this.#failingSince >= policy.holdMs;
+    return this.#backupName ?? (hasFailedForLong ? "" : undefined);
   }
 
   get view(): TargetView {
@@ -118,7 +121,7 @@ export class Watcher {
 
   /** Forgets what the target has shown, since the instance has a leader. */
   forget(): void {
-    this.#result = this.#watched = undefined;
+    this.#result = this.#watched = this.#backupName = undefined;
     this.#deps.file.clear();
   }
 
@@ -126,6 +129,7 @@ export class Watcher {
   async #count(result: Beginning): Promise<undefined> {
     const { clock, file } = this.#deps;
     const { survey } = result;
+    this.#backupName = (survey.backups[0] ?? survey.seeds[0])?.name ?? "";
     const carriedMs = this.#carried(survey, await file.read(survey));
     if (this.#isReadOnly || carriedMs > 0) await this.#probe(lastNumberIn(survey));
     const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];

@@ -34,6 +34,10 @@ export interface HolderDeps {
   readonly succession: Succession;
   /** The instance's backup target, if it has one, with the checksum of the setting for it. */
   readonly target: { readonly setting: number; survey(): Promise<Survey> } | undefined;
+  /**
+   * Whether the member's setting for the target is the one with which it has last found or written a claim.
+   */
+  readonly hasKeptTarget: boolean;
   /** Called when this leader has written a claim. */
   onWritten(): void;
   record(): LeaseRecord;
@@ -79,6 +83,8 @@ export class LeaseHolder {
   readonly #waived = new Map<NodeId, number>();
   /** For each member, the last request that it was sent. */
   readonly #asked = new Map<NodeId, { readonly at: number; readonly waives: number | undefined }>();
+  /** False if the group has just started with the target that it had, as directories from the past do. */
+  readonly #mayHaveMoved: boolean;
   #finding: Finding;
   /** This time, like those of confirmations, is by the gate's clock. */
   #leaseUntil: number;
@@ -108,6 +114,7 @@ export class LeaseHolder {
     };
     this.#startedAt = this.#dueAt = deps.clock.now();
     this.#finding = { kind: permit.kind === "denied" ? "unread" : "known" };
+    this.#mayHaveMoved = permit.kind !== "denied" || !deps.hasKeptTarget;
     this.#leaseUntil = permit.kind === "timed" ? permit.leaseUntil : -Infinity;
   }
 
@@ -212,7 +219,9 @@ export class LeaseHolder {
     const { round = none, mark } = claim?.lease ?? {};
     // A target that the group has left long ago has a claim of a term that the record no longer lists.
     const isForgotten =
-      round < (record.terms[0]?.from ?? none) && isLater(standing.confirmed, { round, number });
+      this.#mayHaveMoved &&
+      round < (record.terms[0]?.from ?? none) &&
+      isLater(standing.confirmed, { round, number });
     const isUnknown =
       claim?.origin === origin &&
       (Math.max(claim.index, round) > this.#deps.link.node.appliedIndex ||

@@ -26,7 +26,7 @@ export interface StoredLease extends StoredRight, StoredSuccession {
 /** What a member's part in the lease needs. */
 export interface MemberLeaseDeps extends Omit<
   HolderDeps,
-  "record" | "members" | "onReopening" | "succession" | "onWritten"
+  "record" | "members" | "onReopening" | "succession" | "onWritten" | "hasKeptTarget"
 > {
   readonly link: HolderDeps["link"] & { readonly lease: () => Uint8Array | undefined };
   readonly stored: StoredLease;
@@ -107,6 +107,7 @@ export class MemberLease implements Claimant {
       ...this.#deps,
       members,
       succession: this.succession,
+      hasKeptTarget: this.#hasKeptTarget,
       onWritten: () => void this.#keepTarget(),
       record: () => this.record,
       onReopening: (id) => (this.#reopenedId = id),

@@ -35,10 +35,7 @@ export const times = {
   confirmation: 6000,
   /** How long a voter may be silent before it is left out of the claims. */
   unnamed: 3000,
-  /**
-   * How long a leader may owe a claim before the target counts as failing, and how long instances wait for a
-   * first reading of the target.
-   */
+  /** How long a leader may owe a claim before the target counts as failing. */
   target: 5000,
   /** For how long the status of a new leader does not say so, since its first claim takes five calls. */
   firstClaim: 30_000,

@@ -228,9 +228,9 @@ function stepWithoutLogs(
 }
 
 /** Returns for how long the same `others` must have been in sight before an instance restores a backup. */
-function lookingMs(others: readonly Announcement[], { expect }: Policy): number {
+function lookingMs(others: readonly Announcement[], { expect, holdMs }: Policy): number {
   // An instance that has yet to read its target may find another backup there.
-  if (others.some(({ backup }) => backup === undefined)) return times.target;
+  if (others.some(({ backup }) => backup === undefined)) return holdMs;
   return others.length + 1 < expect ? times.fewer : times.still;
 }
 

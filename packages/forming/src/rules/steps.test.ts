@@ -297,9 +297,18 @@ test.each<[string, MemberAnnouncement, Loss, View]>([
   expect(textOf(stepOfMember(own, loss, view))).toBe(expected);
 });
 
+function afterReading(announcement: Announcement): Announcement {
+  return { ...announcement, backup: "backup" };
+}
+
 test.each<[string, Loss, View]>([
   ["wait: silent", lapsed(released), missing([b, c])],
-  ["restore with proof", lapsed({ ...released, forMs: times.unfinished }), missing([b, c])],
+  [
+    "restore with proof",
+    lapsed({ ...released, forMs: times.unfinished }),
+    missing([b, c].map(afterReading)),
+  ],
+  ["wait: unsettled", lapsed(released), viewOf([afterReading(b), c])],
   ["restore with proof", lapsed(released, {}, { onLoss: "stop" }), viewOf([], times.fewer)],
   ["wait: held", lapsed({ forMs: lossWaitMs - 1 }), viewOf([b, c])],
   ["restore", lapsed(), viewOf([b, c])],

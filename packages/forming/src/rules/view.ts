@@ -43,8 +43,9 @@ export interface Announcement {
   /** What the instance knows of the newest claim in the backup target, while it has no leader. */
   readonly watch?: Watch | undefined;
   /**
-   * The name of the newest backup in the instance's target. It is empty if the instance has no target, cannot
-   * read it, or has found no backup there. It is undefined until the instance has looked, and up to 0.6.0.
+   * The name of the newest backup in the instance's target. It is empty if the instance has no target, has
+   * found no backup there, or has failed to read it for as long as a lease lasts. It is undefined before
+   * that, and up to 0.6.0.
    */
   readonly backup?: string | undefined;
   /** The addresses of the other instances that this one knows. They become candidates of the receiver. */

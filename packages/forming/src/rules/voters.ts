@@ -48,10 +48,14 @@ type Members = readonly SeenMember[];
 /**
  * Decides which members should be voters and which learners. A voter is never removed directly: it is
  * demoted first, and a later plan may remove it as a learner. The members that the lease record has as
- * `needed` stay, so that they can confirm the leader when they return.
+ * `needed` stay, so that they can confirm the leader when they return. `expect` is the option of that name.
  */
-export function planVoters(members: Members, needed: readonly NodeId[] = []): VoterPlan {
-  const voters = wantedVoters(members);
+export function planVoters(
+  members: Members,
+  needed: readonly NodeId[] = [],
+  expect = 3,
+): VoterPlan {
+  const voters = wantedVoters(members, expect);
   const goneMs = members.length > instanceCountMax / 2 ? times.dead : times.gone;
   const isGone = ({ isVoter, silentMs, isLeaving, isConnected, lasts }: SeenMember): boolean =>
     !isVoter && (silentMs >= goneMs || (isLeaving && !isConnected && !lasts));
@@ -94,7 +98,7 @@ export function needsLeaver(members: Members, needed: readonly NodeId[]): boolea
  * Whether the member `id` may report that it is ready, after which a rollout ends another instance. So the
  * member must be able to replace a voter, and no learner may be about to become one.
  */
-export function mayBeReady(id: NodeId, members: Members): boolean {
+export function mayBeReady(id: NodeId, members: Members, expect = 3): boolean {
   const voters = members.filter(({ isVoter }) => isVoter);
   const healthy = members.filter(isSpare);
   if (![...voters, ...healthy].some((member) => member.id === id)) return false;
@@ -102,12 +106,12 @@ export function mayBeReady(id: NodeId, members: Members): boolean {
   // A leader that has just restarted hears from its learners one after the other.
   const spares = [...healthy, ...members.filter(isAwaitedLearner)];
   const isGrowing =
-    voters.length < 3 &&
+    areTooFew(voters, expect) &&
     healthy.some((spare) => mayVoteBeside(voters, spare, spares, voters.length));
   return !isGrowing && voters.every(isAble);
 }
 
-function wantedVoters(members: Members): Members {
+function wantedVoters(members: Members, expect: number): Members {
   const voters = members.filter(({ isVoter }) => isVoter);
   const healthy = members.filter(isSpare);
   const going = goingOf(voters, healthy.length);
@@ -117,8 +121,9 @@ function wantedVoters(members: Members): Members {
   const doubtful = staying.filter((voter) => !able.includes(voter));
   if (staying.length === voters.length && doubtful.length > 0) return voters;
 
-  // Fewer than three voters can lose nobody, so a learner need not prove itself first.
-  const proven = healthy.filter((spare) => isUrgent || voters.length < 3 || isProven(spare));
+  const proven = healthy.filter(
+    (spare) => isUrgent || areTooFew(voters, expect) || isProven(spare),
+  );
   const spares = proven.filter((spare) => mayVoteBeside(staying, spare, proven, voters.length));
   const count = wantedVoterCount(voters.length, [...staying, ...spares]);
   const sure = filled(filled([], able, count), spares, count);
@@ -127,6 +132,15 @@ function wantedVoters(members: Members): Members {
   if (next.length === 0 || (!isUrgent && next.length < Math.min(3, voters.length))) return voters;
   const isSame = next.length === voters.length && next.every(({ isVoter }) => isVoter);
   return isSame ? spread(voters, spares) : next;
+}
+
+/**
+ * Whether learners need not prove themselves before they vote. Two voters can lose nobody. Neither can one,
+ * as after a takeover, but a service that may run as a single instance has more to fear from newcomers that
+ * crash.
+ */
+function areTooFew({ length }: Members, expect: number): boolean {
+  return length === 2 || (length === 1 && expect > 1);
 }
 
 /**
