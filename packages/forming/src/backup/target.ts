@@ -155,7 +155,10 @@ export class GuardedTarget implements BackupTarget {
     } while (scope.isRunning && leftMs() > 0);
     if (!scope.isRunning) throw closed();
     const seconds = Math.round((this.#clock.now() - beganAt) / 1000);
-    throw failure(`it has not answered in ${seconds} s. See whether this instance can reach it`);
+    throw failure(
+      `it has not answered in ${seconds} s. See whether this instance can reach it, ` +
+        "through its proxy if it has one",
+    );
   }
 }
 

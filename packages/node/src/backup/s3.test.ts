@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { backupFilesIn } from "@quorate/forming";
 import { afterEach, expect, test, vi } from "vitest";
 import type { S3Client } from "./s3-library.ts";
@@ -68,3 +69,12 @@ test.each([
     expect(tried).toEqual(styles);
   },
 );
+
+test("an error does not show the password of a proxy", async () => {
+  const target = targetOf(() => {
+    throw new Error("Failed to establish tunnel via http://user:hidden@proxy.test:3128");
+  });
+  const printed = await target.list().catch(inspect);
+  expect(printed).toContain("via http://proxy.test:3128");
+  expect(printed).not.toContain("hidden");
+});

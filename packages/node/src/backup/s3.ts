@@ -214,13 +214,15 @@ export class S3Target implements BackupTarget {
     } catch (cause) {
       const { bucket, prefix } = this.#place;
       const { name: kind } = asError(cause);
-      const message = (messageOf(cause) || kind).replaceAll(/\s+/g, " ").replace(/\.$/, "");
+      const told = (messageOf(cause) || kind).replaceAll(/\s+/g, " ").replace(/\.$/, "");
+      // Some versions of Node.js quote the URL of a proxy with its password.
+      const message = told.replaceAll(/\/\/[^\s/]*@/g, "//");
       const remedy =
         message === "Region is missing"
           ? "Set AWS_REGION"
           : (remedies[kind] ?? (this.#hasProxy ? ofProxy : undefined));
       const reason = `s3://${bucket}/${prefix}: ${remedy ? `${punctuated(message)} ${remedy}` : message}`;
-      throw new RaftError("storage_failed", reason, { cause });
+      throw new RaftError("storage_failed", reason, message === told ? { cause } : {});
     }
   }
 }
