@@ -6,7 +6,9 @@ import {
   type RaftOptions,
   strictOptions,
 } from "@quorate/core";
-import { NodeRandom } from "@quorate/node";
+
+/** The global `crypto` also exists in a browser, for which a program may have bundled this class. */
+const random = { uint32: (): number => crypto.getRandomValues(new Uint32Array(1))[0] ?? 0 };
 
 /**
  * One member of a Raft group, without I/O or a clock. Call `tick` at a fixed interval, `step` for
@@ -33,7 +35,7 @@ export class RaftNode extends CoreNode {
       peers,
       options instanceof Continuation
         ? options
-        : Continuation.withRandom(id, peers, strictOptions(options), new NodeRandom()),
+        : Continuation.withRandom(id, peers, strictOptions(options), random),
     );
   }
 
