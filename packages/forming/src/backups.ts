@@ -263,8 +263,11 @@ function notPutAside(origin: string): RaftError {
 
 /** Returns the other members that have the state and are not leaving, as far as the leader has said. */
 function stayersOf<Query, Answer>({ roster, replica }: Member<Query, Answer>): unknown[] {
+  // A leader has all that is committed, even if it has restarted too lately to count as healthy.
+  const { leader } = replica.status();
   return roster.instances.filter(
-    ({ id, health, isLeaving }) => id !== replica.id && health === "healthy" && !isLeaving,
+    ({ id, health, isLeaving }) =>
+      id !== replica.id && (health === "healthy" || id === leader) && !isLeaving,
   );
 }
 
