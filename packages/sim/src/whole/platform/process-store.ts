@@ -14,6 +14,7 @@ import { Instance } from "@quorate/forming";
 import { type Disk, type FormingEvent, openReplica, type Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, Operation, StoreMember } from "@quorate/store";
 import type { Draw } from "../../engine/draw.ts";
+import { keepsDefaults } from "../../plan/defaults.ts";
 import type { Boot } from "../computers/computer.ts";
 import { CheckedTable, checkReading } from "../store/checkers/counter-table.ts";
 import { platformOf } from "../store/clients/platform.ts";
@@ -166,10 +167,12 @@ export class ProcessStore {
       tickMs: plan.tickMs,
       raft: { electionTimeoutTicks: 1000 / plan.tickMs },
       snapshotEveryCount: plan.snapshotEveryCount,
-      snapshotTailCount: 5,
-      segmentBytes: 16_384,
-      reserveBytes: 0,
-      flightRecorderBytes: 0,
+      ...(!keepsDefaults(plan.seed) && {
+        snapshotTailCount: 5,
+        segmentBytes: 16_384,
+        reserveBytes: 0,
+        flightRecorderBytes: 0,
+      }),
     };
     if (plan.membership === "fixed") {
       const voters = Array.from({ length: plan.instanceCount }, (_, offset) => offset + 1);

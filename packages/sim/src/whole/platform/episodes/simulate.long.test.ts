@@ -58,3 +58,9 @@ test("a group whose disks were put back is not restored again by its next leader
   const run = runPlatform({ ...drawPlatformPlan(5109, "forming"), episodes });
   await expect(run).resolves.toHaveProperty("coverage");
 });
+
+test("a leaver needs no last backup once a member that has just restarted leads", async () => {
+  const episodes = ["turmoil-beside-faulty-target"] as const;
+  const run = runPlatform({ ...drawPlatformPlan(141, "forming"), episodes });
+  await expect(run).resolves.toHaveProperty("coverage");
+});
