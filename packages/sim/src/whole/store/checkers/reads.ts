@@ -21,8 +21,11 @@ export function statesFor(
   options: StoreReadOptions,
 ): readonly State[] {
   const { consistency, atLeast = 0, stalenessMsMax = Infinity } = options;
-  const seen = reference.steps.filter(({ time }) => time.worldMs < called.worldMs - stalenessMsMax);
-  const states = reference.statesSince(consistency === "local" ? seen.length : called.place);
+  const place =
+    consistency === "local"
+      ? reference.steps.filter(({ time }) => time.worldMs < called.worldMs - stalenessMsMax).length
+      : called.place;
+  const states = reference.statesSince(place);
   return states.filter(({ revision }) => revision >= atLeast);
 }
 

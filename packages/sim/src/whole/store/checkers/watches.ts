@@ -56,7 +56,8 @@ export class WatchChecker {
     }
     const { only, previous } = this.#request;
     const expected = state.moments
-      .filter((moment) => moment.revision > this.#revision && moment.revision <= revision)
+      .slice(state.moments.findLastIndex((moment) => moment.revision <= this.#revision) + 1)
+      .filter((moment) => moment.revision <= revision)
       .flatMap((moment) => moment.changes)
       .filter(({ kind, entry }) => has(this.#request, entry.key) && kind === (only ?? kind))
       .map((change) => (previous === true ? change : { kind: change.kind, entry: change.entry }));

@@ -181,16 +181,30 @@ function afterPlain(state: State, command: PlainCommand, index: LogIndex): State
   return { ...state, keys };
 }
 
+/** The results of `historyOf`, by the last moment of each state. A moment always follows the same others. */
+const histories = new WeakMap<
+  object,
+  { count: number; bytes: number; compactedRevision: number }
+>();
+
 /** How much history a store has, as `HistoryLimits` counts it. */
-export function historyOf(state: State): { readonly count: number; readonly bytes: number } {
-  let [count, bytes] = [0, 0];
-  for (const { revision, changes } of state.moments) {
-    if (revision < state.compactedRevision) continue;
+export function historyOf({ moments, compactedRevision }: State): {
+  readonly count: number;
+  readonly bytes: number;
+} {
+  const place = moments.findLastIndex(
+    (one) => histories.get(one)?.compactedRevision === compactedRevision,
+  );
+  const [counted, last] = [moments[place], moments.at(-1)];
+  let { count, bytes } = (counted && histories.get(counted)) ?? { count: 0, bytes: 0 };
+  for (const { revision, changes } of moments.slice(place + 1)) {
+    if (revision < compactedRevision) continue;
     for (const { entry, previous } of changes) {
       count += 1;
       bytes += entry.key.length + (previous?.value.length ?? 0) + 256;
     }
   }
+  if (last !== undefined) histories.set(last, { count, bytes, compactedRevision });
   return { count, bytes };
 }
 
