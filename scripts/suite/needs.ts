@@ -13,7 +13,9 @@ type Need =
   /** `/proc`, `/dev/full`, or the behaviour of its kernel. */
   | "Linux"
   /** `unshare` and `nsenter`. Some distributions allow them only to root, so they are for long tests. */
-  | "user namespaces";
+  | "user namespaces"
+  /** For machines with slow links and disks. The user must be allowed to open `/dev/net/tun`. */
+  | "gcc, iproute2 and TUN devices";
 
 const metBy: Partial<Record<NodeJS.Platform, readonly Need[]>> = {
   darwin: ["a POSIX shell", "POSIX files", "signals"],

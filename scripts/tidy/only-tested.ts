@@ -5,7 +5,7 @@ import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts
 const entry = /^examples\/|\/(index|internal|testing|clients|main)\.ts$/;
 
 /** Folders whose purpose is to serve tests. */
-const harness = /^scripts\/(manual|processes|reference|suite)\//;
+const harness = /^scripts\/(machines|manual|processes|reference|suite)\//;
 
 /** A source file that tests import is also imported by another. To knip, a test is a user like any other. */
 export function noneOnlyTested(files: readonly SourceText[]): readonly Finding[] {

@@ -23,6 +23,8 @@ export type Tiers = Readonly<Record<"first" | "second", readonly TierStage[]>>;
 
 const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const installation = /^scripts\/install\//;
+/** These tests demand rates of slow links and disks, so no other stage runs beside them. */
+const onSlowMachines = /^scripts\/machines\/|\/slow-network[^/]*\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
@@ -63,7 +65,8 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 }
 
 function longTests(files: readonly string[]): readonly TierStage[] {
-  const rest = files.filter((path) => !upgrades.test(path) && !installation.test(path));
+  const apart = [upgrades, installation, onSlowMachines];
+  const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
   const real = realParts.map(([name]): TierStage => {
     const own = rest.filter((path) => realParts.find(([, part]) => part.test(path))?.[0] === name);
     return stage(name, "waits", 30, long(own), ["namespaces", "minio", "redis"]);
@@ -76,6 +79,10 @@ function longTests(files: readonly string[]): readonly TierStage[] {
       env: { RELEASES: "older" },
     },
     ...real,
+    stage("slow-network", "alone", 30, long(matching(files, onSlowMachines)), [
+      "namespaces",
+      "gcc",
+    ]),
     stage("long-sim", "computes", 90, long(sim)),
     stage("long-pure", "computes", 90, long(pure.filter((path) => !sim.includes(path)))),
   ];

@@ -1,0 +1,148 @@
+// router COUNT
+//
+// Creates the TUN devices port1 to portCOUNT, and forwards IPv4 packets between them. The last byte of a
+// packet's destination is the number of its port. This does the work of netem, which many kernels lack.
+//
+// Each line of input changes one direction of a link: FROM TO DELAY_MS LOSS_SHARE BYTES_PER_MS.
+// The router ends when its input does.
+#define _GNU_SOURCE
+#include <err.h>
+#include <fcntl.h>
+#include <linux/if.h>
+#include <linux/if_tun.h>
+#include <math.h>
+#include <netinet/ip.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/queue.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+  PORTS_MAX = 16,
+  PACKET_BYTES_MAX = 1500,
+  // A link drops a packet that would have to wait longer than this for those before it.
+  QUEUE_MS_MAX = 100,
+  // The other ports get their turn after this many packets from one.
+  BURST_MAX = 64,
+};
+
+struct packet {
+  STAILQ_ENTRY(packet) next;
+  double arrival_ms;
+  ssize_t length;
+  union {
+    struct iphdr header;
+    char bytes[PACKET_BYTES_MAX];
+  };
+};
+
+struct link {
+  double delay_ms, loss_share, bytes_per_ms;
+  // When the link will have sent all the packets that it has accepted.
+  double idle_ms;
+  STAILQ_HEAD(, packet) packets;
+};
+
+static int port_count;
+// The standard input comes first, so that each port has the index of its number.
+static struct pollfd inputs[PORTS_MAX + 1] = {{.fd = STDIN_FILENO, .events = POLLIN}};
+static struct link links[PORTS_MAX + 1][PORTS_MAX + 1];
+
+static double now_ms(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec * 1e3 + time.tv_nsec / 1e6;
+}
+
+static int is_port(int number) { return number >= 1 && number <= port_count; }
+
+static void open_port(int port) {
+  struct ifreq device = {.ifr_flags = IFF_TUN | IFF_NO_PI};
+  snprintf(device.ifr_name, IFNAMSIZ, "port%d", port);
+  int fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK);
+  if (fd < 0 || ioctl(fd, TUNSETIFF, &device) < 0) err(1, "this user cannot use /dev/net/tun");
+  inputs[port] = (struct pollfd){.fd = fd, .events = POLLIN};
+  for (int to = 1; to <= port_count; to++) {
+    links[port][to].bytes_per_ms = INFINITY;
+    STAILQ_INIT(&links[port][to].packets);
+  }
+}
+
+static void read_setting(void) {
+  char line[200];
+  int from, to, rest;
+  if (fgets(line, sizeof line, stdin) == NULL) exit(0);
+  if (sscanf(line, "%d %d%n", &from, &to, &rest) != 2 || !is_port(from) || !is_port(to)) {
+    errx(1, "this line names no link: %s", line);
+  }
+  struct link *link = &links[from][to];
+  if (sscanf(line + rest, "%lf %lf %lf", &link->delay_ms, &link->loss_share, &link->bytes_per_ms) != 3) {
+    errx(1, "this line lacks a number: %s", line);
+  }
+}
+
+// Puts a copy of the packet on its link, unless the packet is lost.
+static void route(int from, struct packet *packet) {
+  int to = ntohl(packet->header.daddr) & 0xff;
+  if (packet->header.version != 4 || !is_port(to)) return;
+  struct link *link = &links[from][to];
+  double now = now_ms();
+  if (link->idle_ms - now > QUEUE_MS_MAX || drand48() < link->loss_share) return;
+  link->idle_ms = fmax(link->idle_ms, now) + packet->length / link->bytes_per_ms;
+  struct packet *copy = malloc(sizeof *copy);
+  if (copy == NULL) err(1, "malloc");
+  *copy = *packet;
+  copy->arrival_ms = link->idle_ms + link->delay_ms;
+  STAILQ_INSERT_TAIL(&link->packets, copy, next);
+}
+
+static void receive(int port) {
+  struct packet packet;
+  for (int count = 0; count < BURST_MAX; count++) {
+    packet.length = read(inputs[port].fd, packet.bytes, sizeof packet.bytes);
+    if (packet.length < (ssize_t)sizeof packet.header) return;
+    route(port, &packet);
+  }
+}
+
+// Delivers the packets of a link that have arrived, and returns when the next one will.
+static double deliver(int from, int to, double now) {
+  struct link *link = &links[from][to];
+  while (!STAILQ_EMPTY(&link->packets)) {
+    struct packet *packet = STAILQ_FIRST(&link->packets);
+    if (packet->arrival_ms > now) return packet->arrival_ms;
+    if (write(inputs[to].fd, packet->bytes, packet->length) < 0) warn("port%d lost a packet", to);
+    STAILQ_REMOVE_HEAD(&link->packets, next);
+    free(packet);
+  }
+  return INFINITY;
+}
+
+int main(int count, char **arguments) {
+  port_count = count == 2 ? atoi(arguments[1]) : 0;
+  if (port_count < 1 || port_count > PORTS_MAX) errx(1, "there can be 1 to %d machines", PORTS_MAX);
+  for (int port = 1; port <= port_count; port++) open_port(port);
+  srand48(getpid());
+  // Lines in a buffer of the C library would not wake ppoll.
+  setbuf(stdin, NULL);
+  dprintf(STDOUT_FILENO, "ready\n");
+  for (;;) {
+    double now = now_ms(), next_ms = now + 900;
+    for (int from = 1; from <= port_count; from++) {
+      for (int to = 1; to <= port_count; to++) next_ms = fmin(next_ms, deliver(from, to, now));
+    }
+    struct timespec timeout = {.tv_nsec = fmax(0, next_ms - now_ms()) * 1e6};
+    if (ppoll(inputs, port_count + 1, &timeout, NULL) <= 0) continue;
+    // Settings go first, so that each holds for all packets that are sent after it.
+    if (inputs[0].revents != 0) {
+      read_setting();
+      continue;
+    }
+    for (int port = 1; port <= port_count; port++) {
+      if (inputs[port].revents != 0) receive(port);
+    }
+  }
+}
