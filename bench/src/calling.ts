@@ -20,6 +20,8 @@ export interface Pacing extends Calling {
   readonly isOver: (passedMs: number) => boolean;
   /** How often the calls that are due are started. By default, as often as one is due. */
   readonly tickMs?: number;
+  /** The most calls that one tick starts, so that a rate which is too high cannot block the event loop. */
+  readonly burstMax?: number;
 }
 
 /** Has each client make one call after the other. Returns the milliseconds of each call that succeeded. */
@@ -51,22 +53,32 @@ export async function callInLoops(
 /** Starts calls without waiting for answers. Returns the milliseconds of each call that succeeded. */
 export async function callAtRate(
   call: () => Promise<unknown>,
-  { perSecond, isOver, tickMs = 1000 / perSecond, onFailure = rethrow }: Pacing,
+  {
+    perSecond,
+    isOver,
+    tickMs = 1000 / perSecond,
+    burstMax = Infinity,
+    onFailure = rethrow,
+  }: Pacing,
 ): Promise<number[]> {
   const times: number[] = [];
-  const started: Promise<unknown>[] = [];
+  // There is a promise for each tick and not for each call, since millions of them would fill the memory.
+  const bursts: Promise<void>[] = [];
   const timed = (): Promise<unknown> => {
     const calledMs = performance.now();
     return call().then(() => times.push(performance.now() - calledMs), onFailure);
   };
   const startMs = performance.now();
-  let passedMs = 0;
+  let [passedMs, startedCount] = [0, 0];
   do {
-    while (started.length <= (passedMs * perSecond) / 1000) started.push(timed());
+    const dueCount = Math.floor((passedMs * perSecond) / 1000) + 1 - startedCount;
+    const length = Math.min(dueCount, burstMax);
+    startedCount += length;
+    bursts.push(Promise.all(Array.from({ length }, timed)).then(() => {}));
     await delay(tickMs);
     passedMs = performance.now() - startMs;
   } while (!isOver(passedMs));
-  await Promise.all(started);
+  await Promise.all(bursts);
   return times;
 }
 

@@ -3,7 +3,8 @@ export interface Figure extends CallCosts {
   /**
    * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
    * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
-   * servers with a rate limit, keys that expire together, large commands, or the replicated SQLite.
+   * servers with a rate limit, keys that expire together, large commands, the replicated SQLite, or a
+   * group on a slow network.
    */
   readonly group:
     | "elections"
@@ -18,7 +19,8 @@ export interface Figure extends CallCosts {
     | "requests"
     | "expiry"
     | "large"
-    | "sqlite";
+    | "sqlite"
+    | "network";
   /** What was measured, in which setting. */
   readonly name: string;
   readonly value: number;

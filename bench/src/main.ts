@@ -19,6 +19,9 @@ import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureSpread } from "./hosts/measure-spread.ts";
 import { formatLarge, measureLarge } from "./large/measure-large.ts";
 import { measureMessages } from "./messages.ts";
+import { measureNetwork, type NetworkPlan } from "./network/measure-network.ts";
+import { networkWords } from "./network/rows.ts";
+import { formatNetwork } from "./network/table.ts";
 import { measureCatchUpPeers } from "./peers/catch-up-peers.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
@@ -126,6 +129,7 @@ const options = {
   peers: { type: "boolean", default: false },
   server: { type: "boolean", default: false },
   etcd: { type: "boolean", default: false },
+  network: { type: "boolean", default: false },
   only: { type: "string" },
   charts: { type: "boolean", default: false },
   json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
@@ -171,6 +175,7 @@ function formatAlone(figures: readonly Figure[]): string {
     expiry: formatExpiry,
     large: formatLarge,
     sqlite: formatSqlite,
+    network: formatNetwork,
   };
   const tables = [
     { format: formatFigures, rows: figures.filter(({ group }) => !(group in own)) },
@@ -199,10 +204,15 @@ interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan"> {
   readonly only?: string;
   readonly peers: boolean;
   readonly etcd: boolean;
+  readonly network: boolean;
   readonly minutes: string;
 }
 
 async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
+  if (values.network) {
+    const plan = networkPlanOf(values);
+    return measureAll(values.dir, [[true, (dir) => measureNetwork(dir, plan)]]);
+  }
   if (values.etcd) {
     return measureAll(values.dir, [[true, (dir) => measureEtcd(dir, values.quick, log)]]);
   }
@@ -267,7 +277,9 @@ function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly strin
   if (!redis && alone) throw new Error("--alone needs --redis");
   const comparable = [redis, values.arbiter, values.whole, values.large, values["catch-up"]];
   if (!comparable.includes(true) && against !== undefined) {
-    throw new Error("--against needs --redis, --arbiter, --whole, --large or --catch-up");
+    throw new Error(
+      "--against needs --redis, --arbiter, --whole, --large, --catch-up or --network",
+    );
   }
   if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
     throw new Error("--seconds and --keys need --redis");
@@ -284,6 +296,20 @@ function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly strin
   };
 }
 
+function networkPlanOf(values: Values): NetworkPlan {
+  const { only, against, quick: isQuick } = values;
+  const own = ["network", "quick", "own-runtime"];
+  const other = Object.entries(values).find(
+    ([name, value]) => value === true && !own.includes(name),
+  );
+  if (other !== undefined) throw new Error(`--network does not go with --${other[0]}`);
+  return {
+    only: only === undefined ? [] : someOf(networkWords.flat(), only),
+    against: against === undefined ? undefined : buildIn(against),
+    isQuick,
+  };
+}
+
 function positive(option: string, text: string): number {
   const number = Number(text);
   if (number > 0 && Number.isFinite(number)) return number;
@@ -295,7 +321,13 @@ function onlyOf({ only, peers, thread, redis }: Values): readonly string[] {
   const words =
     thread || redis ? [...(thread ? threadParts : []), ...(redis ? redisRows : [])] : peerWords;
   if (only === undefined) return words;
-  if (!peers && !thread && !redis) throw new Error("--only needs --peers, --thread or --redis");
+  if (!peers && !thread && !redis) {
+    throw new Error("--only needs --peers, --thread, --redis or --network");
+  }
+  return someOf(words, only);
+}
+
+function someOf(words: readonly string[], only: string): readonly string[] {
   const chosen = only.split(",");
   const unknown = chosen.find((word) => !words.includes(word));
   if (unknown === undefined) return chosen;

@@ -1,3 +1,4 @@
+import { networkWords } from "./network/rows.ts";
 import { peerWords } from "./peers/peer-builds.ts";
 import { redisRows } from "./redis/measure-redis.ts";
 import { threadParts } from "./thread/measure-thread.ts";
@@ -12,6 +13,7 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                             [--arbiter [--against DIR]] [--whole --against DIR] [--sqlite]
                             [--large [--against DIR]] [--catch-up --against DIR] [--own-runtime]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
+       npm run bench -- --network [--quick] [--only WORD,...] [--against DIR] [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
   --quick      fewer rounds and less of everything: a look, not a measurement
@@ -44,6 +46,8 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
   --alone      with --redis: only Quorate's side, with the processor time of a call
   --against DIR with --redis, --large or --arbiter: only Quorate, in turns with the built checkout in DIR
                with --whole or --catch-up: the loads of --peers, in turns with DIR after npm run build there
+               with --network: also groups of DIR ("old"), or with a leader of one build and followers of
+               the other ("new-leader", "old-leader")
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
   --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
                --hosts: builds the others first, and takes turns with them
@@ -51,6 +55,10 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
   --only NAMES with --peers: only these of ${peerWords.join(",")}
                with --thread: only these of ${threadParts.join(",")}
                with --redis: only these of ${redisRows.join(",")}
+               with --network: only the rows with these words, from any of these lists:
+                 ${networkWords.map((words) => words.join(",")).join("\n                 ")}
+  --network    only groups that get more writes than their links, disks or processors carry, and etcd on
+               such links; needs Linux, gcc, iproute2, user namespaces and /dev/net/tun
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
   --own-runtime measures on this Node.js even if it is older than 24, instead of installing 24

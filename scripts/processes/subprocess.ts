@@ -63,6 +63,8 @@ export class Subprocess {
     this.commandLine = [command, ...args];
     this.#child = child;
     this.#keptBytes = options.keptBytes ?? Infinity;
+    // Each pending `nextMessage` is a listener.
+    child.setMaxListeners(0);
     // A process may end without reading its input.
     child.stdin?.on("error", () => {});
     if (input !== "open") child.stdin?.end(input);

@@ -48,6 +48,13 @@ const counts: readonly Figure[] = ["a lone client", "64 clients"].map((clients) 
   return { group: "counts", name, value: 4, unit: "frames", better: "less" };
 });
 
+const network: readonly Figure[] = ["store", "etcd"].flatMap((system) =>
+  ["offered", "succeed"].map((which): Figure => {
+    const name = `link,${system},leader,0.5x: ${which}`;
+    return { group: "network", name, value: 0.5, unit: "×", better: "more" };
+  }),
+);
+
 function newReport(figures: readonly Figure[]): Report {
   const machine = { node: "v20", kernel: "6", processor: "a processor", cores: 2, memoryBytes: 1 };
   return { machine, effort: "quick", figures, missing: [] };
@@ -68,12 +75,13 @@ async function draw(
 }
 
 test("drawCharts draws each chart from the report that has its figures", async () => {
-  const { files } = await draw([newReport(core), newReport(whole), newReport(counts)]);
+  const { files } = await draw([core, whole, counts, network].map(newReport));
   expect([...files.keys()]).toEqual([
     "core.svg",
     "elections.svg",
     "lone-write.svg",
     "messages.svg",
+    "overload.svg",
     "throughput.svg",
   ]);
   for (const svg of files.values()) {
@@ -87,5 +95,5 @@ test("drawCharts draws each chart from the report that has its figures", async (
 test("drawCharts leaves a chart out, and says so, if no report has its figures", async () => {
   const { files, lines } = await draw([newReport(counts)]);
   expect([...files.keys()]).toEqual(["messages.svg"]);
-  expect(lines.filter((line) => line.startsWith("left out: "))).toHaveLength(4);
+  expect(lines.filter((line) => line.startsWith("left out: "))).toHaveLength(5);
 });

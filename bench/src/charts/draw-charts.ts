@@ -6,6 +6,7 @@ import { coreChart } from "./core-chart.ts";
 import { electionChart } from "./election-chart.ts";
 import { latencyChart } from "./latency-chart.ts";
 import { loadChart } from "./load-chart.ts";
+import { overloadChart } from "./overload-chart.ts";
 import { throughputChart } from "./throughput-chart.ts";
 
 /** A chart in the documentation, and the function that makes it from a report with the right figures. */
@@ -22,6 +23,7 @@ const charts: readonly Chart[] = [
   { file: "core.svg", cardOf: coreChart, source: "--peers --core" },
   { file: "elections.svg", cardOf: electionChart, source: "--core" },
   { file: "messages.svg", cardOf: loadChart, source: "--counts" },
+  { file: "overload.svg", cardOf: overloadChart, source: "--network" },
 ];
 
 /** Draws each chart into `directory`, from the first of `reports` that has its figures. */

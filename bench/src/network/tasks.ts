@@ -1,0 +1,129 @@
+import { assert } from "@quorate/core";
+import { callAtRate, callInLoops } from "../calling.ts";
+import { Samples } from "../samples.ts";
+import type { Service, Standing } from "./service.ts";
+
+/** Calls for some time: from `clients` that each wait for their answer, or at a rate without waiting. */
+export type Load = { readonly ms: number } & (
+  | { readonly call: "write"; readonly bytes: number }
+  | { readonly call: "read" }
+) &
+  ({ readonly clients: number } | { readonly perSecond: number });
+
+/** What became of the calls of a load. */
+export interface Tally {
+  readonly okCount: number;
+  readonly failedCount: number;
+  /** The failed calls that may have taken effect. */
+  readonly unknownCount: number;
+  /** The rate of successes in the second half of the load's time, when queues have filled. */
+  readonly steadyPerSecond: number;
+  /** The median time of the calls that succeeded, if any did. */
+  readonly medianMs: number | undefined;
+  /** How many calls failed with each code. */
+  readonly codes: Readonly<Record<string, number>>;
+}
+
+/** How a single call ended. */
+export type CallResult =
+  | { readonly outcome: "ok"; readonly value: number | null }
+  | { readonly outcome: "not-applied" | "unknown" };
+
+/** What a member's process can be asked to do. Tasks may overlap. */
+export interface Tasks {
+  standing(): Promise<Standing>;
+  lead(): Promise<void>;
+  /** Resolves when all calls have ended. They use only keys from 1000 on. */
+  load(load: Load): Promise<Tally>;
+  write(key: number, value: number, bytes: number): Promise<CallResult>;
+  read(key: number): Promise<CallResult>;
+  /** Takes a lock, if the system has locks. */
+  lock(): Promise<void>;
+  /** Releases that lock, and says whether it was held until now. */
+  unlock(): Promise<boolean | undefined>;
+}
+
+const loadKeyMin = 1000;
+const loadKeyCount = 50;
+
+/** The tasks of a process that runs `service`. */
+export function tasksOf(service: Service): Tasks {
+  let release: (() => void) | undefined;
+  let isKept: Promise<boolean> | undefined;
+  return {
+    standing: () => service.standing(),
+    async lead() {
+      assert(service.lead !== undefined, "the system can choose its leader");
+      await service.lead();
+    },
+    load: (load) => tallyOf(service, load),
+    write: (key, value, bytes) => resultOf(service.write(key, value, bytes).then(() => null)),
+    read: (key) => resultOf(service.read(key)),
+    lock: () =>
+      new Promise((resolve, reject) => {
+        if (service.withLock === undefined) return resolve();
+        const released = new Promise<void>((done) => (release = done));
+        const holding = service.withLock(() => {
+          resolve();
+          return released;
+        });
+        holding.catch(reject);
+        isKept = holding.then(() => true).catch(() => false);
+      }),
+    async unlock() {
+      release?.();
+      return isKept;
+    },
+  };
+}
+
+async function tallyOf(service: Service, load: Load): Promise<Tally> {
+  const { ms } = load;
+  const codes: Record<string, number> = {};
+  let [callCount, steadyCount, unknownCount] = [0, 0, 0];
+  const startMs = performance.now();
+  const onSuccess = (): void => {
+    const passedMs = performance.now() - startMs;
+    if (passedMs >= ms / 2 && passedMs < ms) steadyCount++;
+  };
+  const onFailure = (error: unknown): void => {
+    const code = String(error instanceof Error && "code" in error ? error.code : error);
+    codes[code] = (codes[code] ?? 0) + 1;
+    if (outcomeOf(error) === "unknown") unknownCount++;
+  };
+  const call = (): Promise<void> => {
+    const key = loadKeyMin + (callCount++ % loadKeyCount);
+    const called =
+      load.call === "read" ? service.read(key) : service.write(key, callCount, load.bytes);
+    return called.then(onSuccess);
+  };
+  const times = await ("clients" in load
+    ? callInLoops(call, { clients: load.clients, ms, onFailure })
+    : callAtRate(call, {
+        perSecond: load.perSecond,
+        isOver: (passedMs) => passedMs >= ms,
+        tickMs: Math.max(2, 1000 / load.perSecond),
+        burstMax: 1000,
+        onFailure,
+      }));
+  return {
+    okCount: times.length,
+    failedCount: callCount - times.length,
+    unknownCount,
+    steadyPerSecond: (1000 * steadyCount) / (ms / 2),
+    medianMs: times.length === 0 ? undefined : new Samples(times).median,
+    codes,
+  };
+}
+
+function resultOf(call: Promise<number | null>): Promise<CallResult> {
+  return call.then(
+    (value) => ({ outcome: "ok", value }),
+    (error: unknown) => ({ outcome: outcomeOf(error) }),
+  );
+}
+
+function outcomeOf(error: unknown): "not-applied" | "unknown" {
+  const isRefused = error instanceof Error && "outcome" in error && error.outcome === "not-applied";
+  return isRefused ? "not-applied" : "unknown";
+}
