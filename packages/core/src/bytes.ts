@@ -1,6 +1,8 @@
 /** Whether `a` and `b` hold the same bytes. */
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, offset) => byte === b[offset]);
+  if (a.length !== b.length) return false;
+  for (let offset = 0; offset < a.length; offset++) if (a[offset] !== b[offset]) return false;
+  return true;
 }
 
 /** A view of exactly `bytes`. */

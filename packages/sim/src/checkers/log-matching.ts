@@ -1,4 +1,12 @@
-import { at, type Entry, type LogIndex, none, type Status, type Term } from "@quorate/core";
+import {
+  at,
+  type Entry,
+  type LogIndex,
+  none,
+  type Status,
+  type Term,
+  sameBytes,
+} from "@quorate/core";
 import { type Checker, Violation } from "../checking/checker.ts";
 
 interface Known {
@@ -46,11 +54,5 @@ export class LogMatching implements Checker {
 /** Whether two entries are equal; the same object always is. */
 export function sameContent(a: Entry, b: Entry): boolean {
   if (a === b) return true;
-  return (
-    a.term === b.term &&
-    a.index === b.index &&
-    a.kind === b.kind &&
-    a.data.length === b.data.length &&
-    a.data.every((byte, offset) => byte === b.data[offset])
-  );
+  return a.term === b.term && a.index === b.index && a.kind === b.kind && sameBytes(a.data, b.data);
 }

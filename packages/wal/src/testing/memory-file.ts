@@ -52,8 +52,8 @@ export class MemoryFile {
 
   /** Makes durable what was written since the last sync, and nothing else. */
   sync(): void {
-    if (this.#isSizeUnsynced) this.#durable = this.#merged(always, always);
-    else this.#mergeInto(this.#durable, always);
+    if (this.#isSizeUnsynced) this.#durable = resized(this.#durable, this.#size);
+    this.#mergeInto(this.#durable, always);
     this.failSync();
   }
 
@@ -103,6 +103,15 @@ export class MemoryFile {
       if (start < end && survives(sector)) bytes.set(this.#bytes.subarray(start, end), start);
     }
   }
+}
+
+/** `bytes`, cut or followed by zeros. Its buffer doubles, so a file that grows is not copied at each sync. */
+function resized(bytes: Uint8Array, size: number): Uint8Array {
+  const { buffer, length } = bytes;
+  if (size <= buffer.byteLength) return new Uint8Array(buffer, 0, size).fill(0, length);
+  const grown = new Uint8Array(Math.max(size, 2 * length));
+  grown.set(bytes);
+  return grown.subarray(0, size);
 }
 
 function always(): boolean {
