@@ -91,6 +91,7 @@ export const floorPlan: FloorPlan = {
     "whole/platform/episodes/",
     "whole/hosts/",
     "whole/state-machines/",
+    "whole/overload/",
     "whole/",
   ],
   node: [

@@ -21,7 +21,10 @@ import {
 import { valueText } from "./same-value.ts";
 
 /** The number of keys: only a few, so that calls interfere with each other. */
-const keyCount = 4;
+export const keyCount = 4;
+
+/** The size of a command without padding. */
+export const commandBytesMin = 10;
 
 /** A query for one key. */
 export interface KvQuery {
@@ -178,8 +181,12 @@ function drawCall(draw: Draw, number: number): AppCall<KvQuery> {
     : wishedFor(wish, bytes, label);
 }
 
-function encodeCommand({ kind, key, expected, value }: KvCommand, padding: number): Uint8Array {
-  const bytes = new Uint8Array(10 + padding);
+/** Encodes a command, followed by `padding` zeros. */
+export function encodeCommand(
+  { kind, key, expected, value }: KvCommand,
+  padding: number,
+): Uint8Array {
+  const bytes = new Uint8Array(commandBytesMin + padding);
   const view = new DataView(bytes.buffer);
   view.setUint8(0, kind === "put" ? 1 : 2);
   view.setUint8(1, key);

@@ -41,6 +41,16 @@ export type WholeStall =
   | "needless-election"
   /** Leadership moves although no other state machine does better than the leader's. */
   | "leader-not-kept"
+  /** Under overload, much less succeeds than the bottleneck could serve. */
+  | "capacity-not-used"
+  /** Under overload, many writes end with an unknown outcome, instead of being refused. */
+  | "outcomes-not-known"
+  /** A queue holds work whose callers will have given up, or have done so. */
+  | "queue-not-bounded"
+  /** Calls fail or are slow, although a load has been gone for seconds. */
+  | "slow-after-load"
+  /** Calls fail or are slow, although a majority with the leader is as fast as before. */
+  | "slowed-by-minority"
   /** A name has candidates, and no leader. */
   | "nobody-leads"
   /** A lock is free, and a process waits for it. */

@@ -2,6 +2,7 @@ import { type NodeId, SeededRandom } from "@quorate/core";
 import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
 import type { CrashKind, TrapKind, TrappedCall } from "../decisions/decision.ts";
 import { scatter } from "../ports/scatter.ts";
+import { transferUsOf } from "../ports/send-queue.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
 import { changingCalls, type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
@@ -34,6 +35,12 @@ export abstract class Computer {
   #crashCount = 0;
   /** A trap that springs once the current call has taken effect. */
   #pending: Trap | undefined;
+  /** When the disk will have done the writes that it has been given. */
+  #diskBusyUntil: Microseconds = 0;
+  /** The rate of the disk, which does the writes of all files one after the other. */
+  diskBytesPerSecond: number = Infinity;
+  /** How much longer than usual each sync takes. */
+  syncUs: Microseconds = 0;
   // Temporary conditions. Whatever set one also undoes it, unless it has been set again meanwhile.
   diskFactor = 1;
   /** The least that a write or a sync takes, as a share of the most. */
@@ -145,7 +152,8 @@ export abstract class Computer {
       clock: new SkewedClock(timeline, life, plan.deferUs, this.clockRatePerMille),
       random: new SeededRandom(plan.seed, 1000 * this.id + run),
       diskDeps: {
-        latency: (call, number) => this.#latency(call, run, number),
+        latency: (call, number, bytes) =>
+          this.#latency(call, run, number) + this.#throttle(call, bytes),
         before: (call, name) => this.#beforeCall(call, name),
         after: (call) => this.#afterCall(call),
       },
@@ -180,6 +188,15 @@ export abstract class Computer {
     const least = isSlowCall(call) ? Math.floor(most * this.diskShareMin) : 0;
     const usual = 1 + least + scatter(most - least, plan.seed, 77, this.id, run, number);
     return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
+  }
+
+  /** Books a call on the disk, and returns the time that its rate and its slow syncs add. */
+  #throttle(call: DiskCall, bytes: number): Microseconds {
+    if (call !== "write") return isSlowCall(call) ? this.syncUs : 0;
+    const { now } = this.#world.timeline;
+    this.#diskBusyUntil =
+      Math.max(now, this.#diskBusyUntil) + transferUsOf(bytes, this.diskBytesPerSecond);
+    return this.#diskBusyUntil - now;
   }
 
   #beforeCall(call: DiskCall, name: string): DiskFault | undefined {

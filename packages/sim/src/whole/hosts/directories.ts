@@ -76,7 +76,8 @@ export class TimedDisks implements Disks {
     this.#directories = directories;
     this.#broken = broken;
     let callCount = 0;
-    const latency: typeof diskDeps.latency = (call) => diskDeps.latency(call, ++callCount);
+    const latency: typeof diskDeps.latency = (call, _, bytes) =>
+      diskDeps.latency(call, ++callCount, bytes);
     this.#timed = (memory) => new TimedDisk(memory, timeline, life, { ...diskDeps, latency });
     this.#root = this.#timed(directories.root);
   }

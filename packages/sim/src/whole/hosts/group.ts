@@ -14,7 +14,7 @@ import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
 import { scatter } from "../ports/scatter.ts";
 import type { Life } from "../ports/timeline.ts";
-import { type Callee, type CallRequest, Callers } from "../world/callers.ts";
+import { type Callee, type CallRequest, Callers, type GivenCall } from "../world/callers.ts";
 import { describeCall, describeEvent } from "../world/describe.ts";
 import { countEnding, countEvent } from "../world/events.ts";
 import { probeClient, probeNumberWhere } from "../world/probe-call.ts";
@@ -119,12 +119,12 @@ export class Group implements CallTargets<KvQuery, number> {
     return asPlanned(this.#world, machine, life, store);
   }
 
-  call(request: CallRequest): GroupCall {
+  call(request: CallRequest, given?: GivenCall<KvQuery>): GroupCall {
     const state = this.host(request.node).replica?.status().state;
     const hasCopy = this.copies.some(({ id }) => hostOf(id) === request.node);
     if (state === "removed") this.#world.count("call-to-removed-group");
     else if (state !== undefined && !hasCopy) this.#world.count("call-without-copy");
-    const record = this.callers.make(request);
+    const record = this.callers.make(request, given);
     this.#removal?.begun(record);
     if (this.#removal !== undefined && hasCopy) this.#world.count("call-to-copy-after-removal");
     return record;

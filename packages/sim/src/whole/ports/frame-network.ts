@@ -1,6 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
 import { frameBytesMaxDefault, type Network, OverwritingBuffers, PeerBook } from "@quorate/runtime";
-import { decodeFrame, type Frame, frameHeaderBytes } from "@quorate/wire";
+import { bytesOf, decodeFrame, type Frame } from "@quorate/wire";
 import { MtuBlackHoles } from "./mtu-black-holes.ts";
 import type { Link, NetworkDeps } from "./network-deps.ts";
 import {
@@ -10,7 +10,9 @@ import {
   introductionOf,
   type Port,
   Route,
+  tellRefused,
 } from "./route.ts";
+import type { LinkSpeed } from "./send-queue.ts";
 import { SlowNames } from "./slow-names.ts";
 import { type Life, type Microseconds, type Timeline, usPerMs } from "./timeline.ts";
 
@@ -34,11 +36,7 @@ export class FrameNetwork {
   constructor(timeline: Timeline, deps: NetworkDeps) {
     this.#timeline = timeline;
     this.#deps = deps;
-    for (const from of deps.ids) {
-      for (const to of deps.ids) {
-        if (from !== to) this.#routes.set(keyOf(from, to), new Route(from, to));
-      }
-    }
+    for (const from of deps.ids) for (const to of deps.ids) if (from !== to) this.#route(from, to);
   }
 
   /** The network as seen by one replica of the process with `life`. */
@@ -75,7 +73,9 @@ export class FrameNetwork {
         this.#latestIds.set(life.node, identity.id);
         this.#connectAll(life.node);
       },
-      send: (to, chunks) => isOpen() && life.isAlive && this.#send(routeTo(to), chunks),
+      send: (to, chunks, onSent) =>
+        isOpen() && life.isAlive && this.#send(routeTo(to), chunks, onSent),
+      queuedBytes: (to) => routeTo(to)?.connection?.queue?.waitingBytes ?? 0,
       answers: (to, timeoutMs) => {
         // Without a connection, a replica knows no address at which to ask.
         const computer = identity.address === "" ? to : routeTo(to)?.to;
@@ -195,13 +195,21 @@ export class FrameNetwork {
     this.#connectLater(from, to);
   }
 
+  /** Gives a link a rate and a distance. Its frames go through a `SendQueue` from now on. */
+  setSpeed({ from, to }: Link, speed: LinkSpeed): void {
+    this.#route(from, to).speed = speed;
+  }
+
+  /** The size of the frames that wait for their turn on a link. */
+  queuedBytes({ from, to }: Link): number {
+    return this.#route(from, to).connection?.queue?.bytes ?? 0;
+  }
+
   /** The links that are cut. */
   get cuts(): Link[] {
-    const cuts: Link[] = [];
-    for (const route of this.#routes.values()) {
-      if (route.cuts > 0) cuts.push({ from: route.from, to: route.to });
-    }
-    return cuts;
+    return [...this.#routes.values()].flatMap(({ from, to, cuts }) =>
+      cuts > 0 ? { from, to } : [],
+    );
   }
 
   /** Whether frames from one node reach the other. */
@@ -227,9 +235,11 @@ export class FrameNetwork {
     });
   }
 
-  #send(route: Route | undefined, chunks: readonly Uint8Array[]): boolean {
+  #send(route: Route | undefined, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
     const connection = route?.connection;
     if (route === undefined || connection === undefined) return false;
+    const bytes = bytesOf(chunks);
+    if (connection.queue?.hasRoom(bytes) === false) return false;
     const frame = decodeFrame(chunks);
     const number = ++route.sentCount;
     this.#deps.sent(route, frame, number);
@@ -237,7 +247,7 @@ export class FrameNetwork {
       this.#deps.happened("frame-stuck", route);
       return true;
     }
-    if (frameHeaderBytes + frame.payload.length > frameBytesMaxDefault) {
+    if (bytes > frameBytesMaxDefault) {
       // As over TCP, the receiver ends the connection.
       this.#timeline.add(this.#deps.connectUs, "link", () => this.reset(route));
       return true;
@@ -259,7 +269,7 @@ export class FrameNetwork {
       this.#timeline.add(delay + fate.late, "frame", arrive);
       return true;
     }
-    this.#timeline.add(delay, "frame", arrive);
+    route.carry(connection, this.#timeline, { bytes, delayUs: delay, arrive, release, onSent });
     if (fate?.kind !== "twice") return true;
     this.#deps.happened("frame-duplicated", route);
     this.#timeline.add(delay + fate.late, "frame", arrive);
@@ -327,8 +337,8 @@ export class FrameNetwork {
       const areApart = from.book.isForeign(introductionOf(to)) || to.book.isForeign(introduction);
       const refused = refusal === undefined ? this.#route(route.to, route.from) : route;
       this.#deps.happened(areApart ? "groups-kept-apart" : "connection-refused", refused);
-      this.#tellRefused(from, to);
-      this.#tellRefused(to, from);
+      tellRefused(this.#timeline, from, to);
+      tellRefused(this.#timeline, to, from);
       return;
     }
     const { isNews, evicted } = to.book.admit(introduction);
@@ -353,13 +363,6 @@ export class FrameNetwork {
     }
     const evictedAt = evicted === undefined ? undefined : this.#callerOf(route.to, evicted);
     if (evictedAt !== undefined) this.#part(evictedAt, route.to, "another node took its place");
-  }
-
-  /** Tells `one` about `other`, with which it is not connected, if they do not belong to one group. */
-  #tellRefused(one: Port, other: Port): void {
-    const node = introductionOf(other);
-    if (!one.book.reject(node)) return;
-    this.#timeline.reach(one.life, "link", () => one.receiver.onForeignSeen?.(node));
   }
 
   /** Connects a process again to those that may not know yet where its group began. */

@@ -1,6 +1,7 @@
 import { ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import type { DiskFault, DiskOperation, MemoryDisk } from "@quorate/wal/testing";
+import { bytesOf } from "@quorate/wire";
 import type { Life, Microseconds, Timeline } from "./timeline.ts";
 
 /** What a call does on a disk: it reads or changes something. */
@@ -40,8 +41,8 @@ export function isSlowCall(call: DiskCall): boolean {
 
 /** What a world decides about the disk of one process. */
 export interface DiskDeps {
-  /** How long call `number` of this process takes. */
-  latency(call: DiskCall, number: number): Microseconds;
+  /** How long call `number` of this process takes, which writes `bytes`. */
+  latency(call: DiskCall, number: number, bytes: number): Microseconds;
   /**
    * A call is about to take effect. If this returns a fault, it applies to the call; if the process has ended
    * by the time this returns, nothing more happens.
@@ -134,7 +135,7 @@ export class TimedDisk implements Disk {
     this.#openCount += 1;
     // The caller may reuse its buffer only after the promise has settled.
     const write: DiskFile["write"] = (offset, chunks) =>
-      this.#call("write", name, () => file.write(offset, chunks));
+      this.#call("write", name, () => file.write(offset, chunks), bytesOf(chunks));
     const sync = (): Promise<void> => this.#call("sync", name, () => file.sync());
     return {
       size: () => this.#call("size", name, () => file.size()),
@@ -158,11 +159,11 @@ export class TimedDisk implements Disk {
     };
   }
 
-  #call<T>(call: DiskCall, name: string, take: () => Promise<T>): Promise<T> {
+  #call<T>(call: DiskCall, name: string, take: () => Promise<T>, bytes = 0): Promise<T> {
     return new Promise((resolve, reject) => {
       const inFlight = { call, take };
       this.#inFlight.add(inFlight);
-      const latency = this.#deps.latency(call, ++this.#madeCount);
+      const latency = this.#deps.latency(call, ++this.#madeCount, bytes);
       const complete = (): void => {
         this.#inFlight.delete(inFlight);
         const fault = this.#deps.before(call, name);

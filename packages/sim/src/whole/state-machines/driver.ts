@@ -2,7 +2,8 @@ import { describeStatus, isJoint, membersOf, type NodeId, type Term } from "@quo
 import type { ReplicaStatus } from "@quorate/runtime";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import { Clients } from "./clients.ts";
+import type { AnyCall, Clients } from "./clients.ts";
+import { callTimeoutMs } from "./plan.ts";
 import type { Testbed } from "./testbed.ts";
 
 /** How often the group is looked at. A replica that has failed stays open for longer than this. */
@@ -12,17 +13,17 @@ const stepMs = 50;
 const boundMs = 180_000;
 
 /** Lets time pass while clients call a group, and says what state the group is in. */
-export class Driver {
+export class Driver<Callers extends Pick<Clients, "act"> = Clients> {
   readonly testbed: Testbed;
-  readonly clients: Clients;
+  readonly clients: Callers;
   /** Whether an earlier fault may have displaced a leader that is still to get its leadership back. */
   mayLeaderReturn = false;
   /** Called after every step. */
   onStep: (() => void) | undefined;
 
-  constructor(testbed: Testbed) {
+  constructor(testbed: Testbed, clients: Callers) {
     this.testbed = testbed;
-    this.clients = new Clients(testbed);
+    this.clients = clients;
   }
 
   get nowMs(): number {
@@ -48,6 +49,12 @@ export class Driver {
     return Math.max(0, ...this.statuses.map(({ term }) => term));
   }
 
+  /** The computers of the voters that `leader` knows, beginning with its own. */
+  votersOf({ id, confState }: ReplicaStatus): readonly NodeId[] {
+    const others = confState.voters.filter((voter) => voter !== id);
+    return [id, ...others].map((voter) => this.testbed.computerOf(voter));
+  }
+
   /** Runs for `ms`, or until something `isDone`. */
   async run(ms: number, isDone = (): boolean => false): Promise<void> {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs && !isDone();) {
@@ -66,14 +73,24 @@ export class Driver {
     throw this.failure(stall, what);
   }
 
+  /** Runs until the calls have ended that are in `calls` now. */
+  async untilEnded(calls: readonly AnyCall[]): Promise<void> {
+    const pending = calls.filter(({ ending }) => ending.kind === "pending");
+    await this.until(
+      "call-not-settled",
+      `a call outlasts ${callTimeoutMs} ms`,
+      () => pending.every(({ ending }) => ending.kind !== "pending") || undefined,
+    );
+  }
+
   /** Runs until all members have applied what is in the leader's log now. Returns the leader's status. */
   async converge(): Promise<ReplicaStatus> {
     const { last } = await this.until(
       "no-leader",
-      "all state machines are sound",
+      "all faults and loads have ended",
       () => this.leader,
     );
-    return this.until("not-converged", "all state machines are sound", () => {
+    return this.until("not-converged", "all faults and loads have ended", () => {
       const { leader, statuses } = this;
       if (leader === undefined || isJoint(leader.confState)) return undefined;
       const index = Math.min(last.index, leader.last.index);

@@ -3,10 +3,10 @@ import { between } from "../faults/partition.ts";
 import { spareIdBase } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import { performFault } from "../world/perform-fault.ts";
-import type { AnyCall } from "./clients.ts";
+import { type AnyCall, Clients } from "./clients.ts";
 import { Driver } from "./driver.ts";
 import { ActiveFault, type Injector } from "./injector.ts";
-import { callTimeoutMs, type MachineEpisode, machineFaults } from "./plan.ts";
+import { type MachineEpisode, machineFaults } from "./plan.ts";
 import { graceMsOf, ProgressChecker } from "./progress-checker.ts";
 import type { Testbed } from "./testbed.ts";
 
@@ -22,7 +22,7 @@ export async function playEpisodes(
   injector: Injector,
   episodes: readonly MachineEpisode[],
 ): Promise<void> {
-  const driver = new Driver(testbed);
+  const driver = new Driver(testbed, new Clients(testbed));
   for (const episode of episodes) await play(driver, injector, episode);
   await driver.converge();
 }
@@ -30,12 +30,11 @@ export async function playEpisodes(
 async function play(driver: Driver, injector: Injector, episode: MachineEpisode): Promise<void> {
   const { testbed } = driver;
   await prepare(driver, episode);
-  const { id, confState, last } = await driver.converge();
-  const others = confState.voters.filter((voter) => voter !== id);
-  const voters = [id, ...others].map((voter) => testbed.computerOf(voter));
+  const leader = await driver.converge();
+  const voters = driver.votersOf(leader);
   const victims = victimsOf(episode, voters, testbed.world.born);
   testbed.tell(`episode ${JSON.stringify(episode)} strikes ${victims.join(" ")}`);
-  const fault = new ActiveFault(testbed.world, episode, victims, last.index + 2);
+  const fault = new ActiveFault(testbed.world, episode, victims, leader.last.index + 2);
   const checker = new ProgressChecker(driver, fault, voters);
   injector.fault = fault;
   for (const node of victims) injector.victims.add(node);
@@ -140,11 +139,7 @@ async function watch(
   await driver.run(watchMs);
   clients.setWriters(0, voters);
   const calls = clients.calls.slice(first);
-  await driver.until(
-    "call-not-settled",
-    `a call outlasts ${callTimeoutMs} ms`,
-    () => calls.every(({ ending }) => ending.kind !== "pending") || undefined,
-  );
+  await driver.untilEnded(calls);
   // The fault may have struck a victim only after the grace period had begun.
   const fromUs = Math.max(0, ...struckAt.values()) + graceMsOf(episode) * usPerMs;
   return calls.filter((call) => call.at >= fromUs);

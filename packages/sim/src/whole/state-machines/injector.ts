@@ -11,7 +11,7 @@ import type { Testbed } from "./testbed.ts";
 
 /** Connects the state machines of a world, which are made at any time, to the fault of the moment. */
 export class Injector {
-  fault: ActiveFault | undefined;
+  fault: Pick<ActiveFault, "intercept"> | undefined;
   /** The victims of all faults so far. */
   readonly victims: Set<NodeId> = new Set();
 

@@ -13,7 +13,9 @@ import {
   demandRecovery,
   demandService,
 } from "../hosts/demands.ts";
+import { problemOfPlacement } from "../hosts/placement.ts";
 import { calmClusterPlan } from "../hosts/plan.ts";
+import { newestCatalog } from "../hosts/recovery.ts";
 import { addressOf } from "../plan/wish-text.ts";
 import type { Life } from "../ports/timeline.ts";
 import type { RunReport, Writer } from "../scripted/world.ts";
@@ -33,8 +35,8 @@ const errorCodes: ReadonlySet<string> = new Set([
 ]);
 
 /** A cluster in which the state machines of one group get faults. */
-class InjectedCluster extends Cluster {
-  readonly injector = new Injector();
+export class InjectedCluster extends Cluster {
+  readonly injector: Injector = new Injector();
 
   override wrapped(
     machine: StateMachine<KvQuery, number>,
@@ -54,7 +56,7 @@ export async function runOnHosts(plan: MachinesPlan, writer?: Writer): Promise<R
   const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
   const cluster = new InjectedCluster(calmClusterPlan(wishes, wholePlanOf(plan)), writer);
   const groups = await demandRecovery(cluster);
-  await playEpisodes(testbedOf(cluster), cluster.injector, plan.episodes);
+  await playEpisodes(testbedOnHosts(cluster), cluster.injector, plan.episodes);
   checkFindings(cluster);
   for (const group of groups) await demandService(cluster, group, cluster.born);
   await checkLogs(cluster);
@@ -63,7 +65,8 @@ export async function runOnHosts(plan: MachinesPlan, writer?: Writer): Promise<R
   return cluster.result;
 }
 
-function testbedOf(cluster: Cluster): Testbed {
+/** The group of `cluster` whose state machines get faults. */
+export function testbedOnHosts(cluster: Cluster): Testbed<KvQuery> {
   const group = cluster.group(target);
   /** For each joiner, the host whose copies it takes over. */
   const replaced = new Map<NodeId, NodeId>();
@@ -75,7 +78,12 @@ function testbedOf(cluster: Cluster): Testbed {
     computerOf: hostOf,
     findingsOn: (node) => cluster.host(node).host?.explain() ?? [],
     callOf: (number) => callOf(group.app, group.plan.seed, number),
-    call: (request) => group.call(request),
+    calleeOn: (node) => group.host(node),
+    isPlaced() {
+      const catalog = newestCatalog(cluster.running);
+      return catalog !== undefined && problemOfPlacement(cluster, catalog) === undefined;
+    },
+    call: (request, given) => group.call(request, given),
     async admit(id, asked) {
       const { host } = cluster.host(asked);
       assert(host !== undefined, "the operator asks a host that runs");

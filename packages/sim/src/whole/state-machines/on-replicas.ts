@@ -34,7 +34,7 @@ export async function runOnReplicas<Query, Answer>(
     writer,
     interceptorOf: (life) => injector.interceptorOf(life),
   });
-  await playEpisodes(testbedOf(world), injector, plan.episodes);
+  await playEpisodes(testbedOnReplicas(world), injector, plan.episodes);
   await demandWholeLiveness(world);
   await checkDisks(world);
   await checkCalls(app, world.log.clientCommands, world.callers.records);
@@ -42,7 +42,8 @@ export async function runOnReplicas<Query, Answer>(
   return summaryOf(world);
 }
 
-function testbedOf<Query, Answer>(world: WholeWorld<Query, Answer>): Testbed {
+/** The group of `world`. */
+export function testbedOnReplicas<Query, Answer>(world: WholeWorld<Query, Answer>): Testbed<Query> {
   return {
     world,
     async pass(ms) {
@@ -58,7 +59,9 @@ function testbedOf<Query, Answer>(world: WholeWorld<Query, Answer>): Testbed {
       return replica === undefined ? [] : explain(replica.status());
     },
     callOf: (number) => callOf(world.app, world.seed, number),
-    call: (request) => world.callers.make(request),
+    calleeOn: (node) => world.host(node),
+    isPlaced: () => true,
+    call: (request, given) => world.callers.make(request, given),
     admit(id, at) {
       const { replica } = world.host(at);
       assert(replica !== undefined, "the operator asks a node that runs");

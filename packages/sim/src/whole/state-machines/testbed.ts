@@ -2,14 +2,14 @@ import type { NodeId } from "@quorate/core";
 import type { Finding, Replica } from "@quorate/runtime";
 import type { AppCall, CallRecord } from "../apps/call.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
-import type { CallRequest } from "../world/callers.ts";
+import type { Callee, CallRequest, GivenCall } from "../world/callers.ts";
 import type { FaultWorld } from "../world/perform-fault.ts";
 
 /** A replica, whatever its state machine is. */
 export type AnyReplica = Omit<Replica<unknown, unknown>, "read">;
 
-/** The group whose state machines get faults, on replicas or on hosts. Nodes are named by their computers. */
-export interface Testbed {
+/** The group that gets faults or loads, on replicas or on hosts. Nodes are named by their computers. */
+export interface Testbed<Query = unknown> {
   readonly world: FaultWorld & {
     readonly coverage: WholeCoverage;
     /** The computers that have been started. */
@@ -27,7 +27,11 @@ export interface Testbed {
   findingsOn(node: NodeId): readonly Finding[];
   /** The request that clients make under this number. */
   callOf(number: number): AppCall<unknown>;
-  call(request: CallRequest): CallRecord<unknown, unknown>;
+  /** What the program on a computer calls. A host has that even without a copy of the group. */
+  calleeOn(node: NodeId): Callee<Query, unknown>;
+  /** Whether all copies and leaders are where the hosts want them. Always true without hosts. */
+  isPlaced(): boolean;
+  call(request: CallRequest, given?: GivenCall<Query>): CallRecord<unknown, unknown>;
   /** Asks the computer `at` to give `joiner` a vote. May be repeated if it fails. */
   admit(joiner: NodeId, at: NodeId): Promise<unknown>;
 }

@@ -1,5 +1,12 @@
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
-import type { AbortSignalLike, Answered, Applied, CallOptions, Replica } from "@quorate/runtime";
+import type {
+  AbortSignalLike,
+  Answered,
+  Applied,
+  CallOptions,
+  Proposer,
+  Replica,
+} from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import { type App, callOf } from "../apps/app.ts";
 import type { AppCall, CallEnding, CallRecord } from "../apps/call.ts";
@@ -34,6 +41,13 @@ export interface CallRequest {
   readonly number: number;
   readonly timeoutMs: number;
   readonly abortMs: number;
+}
+
+/** A call that does not come from the workload of the service. */
+export interface GivenCall<Query> {
+  readonly call: AppCall<Query>;
+  /** Proposes the command of a write in another way than by `replica.propose`. */
+  readonly propose?: (replica: Proposer) => Promise<Applied>;
 }
 
 /** The abort signal of a client that stops waiting. */
@@ -79,10 +93,11 @@ export class Callers<Query, Answer> {
   }
 
   /** Makes a call. If no process accepts it, it has already ended. */
-  make(request: CallRequest): CallRecord<Query, Answer> {
+  make(request: CallRequest, given?: GivenCall<Query>): CallRecord<Query, Answer> {
     const { client, node, number } = request;
     const { app, plan, timeline, coverage } = this.#world;
-    const call = this.#prepared(request, trusted(plan, callOf(app, plan.seed, number)));
+    const call =
+      given?.call ?? this.#prepared(request, trusted(plan, callOf(app, plan.seed, number)));
     const seesOwn = call.kind === "read" && call.seesOwn === true;
     const record: CallRecord<Query, Answer> = {
       client,
@@ -107,7 +122,7 @@ export class Callers<Query, Answer> {
     const options = this.#optionsOf(request, life);
     timeline.reach(life, "call", () => {
       const deadline = new Deadline(clock, options.timeoutMs ?? plan.callTimeoutMs);
-      this.#hand(record, replica, options, deadline);
+      this.#hand(record, replica, options, { deadline, propose: given?.propose });
     });
     return record;
   }
@@ -138,14 +153,14 @@ export class Callers<Query, Answer> {
     record: CallRecord<Query, Answer>,
     replica: Replica<Query, Answer>,
     options: CallOptions,
-    deadline: Deadline,
+    { deadline, propose }: { deadline: Deadline; propose: GivenCall<Query>["propose"] },
   ): void {
     const { call } = record;
     const { coverage } = this.#world;
     const isLeader = replica.status().role === "leader";
     if (call.kind === "write") {
       if (!isLeader) coverage.count("write-at-follower");
-      replica.propose(call.command, options).then(
+      (propose?.(replica) ?? replica.propose(call.command, options)).then(
         ({ index, result }: Applied) =>
           this.#settle(record, deadline, { kind: "applied", index, result }),
         (error: unknown) => this.#fail(record, deadline, error),

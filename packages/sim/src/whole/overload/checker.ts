@@ -1,0 +1,173 @@
+import type { LogIndex, NodeId, Term } from "@quorate/core";
+import { Violation } from "../../checking/checker.ts";
+import { checkStatuses } from "../checks/explanations.ts";
+import type { WholeStall } from "../checks/liveness.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import type { AnyCall } from "../state-machines/clients.ts";
+import type { Driver } from "../state-machines/driver.ts";
+import { callTimeoutMs } from "../state-machines/plan.ts";
+import { describeCall } from "../world/describe.ts";
+import { capacityOf, fixedDelayMsOf, rateOf } from "./capacity.ts";
+import type { Load } from "./load.ts";
+import type { LoadEpisode, OverloadPlan } from "./plan.ts";
+
+/** How long an overload lasts. Its first `callTimeoutMs` do not count, since nothing expires in them. */
+export const overloadMs = 15_000;
+
+/** The share of the capacity that must succeed under overload. */
+const usefulShareMin = 0.75;
+
+/** How many writes must succeed under overload for each one whose outcome is unknown. */
+const appliedPerUnknownMin = 50;
+
+/** Checks what a group achieves under the load of one episode, which begins when the checker is made. */
+export class LoadChecker {
+  readonly #driver: Driver<Load>;
+  readonly #plan: OverloadPlan;
+  readonly #episode: LoadEpisode;
+  /** The computers at which calls must succeed. */
+  readonly #sound: readonly NodeId[];
+  readonly #beganMs: number;
+  readonly #firstCall: number;
+  readonly #firstTerm: Term;
+  readonly #firstElectionCount: number;
+  /** The longest queue so far, by the time that the bottleneck needs for it. */
+  #longest = { ms: 0, where: "nowhere" };
+
+  constructor(
+    driver: Driver<Load>,
+    plan: OverloadPlan,
+    episode: LoadEpisode,
+    sound: readonly NodeId[],
+  ) {
+    this.#driver = driver;
+    this.#plan = plan;
+    this.#episode = episode;
+    this.#sound = sound;
+    this.#beganMs = driver.nowMs;
+    this.#firstCall = driver.clients.calls.length;
+    this.#firstTerm = driver.term;
+    this.#firstElectionCount = this.#electionCount;
+  }
+
+  /** Measures the queues. Call this after every step. */
+  look(): void {
+    const { testbed } = this.#driver;
+    const note = (seconds: number, where: string): void => {
+      if (1000 * seconds > this.#longest.ms) this.#longest = { ms: 1000 * seconds, where };
+    };
+    for (const from of this.#sound) {
+      for (const to of this.#sound.filter((node) => node !== from)) {
+        const bytes = testbed.world.network.queuedBytes({ from, to });
+        note(bytes / rateOf(this.#plan.linkBytesPerSecond), `the link from n${from} to n${to}`);
+      }
+      const status = testbed.replicaOn(from)?.status();
+      if (status === undefined) continue;
+      const count = status.last.index - status.appliedIndex;
+      note(count / capacityOf(this.#plan), `the log of n${from}`);
+    }
+  }
+
+  /** Gives the verdict on the load, once its calls have ended. */
+  check(): void {
+    this.#driver.testbed.tell(`outcome: ${this.#figures}`);
+    checkStatuses(this.#driver.statuses, false, this.#plan.onHosts);
+    if (this.#episode.disturbance !== undefined) return;
+    if (this.#driver.term > this.#firstTerm || this.#electionCount > this.#firstElectionCount) {
+      this.#fail("leader-not-kept", "there was an election");
+    }
+    if (this.#episode.load === "overload") this.#checkUsefulWork();
+    else this.#demandAll("write-not-applied", this.#callsOf("write"));
+    this.#demandAll("read-not-answered", this.#callsOf("read"));
+    if (this.#longest.ms > callTimeoutMs) {
+      this.#fail("queue-not-bounded", "a queue has held more than can be served within a timeout");
+    }
+    this.#checkOrder();
+  }
+
+  /** Demands that all `calls` have succeeded, and about as fast as the same calls did `before`. */
+  checkSpeed(stall: WholeStall, before: readonly AnyCall[], calls: readonly AnyCall[]): void {
+    this.#demandAll(stall, [...before, ...calls]);
+    const [usualMs, ms] = [meanMsOf(before), meanMsOf(calls)];
+    if (ms <= 1.5 * Math.max(usualMs, fixedDelayMsOf(this.#plan)) + 50) return;
+    this.#fail(stall, `calls take ${ms} ms, and took ${usualMs} ms before`);
+  }
+
+  /** Demands that the replicas keep nothing of writes that have ended. */
+  checkDrained(): void {
+    for (const { id, pending, proposalBytes } of this.#driver.statuses) {
+      if (pending.proposals + proposalBytes === 0) continue;
+      const what = `${pending.proposals} proposals of ${proposalBytes} bytes`;
+      this.#fail("queue-not-bounded", `node ${id} still has ${what}`);
+    }
+  }
+
+  /** On hosts, this includes the elections of the groups without load. */
+  get #electionCount(): number {
+    return this.#driver.testbed.world.coverage.counts.get("leader-elected") ?? 0;
+  }
+
+  get #usefulShare(): number {
+    const { length } = this.#writesThat("applied").filter(({ endAt = 0 }) => {
+      const ms = endAt / usPerMs - this.#beganMs;
+      return ms >= callTimeoutMs && ms < overloadMs;
+    });
+    return length / ((capacityOf(this.#plan) * (overloadMs - callTimeoutMs)) / 1000);
+  }
+
+  get #figures(): string {
+    const kinds = ["applied", "failed", "unknown"] as const;
+    const share = `${this.#usefulShare.toFixed(2)} of the capacity`;
+    return [
+      ...kinds.map((kind) => `${this.#writesThat(kind).length} ${kind}`),
+      ...(this.#episode.load === "overload" ? [share] : []),
+      `at most ${Math.round(this.#longest.ms)} ms of work in ${this.#longest.where}`,
+    ].join(", ");
+  }
+
+  #callsOf(kind: "read" | "write"): readonly AnyCall[] {
+    const calls = this.#driver.clients.calls.slice(this.#firstCall);
+    return calls.filter(({ call, node }) => call.kind === kind && this.#sound.includes(node));
+  }
+
+  #writesThat(kind: AnyCall["ending"]["kind"]): readonly AnyCall[] {
+    return this.#callsOf("write").filter(({ ending }) => ending.kind === kind);
+  }
+
+  #checkUsefulWork(): void {
+    if (this.#usefulShare < usefulShareMin) this.#fail("capacity-not-used", "too little succeeds");
+    const { length } = this.#writesThat("unknown");
+    if (length * appliedPerUnknownMin <= this.#writesThat("applied").length) return;
+    this.#fail("outcomes-not-known", "too many outcomes are unknown");
+  }
+
+  #checkOrder(): void {
+    const lastIndexes = new Map<NodeId, LogIndex>();
+    for (const write of this.#callsOf("write")) {
+      const { node, ending } = write;
+      if (ending.kind !== "applied") continue;
+      if (ending.index < (lastIndexes.get(node) ?? 0)) {
+        throw new Violation("contract", `a write passed an earlier one: ${describeCall(write)}`);
+      }
+      lastIndexes.set(node, ending.index);
+    }
+  }
+
+  #demandAll(stall: WholeStall, calls: readonly AnyCall[]): void {
+    const failed = calls.filter(({ ending }) => "code" in ending);
+    const [first] = failed;
+    if (first === undefined) return;
+    const which = `the first made at ${first.at / usPerMs} ms: ${describeCall(first)}`;
+    this.#fail(stall, `${failed.length} of ${calls.length} calls have failed, ${which}`);
+  }
+
+  #fail(stall: WholeStall, what: string): never {
+    const episode = `${JSON.stringify(this.#episode)} from ${Math.round(this.#beganMs)} ms on`;
+    throw this.#driver.failure(stall, `${what}, with ${episode}: ${this.#figures}`);
+  }
+}
+
+function meanMsOf(calls: readonly AnyCall[]): number {
+  const us = calls.reduce((sum, { at, endAt = at }) => sum + endAt - at, 0);
+  return Math.round(us / Math.max(1, calls.length) / usPerMs);
+}

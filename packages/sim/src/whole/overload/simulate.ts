@@ -1,0 +1,75 @@
+import { checkKvHistory, kvApp, type KvQuery } from "../apps/kv-app.ts";
+import { checkCalls } from "../checkers/verdict.ts";
+import { checkDisks } from "../checks/power-loss.ts";
+import { checkFindings, checkLogs, closeAll, demandRecovery } from "../hosts/demands.ts";
+import { calmClusterPlan } from "../hosts/plan.ts";
+import { loadNames } from "../plan/coverage.ts";
+import type { WholePlan } from "../plan/plan.ts";
+import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
+import type { RunReport, Writer } from "../scripted/world.ts";
+import { Injector } from "../state-machines/injector.ts";
+import { InjectedCluster, testbedOnHosts } from "../state-machines/on-hosts.ts";
+import { testbedOnReplicas } from "../state-machines/on-replicas.ts";
+import { machinesFormat, wholePlanOf } from "../state-machines/plan.ts";
+import { summaryOf } from "../world/summary.ts";
+import { WholeWorld } from "../world/world.ts";
+import { LoadEpisodes } from "./episodes.ts";
+import { unpadded } from "./load.ts";
+import { drawOverloadPlan, overloadFormat, type OverloadPlan } from "./plan.ts";
+
+/** Runs registers through the loads of `plan`. Throws what the checkers find. */
+export function runOverload(plan: OverloadPlan, writer?: Writer): Promise<RunReport> {
+  writer?.(JSON.stringify(plan));
+  const { seed, nodes } = plan;
+  const whole = wholePlanOf({ ...machinesFormat().calmPlan, seed, nodes, hasDefaults: true });
+  return (plan.onHosts ? onHosts : onReplicas)(plan, whole, writer);
+}
+
+/** The simulation of groups with a bottleneck, under more and less load than it carries. */
+export function overloadSimulation(): ScriptedSimulation {
+  return scriptedSimulation<OverloadPlan>({
+    ...overloadFormat(),
+    coverageKinds: loadNames,
+    drawPlan: drawOverloadPlan,
+    run: runOverload,
+  });
+}
+
+async function onReplicas(
+  plan: OverloadPlan,
+  whole: WholePlan,
+  writer: Writer,
+): Promise<RunReport> {
+  const injector = new Injector();
+  const world = new WholeWorld(whole, kvApp, {
+    writer,
+    interceptorOf: (life) => injector.interceptorOf(life),
+  });
+  await new LoadEpisodes(testbedOnReplicas(world), injector, plan).play();
+  await checkDisks(world);
+  await checkHistoryOf(world);
+  const { simulatedMs, ...summary } = summaryOf(world);
+  return { ...summary, tickCount: Math.floor(simulatedMs / whole.tickMs) };
+}
+
+async function onHosts(plan: OverloadPlan, whole: WholePlan, writer: Writer): Promise<RunReport> {
+  const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
+  const nodes = plan.nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
+  const cluster = new InjectedCluster(calmClusterPlan(wishes, { ...whole, nodes }), writer);
+  const groups = await demandRecovery(cluster);
+  for (const node of cluster.born) cluster.injector.victims.add(node);
+  await new LoadEpisodes(testbedOnHosts(cluster), cluster.injector, plan).play();
+  checkFindings(cluster);
+  await checkLogs(cluster);
+  await closeAll(cluster);
+  for (const group of groups) await checkHistoryOf(group);
+  return cluster.result;
+}
+
+async function checkHistoryOf({
+  log,
+  callers,
+}: Pick<WholeWorld<KvQuery, number>, "log" | "callers">): Promise<void> {
+  await checkCalls(kvApp, unpadded(log.commands), callers.records);
+  checkKvHistory(callers.records);
+}
