@@ -8,13 +8,19 @@ import { Turns } from "./turns.ts";
 const electionMs = 1000;
 
 test.each([
-  ["is returned if it was won after a silence, without a pre-vote", 1500, [[1]]],
-  ["stays if the leader has just handed it over", 10, []],
-])("a leadership %s", async (_, heardAgoMs, transfers) => {
+  [
+    "is returned if it was won without a pre-vote, just after a frame of the leader",
+    undefined,
+    [[1]],
+  ],
+  ["is returned if only an earlier one was handed over", { from: 1, term: 1 }, [[1]]],
+  ["stays if the leader has just handed it over", { from: 1, term: 2 }, []],
+])("a leadership %s", async (_, handOver, transfers) => {
   const clock = new ManualClock();
   const transferLeadership = vi.fn(() => new Promise(() => {}));
   const status = () => ({
-    leaderHeard: { leader: 1, agoMs: heardAgoMs },
+    leaderHeard: { leader: 1, agoMs: 10 },
+    handOver,
     connected: [1, 3],
     progress: [{ id: 1, kind: "replicate" }],
   });
@@ -24,7 +30,7 @@ test.each([
   const copies = [1, 2, 3].map((node) => ({ node }));
   leaderReturn.follow({ leader: 1, copies } as unknown as GroupRecord);
   for (const role of ["candidate", "leader"] as const) {
-    leaderReturn.onEvent({ kind: "role-changed", role, term: 2 });
+    leaderReturn.onEvent({ kind: "role-changed", role, term: 3 });
   }
   clock.advance(100 * electionMs);
   await Promise.resolve();

@@ -1,4 +1,4 @@
-import { expected, type NodeId, type RoleKind } from "@quorate/core";
+import { expected, type NodeId, type RoleKind, type Term } from "@quorate/core";
 import type { Clock, Replica, ReplicaEvent, Timer } from "@quorate/runtime";
 import { hostOf } from "../api/ids.ts";
 import { copyOn, type GroupRecord } from "../catalog/state.ts";
@@ -64,7 +64,7 @@ export class LeaderReturn {
 
   onEvent(event: ReplicaEvent): void {
     if (event.kind === "role-changed") {
-      if (event.role === "candidate" && this.#role === "follower") this.#gift = this.#giftNow();
+      if (event.role === "candidate") this.#gift = this.#giftOf(event.term);
       else if (event.role !== "leader") this.#gift = undefined;
       this.#role = event.role;
       this.#schedule();
@@ -84,12 +84,11 @@ export class LeaderReturn {
     this.#schedule();
   }
 
-  /** A follower that campaigns at once was told to, unless pre-votes are off and its leader is silent. */
-  #giftNow(): Gift | undefined {
-    const { clock, electionMs } = this.#deps;
-    const heard = this.#replica.status().leaderHeard;
-    if (heard === undefined || heard.agoMs > electionMs / 4) return undefined;
-    return { from: heard.leader, atMs: clock.now() };
+  /** The gift, if the leader of the term before has told this copy to campaign for `term`. */
+  #giftOf(term: Term): Gift | undefined {
+    const { handOver } = this.#replica.status();
+    if (handOver?.term !== term - 1) return undefined;
+    return { from: handOver.from, atMs: this.#deps.clock.now() };
   }
 
   /** The copy that should lead instead of this one, if this one does. */

@@ -11,6 +11,11 @@ export interface Observations {
   readonly peers: readonly PeerContact[];
   /** The last leader that this replica heard from, and how long ago; undefined if it has followed nobody. */
   readonly leaderHeard: { readonly leader: NodeId; readonly agoMs: number } | undefined;
+  /**
+   * The last leader that told this replica to take over, and the term of that leader. Absent if none has.
+   * @internal
+   */
+  readonly handOver?: { readonly from: NodeId; readonly term: number } | undefined;
   /** The last election that this replica started; undefined if it started none. */
   readonly election: ElectionReport | undefined;
   /** What is taking long on this replica. */

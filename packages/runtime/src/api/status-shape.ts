@@ -239,6 +239,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   runningMs: figure,
   electionTimeoutMs: figure,
   peers,
+  handOver: optional(objectOf({ from: whole, term: whole })),
   leaderHeard: optional(objectOf({ leader: whole, agoMs: figure })),
   election: optional(election),
   strain,

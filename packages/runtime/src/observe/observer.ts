@@ -72,6 +72,7 @@ export class Observer {
   /** The leader that was last heard from, or `none`, and when. */
   #heardLeader: NodeId = none;
   #leaderHeardMs = Number.NEGATIVE_INFINITY;
+  #handOver: Observations["handOver"];
   #sampledMs = Number.NEGATIVE_INFINITY;
   /** The longest delay since `sinceMs`, and in the period before that. */
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
@@ -104,10 +105,11 @@ export class Observer {
   /** This node received and processed `message`. */
   onMessage(message: Message): void {
     this.#elections.onHeard(message);
+    if (message.kind !== "timeout-now") return;
+    const { from, term } = message;
+    if (term > (this.#handOver?.term ?? 0)) this.#handOver = { from, term };
     // By the end of its frame, the core no longer takes the sender for its leader.
-    if (message.kind === "timeout-now" && message.from === this.#heardLeader) {
-      this.#leaderHeardMs = this.#deps.clock.now();
-    }
+    if (from === this.#heardLeader) this.#leaderHeardMs = this.#deps.clock.now();
   }
 
   /** This node is sending `messages`. */
@@ -154,6 +156,7 @@ export class Observer {
       runningMs: this.contacts.runningMs,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       peers: this.#contactsOf(status, now),
+      handOver: this.#handOver,
       leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
       election: this.#elections.report(),
       strain: this.#strain(now),
