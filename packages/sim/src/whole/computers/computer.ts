@@ -48,6 +48,8 @@ export abstract class Computer {
   diskStuckUntil: Microseconds = 0;
   diskFullUntil: Microseconds = 0;
   wasFull = false;
+  /** Whether a fault has ever made the disk slow or stuck. */
+  wasDiskSlow = false;
   clockRatePerMille: number;
   pausedUntil: Microseconds = 0;
   readonly traps: Trap[] = [];

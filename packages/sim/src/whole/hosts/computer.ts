@@ -233,6 +233,7 @@ export class HostComputer extends Computer {
     const isPossible =
       ["unavailable", "catch_up_failed", "removed"].includes(code) ||
       this.#isOfDisk(process, error) ||
+      (code === "snapshot_failed" && this.wasDiskSlow && error.message.includes("for the disk")) ||
       this.#world.mayFail(this.id, code);
     if (!isPossible || !isComplete(error.message)) this.#blame(`reports ${String(error)}`);
   }

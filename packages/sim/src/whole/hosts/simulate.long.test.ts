@@ -10,3 +10,17 @@ test("a seed gives the same run each time", async () => {
 test("a leader that has made way because its state machine hung need not lead again soon", async () => {
   await expect(hostsSimulation().simulate(83_317_955_998)).resolves.toBeDefined();
 });
+
+test.for([411_647_241_141, 411_647_241_246])(
+  "a leadership that was won without a pre-vote is not taken for a transfer, in seed %d",
+  async (seed) => {
+    await expect(hostsSimulation().simulate(seed)).resolves.toBeDefined();
+  },
+);
+
+test.for([411_647_241_198, 411_647_241_232])(
+  "a host may warn of a snapshot that waits for a stuck disk, in seed %d",
+  async (seed) => {
+    await expect(hostsSimulation().simulate(seed)).resolves.toBeDefined();
+  },
+);
