@@ -17,6 +17,9 @@ import { LoadEpisodes } from "./episodes.ts";
 import { unpadded } from "./load.ts";
 import { drawOverloadPlan, overloadFormat, type OverloadPlan } from "./plan.ts";
 
+/** The free space of each disk. Only on a disk that reports plenty does a log leave its files sparse. */
+const roomBytes = 100e9;
+
 /** Runs registers through the loads of `plan`. Throws what the checkers find. */
 export function runOverload(plan: OverloadPlan, writer?: Writer): Promise<RunReport> {
   writer?.(JSON.stringify(plan));
@@ -45,6 +48,7 @@ async function onReplicas(
     writer,
     interceptorOf: (life) => injector.interceptorOf(life),
   });
+  for (const computer of world.hosts) computer.setFull(true, roomBytes);
   await new LoadEpisodes(testbedOnReplicas(world), injector, plan).play();
   await checkDisks(world);
   await checkHistoryOf(world);
@@ -56,6 +60,7 @@ async function onHosts(plan: OverloadPlan, whole: WholePlan, writer: Writer): Pr
   const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
   const nodes = plan.nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
   const cluster = new InjectedCluster(calmClusterPlan(wishes, { ...whole, nodes }), writer);
+  for (const computer of cluster.computers) computer.setFull(true, roomBytes);
   const groups = await demandRecovery(cluster);
   for (const node of cluster.born) cluster.injector.victims.add(node);
   await new LoadEpisodes(testbedOnHosts(cluster), cluster.injector, plan).play();
