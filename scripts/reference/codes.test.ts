@@ -78,7 +78,7 @@ test("each listed warning leads to a symptom, and has only codes that exist", ()
 });
 
 test("the refusals for lack of memory are quoted as the code words them", () => {
-  const source = textOf("packages/runtime/src/calls/memory-guard.ts");
+  const source = textOf("packages/runtime/src/admission/memory-guard.ts");
   const section = under(troubleshooting, "The store refuses writes because memory is full");
   const quotes = rowsIn(section).flatMap(([quote = ""]) => codeIn(quote.replace("…", "")));
   expect(quotes).not.toEqual([]);

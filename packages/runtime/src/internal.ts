@@ -11,7 +11,7 @@ export { shortListOf, statusShape } from "./api/status-shape.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
-export { noMemory } from "./calls/memory-guard.ts";
+export { noMemory } from "./admission/memory-guard.ts";
 export { backUpTo } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { isOneGroup } from "./explain/group.ts";

@@ -1,6 +1,6 @@
 import type { RaftError } from "@quorate/core";
 import type { ApplyLag } from "../state/lag.ts";
-import type { MemoryGuard } from "./memory-guard.ts";
+import type { MemoryGuard } from "../admission/memory-guard.ts";
 import type { Proposal } from "./proposal.ts";
 
 /** The parts that can make a leader hold a command back. */

@@ -1,7 +1,7 @@
 // This file creates the part that withholds the ticks of an idle group, and connects it to all
 // parts that count ticks.
 import type { ReplicaStatus } from "../api/status.ts";
-import type { MemoryGuard } from "../calls/memory-guard.ts";
+import type { MemoryGuard } from "../admission/memory-guard.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import type { LogReader } from "../disk/log-reader.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";

@@ -1,5 +1,5 @@
 // This file creates the inbox, and connects it to the other parts.
-import type { MemoryGuard } from "../calls/memory-guard.ts";
+import type { MemoryGuard } from "../admission/memory-guard.ts";
 import type { DiskQueue } from "../disk/queue.ts";
 import type { Members } from "../members/members.ts";
 import type { Observer } from "../observe/observer.ts";

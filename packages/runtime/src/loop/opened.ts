@@ -2,7 +2,7 @@ import type { Entry, RaftNode, Storage } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
-import type { MemoryGuardDeps } from "../calls/memory-guard.ts";
+import type { MemoryGuardDeps } from "../admission/memory-guard.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";

@@ -33,7 +33,7 @@ import { entriesMethod } from "../start/serve-entries.ts";
 import { restoredMembership } from "../members/table.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import type { Members } from "../members/members.ts";
-import { MemoryGuard } from "../calls/memory-guard.ts";
+import { MemoryGuard } from "../admission/memory-guard.ts";
 import { type MembersCalls, membersCallsOf } from "../members/calls.ts";
 import { Observer } from "../observe/observer.ts";
 import { HeartbeatFilter } from "../network/heartbeat-filter.ts";
