@@ -56,9 +56,9 @@ export const fullDiskMutants: readonly Mutant[] = [
     property: "AVAIL",
     patches: [
       {
-        file: "packages/runtime/src/loop/state.ts",
-        find: '  if (kind === "full") return',
-        replace: '  if (kind === "closed") return',
+        file: "packages/runtime/src/admission/admission.ts",
+        find: "if (this.#deps.isDiskFull())",
+        replace: "if (false)",
       },
     ],
     why: "A node without room goes on taking what it cannot write, and its callers wait.",

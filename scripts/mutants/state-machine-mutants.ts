@@ -63,8 +63,8 @@ export const stateMachineMutants: readonly Mutant[] = [
     ...slow,
     patches: [
       {
-        file: "packages/runtime/src/calls/held-proposals.ts",
-        find: "lag.isFull && !overtakes",
+        file: "packages/runtime/src/admission/admission.ts",
+        find: "!this.#hasTimeFor(candidate)",
         replace: "false",
       },
     ],

@@ -83,7 +83,12 @@ test("an apply that hangs is told once, and once more if it holds up close", asy
 });
 
 test.each([
-  { strain: { applyOverloadedMs: 5000 }, seconds: 10, text: /^busy: .*arriving faster/ },
+  {
+    strain: { applyOverloadedMs: 5000 },
+    overload: { bottleneck: "state-machine", forMs: 5000 } as const,
+    seconds: 10,
+    text: /^busy: .*arriving faster/,
+  },
   { strain: { applyBlockedMs: 5000 }, seconds: 1, text: /^unavailable: .*blocked its event loop/ },
   {
     strain: { applyStalledMs: 5000, runningCall: "restore" },
@@ -92,13 +97,14 @@ test.each([
   },
 ])(
   "a state machine with $strain is told once, after $seconds s",
-  async ({ strain, seconds, text }) => {
+  async ({ strain, overload, seconds, text }) => {
     const cluster = await Cluster.ready(1, slow);
     const { leader } = cluster;
     const status = leader.replica.status();
     vi.spyOn(leader.replica, "status").mockReturnValue({
       ...status,
       appliedIndex: 0,
+      overload,
       strain: { ...status.strain, ...strain },
     });
     const { run } = watched(cluster, leader);

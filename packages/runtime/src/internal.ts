@@ -129,3 +129,4 @@ export { voterRefusal } from "./versions/words.ts";
 export type { ContinuationPlan } from "./api/forming.ts";
 export type { Background, BackgroundTask, TaskName } from "./api/background.ts";
 export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
+export { bottlenecks } from "./api/observations.ts";

@@ -121,7 +121,7 @@ describe("a state machine that blocks", () => {
         expect(findingsOf(leader)).toContain("apply_slow");
         await cluster.until(() => calls.every(({ isSettled }) => isSettled), 5);
         expect([...new Set(calls.map(({ code }) => code))]).toEqual(["resolved", "busy"]);
-        expect(at(calls, 399).error.message).toContain("waiting for its state machine");
+        expect(at(calls, 399).error.message).toContain("waiting for the state machine");
       }
       await cluster.run(1000);
       expect(findingsOf(leader)).toEqual([]);

@@ -9,7 +9,7 @@ import {
 import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutHosts } from "../observe/words.ts";
 
-/** How long a state machine may be stalled or overloaded without a warning, and how long it may restore. */
+/** How long a copy may be stalled or overloaded without a warning, and how long it may restore. */
 const patienceMs = 10_000;
 const restoreMs = 30_000;
 
@@ -38,11 +38,11 @@ export function noteFailing(
 /** The code of the warning that a finding deserves by now, if it deserves one. */
 function warningCodeOf(
   { code, subject }: Finding,
-  { strain }: ReplicaStatus,
+  { strain, overload }: ReplicaStatus,
 ): ErrorCode | undefined {
-  const { applyStalledMs, applyOverloadedMs = 0, runningCall } = strain;
+  const { applyStalledMs, runningCall } = strain;
   if (code === "snapshot_failing") return "snapshot_failed";
-  if (code === "apply_slow" && applyOverloadedMs >= patienceMs) return "busy";
+  if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =
     code === "apply_blocks" ||
     (code === "apply_stalled" &&

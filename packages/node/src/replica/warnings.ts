@@ -75,7 +75,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   snapshot_failing: { subject: "task", code: "snapshot_failed", afterCount: 1 },
   task_failing: { subject: "task", code: "unavailable", afterCount: 5 },
   apply_stalled: stalled,
-  apply_slow: { subject: "slow state machine", code: "busy", afterCount: 10 },
+  overloaded: { subject: "overload", code: "busy", afterCount: 10 },
   apply_blocks: { subject: "slow state machine", code: "unavailable", afterCount: 1 },
   peer_one_way: peerAway,
   peer_unreachable: peerAway,

@@ -54,6 +54,7 @@ export const findingCodes = [
   "commit_stalled",
   "apply_stalled",
   "apply_slow",
+  "overloaded",
   "index_not_committed",
   "index_not_applied",
   "index_not_in_log",

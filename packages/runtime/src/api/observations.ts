@@ -20,6 +20,8 @@ export interface Observations {
   readonly election: ElectionReport | undefined;
   /** What is taking long on this replica. */
   readonly strain: Strain;
+  /** Present while commands arrive at this replica faster than the group completes them. @internal */
+  readonly overload?: Overload | undefined;
   /** Limits beyond which commands are refused as `busy`. */
   readonly limits: ProposalLoad;
   /** The membership change that this leader is making; undefined if there is none. */
@@ -140,6 +142,11 @@ export interface Strain {
    * @internal
    */
   readonly applyBlockedMs?: number | undefined;
+  /**
+   * Whether commands are known to wait here or at the leader, so that repeating one only adds to the load.
+   * @internal
+   */
+  readonly isCongested?: boolean | undefined;
   /** How long the oldest read has been waiting. */
   readonly readStalledMs: number;
   /** How long the current write to the log has taken, counted in ticks. */
@@ -153,6 +160,19 @@ export interface Strain {
   readonly diskFullMs: number;
   /** The longest delay of the event loop in about the last ten seconds. */
   readonly loopLateMs: number;
+}
+
+/** What can limit the rate of a group. */
+export const bottlenecks = ["network", "disk", "state-machine", "processor"] as const;
+
+/** One of `bottlenecks`. */
+export type Bottleneck = (typeof bottlenecks)[number];
+
+/** An overload, as one replica sees it. */
+export interface Overload {
+  readonly bottleneck: Bottleneck;
+  /** For how long commands have had to wait. */
+  readonly forMs: number;
 }
 
 /** The limits on how much may be in progress at once. See the options of the same names. */

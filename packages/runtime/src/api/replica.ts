@@ -259,6 +259,11 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * status. @internal
    */
   readonly mayBeStrained?: boolean;
+  /**
+   * Tells the replica that commands pile up in a queue in front of it, so that it reports an overload. The
+   * effect lasts for half a second. @internal
+   */
+  noteOverload?(): void;
 
   /**
    * Do not call this overload. It exists so that an implementation of `Replica` that was written

@@ -10,7 +10,7 @@ import {
 import { type CallsDeps, encodeReply, methods } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
 
-/** How far the state machine of a node has come. */
+/** How far the state machine of a node has come, and where its other work waits. */
 export interface ApplyReport {
   readonly appliedIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -20,6 +20,14 @@ export interface ApplyReport {
   readonly canLead: boolean;
   /** The time that all calls of `apply` have taken since the node started, in whole milliseconds. */
   readonly applyMs: number;
+  /** This field and the following ones are 0 if the node runs 0.6.0. */
+  readonly lastIndex: LogIndex;
+  /** How many entries wait for the node's disk. */
+  readonly unpersistedCount: number;
+  /** How many commands are pending at the node, in its log or not. */
+  readonly proposalCount: number;
+  /** By how much its recent ticks were late on average, in whole milliseconds. */
+  readonly lateMs: number;
 }
 
 /** What a peer has answered, and when it was asked. */
@@ -41,8 +49,8 @@ interface Peer {
 
 /**
  * Asks other nodes how far their state machines have come, and answers that question. Raft's messages tell
- * only of the log. A leader asks only while it promotes a learner, or while its own state machine is
- * behind.
+ * only of the log. A leader asks while it promotes a learner, or while its own state machine is behind.
+ * Any node asks while it is overloaded.
  */
 export class ApplySurvey {
   readonly #deps: Pick<CallsDeps, "clock" | "forwarding" | "send">;
@@ -116,15 +124,34 @@ export class ApplySurvey {
 /** Encodes a report as the result of a call. */
 export function encodeApplyReport(report: ApplyReport): Uint8Array {
   const { appliedIndex, commitIndex, isRestoring, canLead, applyMs } = report;
+  const queues = [report.lastIndex, report.unpersistedCount, report.proposalCount, report.lateMs];
   return joinChunks(
-    encodeRecord([appliedIndex, commitIndex, Number(isRestoring), Number(canLead), applyMs]),
+    encodeRecord([
+      appliedIndex,
+      commitIndex,
+      Number(isRestoring),
+      Number(canLead),
+      applyMs,
+      ...queues,
+    ]),
   );
 }
 
 /** Decodes the result of a call. Throws `malformed`. */
 export function decodeApplyReport(bytes: Uint8Array): ApplyReport {
-  const fields = decodeRecord(bytes, ["number", "number", "number", "number", "number"]);
+  const fields = decodeRecord(bytes, Array<"number">(9).fill("number"));
   const [appliedIndex = none, commitIndex = none, isRestoring = 0, canLead = 0, applyMs = 0] =
     fields;
-  return { appliedIndex, commitIndex, isRestoring: isRestoring > 0, canLead: canLead > 0, applyMs };
+  const [lastIndex = none, unpersistedCount = 0, proposalCount = 0, lateMs = 0] = fields.slice(5);
+  return {
+    appliedIndex,
+    commitIndex,
+    isRestoring: isRestoring > 0,
+    canLead: canLead > 0,
+    applyMs,
+    lastIndex,
+    unpersistedCount,
+    proposalCount,
+    lateMs,
+  };
 }

@@ -8,6 +8,8 @@ import {
   type RaftNode,
   type Term,
 } from "@quorate/core";
+import type { Candidate } from "../admission/admission.ts";
+import type { Clock } from "../api/ports.ts";
 import { largeMessageBytes, sizeAdvice } from "../options/frames.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
@@ -39,8 +41,8 @@ export const waiting: Place = { kind: "waiting" };
 export const settled: Place = { kind: "settled" };
 
 /** An accepted command whose outcome is not known yet. */
-export class Proposal {
-  readonly command: Uint8Array;
+export class Proposal implements Candidate {
+  command: Uint8Array;
   /** The length of the command, whose buffer may be freed once another leader has cut it from the log. */
   readonly bytes: number;
   /**
@@ -48,10 +50,8 @@ export class Proposal {
    */
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: RaftError) => void;
-  /**
-   * Whether another node forwarded it here. Such a command never waits for a leader.
-   */
-  readonly remote: boolean;
+  readonly origin: NodeId;
+  readonly sequence: number;
   /** See `ProposalOptions`. */
   overtakes = false;
   deadline: SharedDeadline<Proposal> | undefined = undefined;
@@ -67,18 +67,32 @@ export class Proposal {
     command: Uint8Array,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
-    remote: boolean,
+    origin: NodeId,
+    sequence: number,
   ) {
     this.command = command;
     this.bytes = command.length;
     this.resolve = resolve;
     this.reject = reject;
-    this.remote = remote;
+    this.origin = origin;
+    this.sequence = sequence;
+  }
+
+  /** Whether another node forwarded it here. Such a command never waits for a leader. */
+  get remote(): boolean {
+    return this.origin !== none;
   }
 
   /** When the caller stops waiting, on the replica's clock. Infinite as long as the time does not run. */
   get deadlineAt(): number {
     return this.deadline?.at ?? Number.POSITIVE_INFINITY;
+  }
+
+  leftMs(clock: Pick<Clock, "now">): number {
+    const { deadlineAt } = this;
+    return deadlineAt === Infinity
+      ? (this.deadline?.timeoutMs ?? Infinity)
+      : deadlineAt - clock.now();
   }
 }
 

@@ -2,6 +2,8 @@ import { none, RaftNode } from "@quorate/core";
 import { Runs } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Deadlines } from "../time/deadlines.ts";
+import { Admission } from "../admission/admission.ts";
+import type { Proposal } from "./proposal.ts";
 import { Proposals } from "./proposals.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
@@ -28,16 +30,36 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
     commandBytesMax: 100,
     retryMs: 20,
   };
-  const proposals = new Proposals(limits, {
+  const admission = new Admission<Proposal>(
+    {
+      ...limits,
+      clock,
+      tickMs: 100,
+      electionTimeoutTicks: 10,
+      unpersistedBytesMax: 1000,
+      unappliedBytesMax: 1000,
+    },
+    {
+      node,
+      memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
+      diskQueue: { unpersistedBytes: 0 },
+      applyBacklog: { bytes: 0 },
+      takeApplyCalls: () => expect.unreachable(),
+      isDiskFull: () => false,
+      cause: () => "the network",
+      dispatch: (proposal) => proposals.dispatch(proposal),
+      refuse: (proposal, error) => proposals.refuse(proposal, error),
+    },
+  );
+  const proposals: Proposals = new Proposals(limits, {
     node,
     clock,
     deadlines: new Deadlines(clock, (work) => work()),
     runs: new Runs(),
-    refusal: () => undefined,
     refusalOf: () => undefined,
     isBootstrapping: () => false,
-    lag: { isFull: false, onHeld: () => {}, delay: () => expect.unreachable() },
-    memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
+    isTransferring: () => false,
+    admission,
     forward: (_leader, command) =>
       bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none,
     wake: () => {},

@@ -14,7 +14,7 @@ import type { ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
-import { HeldProposals, type Guards } from "./held-proposals.ts";
+import type { Admission } from "../admission/admission.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import {
   abortOf,
@@ -32,16 +32,15 @@ import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 
-/** How much may be pending at once, and how long refused commands wait. */
+/** How long a command may be, and how long refused commands wait. */
 export interface ProposalLimits {
-  readonly proposalCountMax: number;
-  readonly proposalBytesMax: number;
   readonly commandBytesMax: number;
   readonly retryMs: number;
 }
 
 /** What the table of proposals works with. */
-export interface ProposalsDeps extends Guards {
+export interface ProposalsDeps {
+  readonly admission: Admission<Proposal>;
   readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
@@ -49,14 +48,14 @@ export interface ProposalsDeps extends Guards {
   readonly runs: Runs;
   /** Gets each full buffer of copies that have all been appended, and their number. */
   readonly onBufferDone?: ((buffer: ArrayBufferLike, count: number) => void) | undefined;
-  /** Why this replica accepts no command now; undefined if it does. */
-  refusal(): RaftError | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */
   refusalOf(command: Uint8Array): RaftError | undefined;
   /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
   check?(command: Uint8Array): RaftError | "wait" | undefined;
   /** Whether the leader still has to record who founded the group: no command may come before that. */
   isBootstrapping(): boolean;
+  /** Whether this leader is handing over, so that commands belong with the next one. */
+  isTransferring(): boolean;
   /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
   forward(leader: NodeId, command: Uint8Array, timeoutMs: number): RequestId;
   /** The size of the largest message that a stalled follower has not acknowledged, or 0. */
@@ -92,12 +91,17 @@ export class Proposals {
   #count = 0;
   #bytes = 0;
   readonly #waiting = new Set<Proposal>();
-  readonly #held: HeldProposals;
+  /** Whether the leader has sent commands back, which held ones must not pass. */
+  #hasReturned = false;
+  #sequence = 0;
+  readonly #admission: Admission<Proposal>;
   readonly #proposed = new AppendedProposals();
   /** The place that the commands of the latest term share. */
   #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
   readonly #forwarded = new Map<RequestId, Proposal>();
   readonly #writer: RunWriter;
+  /** Copies commands that will be held. The log would keep refused ones in memory if they shared buffers. */
+  readonly #heldWriter: RunWriter;
   /** The deadline of the latest command. */
   #deadline: SharedDeadline<Proposal> | undefined;
   #retry: Timer | undefined;
@@ -105,20 +109,16 @@ export class Proposals {
     if (proposal.place === settled) return;
     const { node } = this.#deps;
     const bytes = this.#deps.unacknowledgedBytes?.();
-    if (this.#held.delete(proposal)) this.#settle(proposal, this.#held.delay());
-    else this.#settle(proposal, expiryOf(proposal, node, this.#deps.refusal(), bytes));
+    if (this.#admission.delete(proposal)) this.#settle(proposal, this.#admission.delay());
+    else this.#settle(proposal, expiryOf(proposal, node, this.#admission.refusal(), bytes));
   };
 
   constructor(limits: ProposalLimits, deps: ProposalsDeps) {
     this.#deps = deps;
     this.#limits = limits;
     this.#writer = new RunWriter(deps.runs, deps.onBufferDone);
-    this.#held = new HeldProposals({
-      memory: deps.memory,
-      lag: deps.lag,
-      dispatch: (proposal) => this.#dispatch(proposal),
-      refuse: (proposal, error) => this.#settle(proposal, error),
-    });
+    this.#heldWriter = new RunWriter(deps.runs);
+    this.#admission = deps.admission;
   }
 
   /** The number of pending commands. */
@@ -131,6 +131,11 @@ export class Proposals {
     return this.#bytes;
   }
 
+  /** Whether a forwarded command is pending. */
+  get awaitsAnswer(): boolean {
+    return this.#forwarded.size > 0;
+  }
+
   /** Accepts a command from a user of this replica. Without a leader, it waits for one. */
   submit(
     command: Uint8Array | string,
@@ -140,16 +145,20 @@ export class Proposals {
     reject: Proposal["reject"],
   ): void {
     const bytes = bytesOf("a command", command);
-    const own = bytes instanceof RaftError ? bytes : this.#admit(bytes, isInternal);
-    const proposal = this.#accept(own, timeoutMs, resolve, reject, false);
+    const own =
+      bytes instanceof RaftError
+        ? bytes
+        : (this.#refusal(bytes, overtakes) ?? this.#copy(bytes, isInternal));
+    const proposal = this.#accept(own, timeoutMs, resolve, reject, none);
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
     if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
   }
 
   /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
-  submitRemote(command: Uint8Array, timeoutMs: number, reply: Reply): void {
-    const proposal = this.#accept(this.#admit(command, false), timeoutMs, reply, reply, true);
+  submitRemote(from: NodeId, command: Uint8Array, timeoutMs: number, reply: Reply): void {
+    const own = this.#refusal(command, false) ?? this.#copy(command, false);
+    const proposal = this.#accept(own, timeoutMs, reply, reply, from);
     if (proposal !== undefined) this.#handOver(proposal);
   }
 
@@ -157,24 +166,25 @@ export class Proposals {
   startDeadline(): void {
     this.#deadline?.start(this.#deps.clock);
     this.#deadline = undefined;
+    this.#admission.window?.endBatch();
   }
 
   /** Retries commands that are held, or wait for a leader: one may now be known. */
   retry(): void {
-    const now = this.#deps.clock.now();
-    this.#held.retry(now);
-    if (this.#held.count > 0) this.#retrySoon();
-    if (this.#deps.node.leader === none) return;
-    for (const proposal of this.#waiting) {
-      // Deadlines are noticed late, and a command that can no longer meet its own must not hold up others.
-      if (proposal.deadlineAt <= now) this.#onExpired(proposal);
-      else if (!this.#dispatch(proposal)) return;
+    this.#hasReturned = false;
+    if (this.#deps.node.leader !== none && this.#waiting.size > 0) {
+      for (const proposal of [...this.#waiting].sort((a, b) => a.sequence - b.sequence)) {
+        if (this.#waiting.has(proposal) && !this.dispatch(proposal)) break;
+      }
     }
+    this.#admission.refuseLate();
+    this.#admission.release();
+    if (this.#admission.heldCount > 0) this.#retrySoon();
   }
 
-  /** The core was told of applied entries, which makes room for commands that wait for the state machine. */
-  onApplied(): void {
-    if (this.#held.waitsForApply) this.#held.retry(this.#deps.clock.now());
+  /** Ends a command that was held. */
+  refuse(proposal: Proposal, error: RaftError): void {
+    this.#settle(proposal, error);
   }
 
   /** Successive `entries` were applied: settles the commands that were proposed at their indexes. */
@@ -206,6 +216,12 @@ export class Proposals {
 
   /** `peer` reports the outcome of a command that was forwarded to it. */
   onResult(peer: NodeId, result: ForwardResult): void {
+    this.#admission.onAnswered(peer, result.requestId);
+    this.#takeResult(peer, result);
+    if (!this.#hasReturned) this.#admission.release();
+  }
+
+  #takeResult(peer: NodeId, result: ForwardResult): void {
     const proposal = this.#forwarded.get(result.requestId);
     if (proposal === undefined || proposal.place.kind !== "forwarded") return;
     if (proposal.place.leader !== peer) return;
@@ -219,12 +235,14 @@ export class Proposals {
       return;
     }
     proposal.lastRefusal = error;
+    this.#hasReturned = true;
     this.#leave(proposal);
     this.#wait(proposal);
   }
 
   /** The connection to `peer` was lost, and possibly the commands forwarded to it, or its answers. */
   onDisconnected(peer: NodeId): void {
+    this.#admission.onDisconnected(peer);
     for (const proposal of this.#forwarded.values()) {
       if (proposal.place.kind !== "forwarded" || proposal.place.leader !== peer) continue;
       const lost = `the connection to leader ${peer} was lost${sizeHint(proposal.bytes)}`;
@@ -238,7 +256,7 @@ export class Proposals {
    */
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
-    for (const proposal of this.#held.all()) this.#settle(proposal, untouched);
+    this.#admission.stop(untouched);
     for (const proposal of [...this.#waiting]) this.#settle(proposal, untouched);
     for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
     for (const proposal of [...this.#forwarded.values()]) this.#settle(proposal, pending);
@@ -249,14 +267,14 @@ export class Proposals {
     timeoutMs: number,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
-    remote: boolean,
+    origin: NodeId,
   ): Proposal | undefined {
     if (own instanceof RaftError) {
-      if (!remote) this.#tally(own);
+      if (origin === none) this.#tally(own);
       reject(own);
       return undefined;
     }
-    const proposal = new Proposal(own, resolve, reject, remote);
+    const proposal = new Proposal(own, resolve, reject, origin, ++this.#sequence);
     if (this.#deadline?.join(proposal, timeoutMs) !== true) {
       this.startDeadline();
       this.#deadline = new SharedDeadline(
@@ -273,15 +291,14 @@ export class Proposals {
     return proposal;
   }
 
-  /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
-  #admit(command: Uint8Array, isImmutable: boolean): Uint8Array | RaftError {
-    const refusal = this.#refusal(command);
-    if (refusal !== undefined) return refusal;
+  /** Returns the bytes to keep for `command`, or the reason why it cannot be read. */
+  #copy(command: Uint8Array, isImmutable: boolean): Uint8Array | RaftError {
     const { role, term, lastIndex } = this.#deps.node;
-    // A leader always copies, because that also encodes its next entry.
-    if (isImmutable && role !== "leader") return command;
+    const willWait = this.#admission.heldCount > 0;
+    // A leader copies even those, because that also encodes its next entry.
+    if (isImmutable && (willWait || role !== "leader")) return command;
     try {
-      return this.#writer.copy(command, term, lastIndex + 1);
+      return (willWait ? this.#heldWriter : this.#writer).copy(command, term, lastIndex + 1);
     } catch (cause) {
       return new RaftError("invalid_argument", "the command cannot be copied", { cause });
     }
@@ -300,8 +317,8 @@ export class Proposals {
     return true;
   }
 
-  #refusal(command: Uint8Array): RaftError | undefined {
-    const { proposalCountMax, proposalBytesMax, commandBytesMax } = this.#limits;
+  #refusal(command: Uint8Array, overtakes: boolean): RaftError | undefined {
+    const { commandBytesMax } = this.#limits;
     const problem = this.#deps.refusalOf(command);
     if (problem !== undefined) return problem;
     if (command.length > commandBytesMax) {
@@ -310,24 +327,24 @@ export class Proposals {
         `a command must have at most ${commandBytesMax} bytes: got ${command.length}`,
       );
     }
-    const isTooMany = this.#count >= proposalCountMax;
-    const isTooMuch = this.#count > 0 && this.#bytes + command.length > proposalBytesMax;
-    if (!isTooMany && !isTooMuch) return this.#deps.refusal();
-    if (this.#held.count > 0) return this.#held.delay();
-    const amount = isTooMany ? this.#count : `${this.#bytes} bytes of`;
-    return new RaftError("busy", `${amount} proposals are pending`);
+    return this.#admission.refusalOfNew(command.length, overtakes, this);
   }
 
   /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
-  #dispatch(proposal: Proposal): boolean {
-    const refusal = this.#deps.refusal();
+  dispatch(proposal: Proposal): boolean {
+    // Deadlines are noticed late, and a command that can no longer meet its own must not hold up others.
+    if (proposal.leftMs(this.#deps.clock) <= 0) {
+      this.#onExpired(proposal);
+      return true;
+    }
+    const refusal = this.#admission.refusal();
     if (refusal === undefined) return this.#handOver(proposal);
     this.#settle(proposal, refusal);
     return true;
   }
 
   /**
-   * Hands over a waiting command as `#dispatch` does, when this replica is already known to accept
+   * Hands over a waiting command as `dispatch` does, when this replica is already known to accept
    * commands.
    */
   #handOver(proposal: Proposal): boolean {
@@ -354,11 +371,11 @@ export class Proposals {
 
   #propose(proposal: Proposal): boolean {
     const { node } = this.#deps;
-    const refusal = this.#held.check(proposal, this.#bytes);
-    if (refusal !== undefined) {
-      if (refusal === "wait") this.#hold(proposal);
-      else this.#settle(proposal, refusal);
-      return true;
+    if (!this.#deps.isTransferring()) {
+      if (!this.#mayPass(proposal)) return true;
+      if (this.#admission.heldCount > 0) {
+        proposal.command = this.#writer.copy(proposal.command, node.term, node.lastIndex + 1);
+      }
     }
     let index: LogIndex;
     try {
@@ -388,6 +405,7 @@ export class Proposals {
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.push(proposal);
+    this.#admission.onPassed(proposal, index);
     this.#deps.monitor?.proposed(proposal, index);
     this.#deps.wake();
     if (lost === undefined) return;
@@ -399,8 +417,9 @@ export class Proposals {
   }
 
   #forward(proposal: Proposal): boolean {
-    this.startDeadline();
     const { leader } = this.#deps.node;
+    if (leader !== none && !this.#mayPass(proposal)) return true;
+    this.startDeadline();
     const timeoutMs = Math.ceil(proposal.deadlineAt - this.#deps.clock.now());
     const requestId =
       leader === none || timeoutMs < 1
@@ -413,6 +432,7 @@ export class Proposals {
     this.#leave(proposal);
     proposal.place = { kind: "forwarded", leader, requestId };
     this.#forwarded.set(requestId, proposal);
+    this.#admission.onPassed(proposal, requestId);
     return true;
   }
 
@@ -420,17 +440,22 @@ export class Proposals {
   #wait(proposal: Proposal): void {
     this.startDeadline();
     proposal.place = waiting;
-    this.#held.delete(proposal);
+    this.#admission.delete(proposal);
     this.#waiting.add(proposal);
     this.#retrySoon();
   }
 
-  /** Makes a waiting proposal wait for memory, or for the state machine. */
-  #hold(proposal: Proposal): void {
-    this.startDeadline();
-    this.#waiting.delete(proposal);
-    this.#held.add(proposal, this.#deps.clock.now());
-    this.#retrySoon();
+  /** Whether `proposal` may be appended or forwarded now. If not, it is held or settled. */
+  #mayPass(proposal: Proposal): boolean {
+    const verdict = this.#admission.check(proposal, this.#bytes);
+    if (verdict === "wait") {
+      this.#waiting.delete(proposal);
+      this.#admission.hold(proposal);
+      // The pump starts the deadline.
+      if (proposal.deadlineAt === Infinity) this.#deps.wake();
+      this.#retrySoon();
+    } else if (verdict !== undefined) this.#settle(proposal, verdict);
+    return verdict === undefined;
   }
 
   #retrySoon(): void {
@@ -466,7 +491,7 @@ export class Proposals {
     switch (proposal.place.kind) {
       case "waiting":
         if (this.#waiting.size > 0) this.#waiting.delete(proposal);
-        this.#held.delete(proposal);
+        this.#admission.delete(proposal);
         break;
       case "forwarded":
         this.#forwarded.delete(proposal.place.requestId);

@@ -75,6 +75,7 @@ const standstills: ReadonlySet<FindingCode> = new Set([
   "commit_stalled",
   "apply_stalled",
   "apply_slow",
+  "overloaded",
 ]);
 
 /** The work in the background that keeps failing or hangs, unless one of the `others` is the cause. */

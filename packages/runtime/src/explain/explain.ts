@@ -6,6 +6,7 @@ import { explainLeader } from "./leader.ts";
 import { explainMemory } from "./memory.ts";
 import { explainEnd, explainNode } from "./node.ts";
 import { explainOrigins } from "./origin.ts";
+import { explainOverload } from "./overload.ts";
 import { explainLinks, explainPeers, explainWork } from "./peers.ts";
 import { type Finding, ranked } from "../api/finding.ts";
 
@@ -31,6 +32,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
   const { forming } = status;
   const findings = [
     ...explainNode(status),
+    ...explainOverload(status),
     ...explainMemory(status),
     ...explainCertificates(status),
     ...explainLinks(status),

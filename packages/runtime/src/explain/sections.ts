@@ -14,6 +14,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "commit_stalled",
     "apply_stalled",
     "apply_slow",
+    "overloaded",
     "apply_blocks",
     "index_not_committed",
     "index_not_applied",

@@ -26,6 +26,8 @@ export interface ApplyMonitorDeps {
   readonly lag: ApplyLag;
   readonly survey: ApplySurvey;
   ownReport(): ApplyReport;
+  /** For how long this leader has been holding commands back because of its state machine. */
+  overloadedTicks(): Ticks;
   runningCall(): RunningCall | undefined;
   isChangingMembers(): boolean;
 }
@@ -71,7 +73,7 @@ export class ApplyMonitor {
     const { node, lag } = this.#deps;
     this.#backoffTicks += count;
     if (this.#backoffTicks > forgetTimeouts * this.#timeoutTicks) this.#backoff = 1;
-    const isBehind = lag.waitingTicks >= this.#timeoutTicks || lag.overloadedTicks > 0;
+    const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#deps.overloadedTicks() > 0;
     this.#patienceTimeouts =
       lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
     if (node.role !== "leader" || !isBehind) {
@@ -114,7 +116,7 @@ export class ApplyMonitor {
     const { lag } = this.#deps;
     const unitTicks = this.#backoff * this.#timeoutTicks;
     if (lag.waitingTicks < this.#patienceTimeouts * unitTicks) return none;
-    const isOverloaded = lag.overloadedTicks >= overloadedTimeouts * unitTicks;
+    const isOverloaded = this.#deps.overloadedTicks() >= overloadedTimeouts * unitTicks;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
     for (const [id, report] of furthestFirst) {

@@ -112,6 +112,11 @@ export class Leadership {
     return this.#diskMonitor.isStuck && this.#deps.node.role !== "leader";
   }
 
+  /** Whether this leader is handing over, and the core refuses commands. */
+  get isTransferring(): boolean {
+    return this.#transfer !== undefined && this.#deps.node.status().transferTarget !== none;
+  }
+
   /** The state of the disk. */
   get disk(): Pick<DiskMonitor, "writingTicks" | "isStuck"> {
     return this.#diskMonitor;

@@ -22,11 +22,10 @@ export interface LoopControl {
   onPersisted(number: number, messages: readonly Message[]): void;
   onFull(): void;
   onRecovered(): void;
-  /**
-   * Returns why the replica accepts no command or membership change now, or undefined if it accepts
-   * them.
-   */
-  proposalRefusal(): RaftError | undefined;
+  /** Whether the replica refuses commands for lack of room on its disk. */
+  isDiskFull(): boolean;
+  /** Whether a pump is running. */
+  isPumping(): boolean;
   /**
    * Returns why the replica does not accept a call with `options` now, or undefined if it accepts
    * the call.

@@ -10,13 +10,13 @@ import type { Members } from "../members/members.ts";
 import type { Observer } from "../observe/observer.ts";
 import { IdleGroup } from "../time/idle-group.ts";
 import type { CommandGate } from "../versions/gate.ts";
-import type { StateParts } from "./state-parts.ts";
+import type { Admission } from "../admission/admission.ts";
 import type { Wiring } from "./wiring.ts";
 
 interface Neighbours {
   readonly leadership: Leadership;
   readonly leaderMonitor: LeaderMonitor;
-  readonly state: StateParts;
+  readonly admission: Pick<Admission<never>, "waitingMs">;
   readonly members: Members;
   readonly observer: Observer;
   readonly diskGuard: DiskGuard;
@@ -47,7 +47,7 @@ export function newIdleGroup<Query, Answer>({
         parts.diskGuard.isFull ||
         parts.logReader.needsTicks ||
         parts.memory.isShort ||
-        parts.state.lag.overloadedTicks > 0 ||
+        parts.admission.waitingMs > 0 ||
         parts.members.isBusy ||
         parts.gate?.isBusy === true ||
         parts.leadership.isBusy((peer) => liveness.isAway(peer))

@@ -3,7 +3,7 @@ import type { MemoryGuard } from "../admission/memory-guard.ts";
 import type { DiskQueue } from "../disk/queue.ts";
 import type { Members } from "../members/members.ts";
 import type { Observer } from "../observe/observer.ts";
-import { isLearnerBehind } from "../snapshots/for-joiner.ts";
+import { isBacklogFull } from "../admission/follower-backlog.ts";
 import type { ApplyBacklog } from "../state/apply-backlog.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import { Inbox, type InboxDeps } from "./inbox.ts";
@@ -56,8 +56,7 @@ export function newInbox<Query, Answer>(
     },
     isBehind: () =>
       parts.diskQueue.unpersistedBytes > options.unpersistedBytesMax ||
-      parts.applyBacklog.bytes > options.unappliedBytesMax ||
-      isLearnerBehind(opened.node, parts.applyBacklog.bytes, options.unappliedBytesMax) ||
+      isBacklogFull(opened.node, parts.applyBacklog.bytes, options) ||
       parts.memory.isBehind,
     isStalled: () => parts.state.lag.isStalled,
     isSilent: () => loop.isSilent(),

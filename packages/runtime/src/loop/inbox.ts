@@ -272,7 +272,7 @@ export class Inbox {
   #onForward(from: NodeId, { requestId, command, timeoutMs }: Forward): void {
     const { forwarding, proposals } = this.#deps;
     if (!forwarding.isNew(from, requestId)) return;
-    proposals.submitRemote(command, timeoutMs, (result) => {
+    proposals.submitRemote(from, command, timeoutMs, (result) => {
       if (this.#deps.maySend()) forwarding.answer(from, requestId, result);
     });
   }

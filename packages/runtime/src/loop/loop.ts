@@ -35,7 +35,7 @@ import { Scope } from "../time/scope.ts";
 import type { LoopControl } from "./control.ts";
 import type { Entries, LoopOptions, Opened } from "./opened.ts";
 import { ReplicaParts } from "./parts.ts";
-import { isOver, proposalRefusalIn, refusalIn, type ReplicaState, unhandedIn } from "./state.ts";
+import { isOver, refusalIn, type ReplicaState, unhandedIn } from "./state.ts";
 import { replicaStatusOf } from "./status.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { Ticker } from "../time/ticker.ts";
@@ -228,9 +228,13 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   get mayBeStrained(): boolean {
-    const { applyQueue, state, background } = this.#parts;
-    const isSlow = state.lag.overloadedTicks > 0 || state.pace.repeatedBlockMs > 0;
+    const { applyQueue, state, background, admission } = this.#parts;
+    const isSlow = admission.waitingMs > 0 || state.pace.repeatedBlockMs > 0;
     return isSlow || applyQueue.running !== undefined || background.failing() !== undefined;
+  }
+
+  noteOverload(): void {
+    this.#parts.admission.onWaiting();
   }
 
   flightRecord(): Uint8Array | undefined {
@@ -272,7 +276,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       onPersisted: (number, messages) => this.#onPersisted(number, messages),
       onFull: () => this.#onDiskState("full"),
       onRecovered: () => this.#onDiskState("running"),
-      proposalRefusal: () => this.#proposalRefusal(),
+      isDiskFull: () => this.#state.kind === "full",
+      isPumping: () => this.#pumping !== undefined,
       refusalOf: (options) => this.#refusalOf(options),
       isSilent: () => this.#isSilent(),
       maySend: () => this.#state.kind !== "failed",
@@ -311,7 +316,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     observer.onTicks(lateMs, this.#state.kind === "full");
     leaderMonitor.onTicks(count);
     if (lateMs >= tickMs * tickCatchUpMax) reads.onPause();
-    const unheld = this.#parts.onTicks(count);
+    const unheld = this.#parts.onTicks(count, lateMs);
     if (!diskGuard.isAtRest) {
       leadership.onTicks(count, lateMs);
       const passing = leadership.isFrozen ? 0 : unheld;
@@ -412,6 +417,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     if (!diskQueue.hasQueued) this.#parts.runs.forget();
     applyQueue.run();
     applyBacklog.count();
+    this.#parts.admission.onApplied();
     this.#ticker?.keepAlive(!this.#parts.leadership.isAlone);
     this.#ticker?.setStride(this.#parts.stride);
     this.#pumping = undefined;
@@ -467,21 +473,6 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     const state = this.#parts.shutdown.isWaiting ? ({ kind: "closed" } as const) : this.#state;
     const check = options?.isInternal === true ? checkNotAborted : checkCallOptions;
     return refusalIn(state) ?? check(options);
-  }
-
-  /**
-   * Returns why no command can be passed to the core or the leader now, or undefined if one can.
-   */
-  #proposalRefusal(): RaftError | undefined {
-    const { diskQueue, applyBacklog } = this.#parts;
-    // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#node.role === "leader" ? applyBacklog.bytes : 0;
-    return proposalRefusalIn(
-      this.#state,
-      diskQueue.unpersistedBytes,
-      unappliedBytes,
-      this.#options,
-    );
   }
 
   /** Stops the replica because of an error, or because the group has removed it. */

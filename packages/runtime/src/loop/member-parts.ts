@@ -12,6 +12,7 @@ import type { Events } from "../observe/events.ts";
 import type { Observer } from "../observe/observer.ts";
 import type { SnapshotSender } from "../snapshots/sender.ts";
 import type { Entries } from "./opened.ts";
+import type { Admission } from "../admission/admission.ts";
 import type { StateParts } from "./state-parts.ts";
 import type { Wiring } from "./wiring.ts";
 
@@ -24,6 +25,7 @@ interface Neighbours {
   readonly proposals: Proposals;
   readonly sender: SnapshotSender;
   readonly state: StateParts;
+  readonly admission: Pick<Admission<never>, "refusal">;
   checkVoter(id: NodeId): RaftError | "wait" | undefined;
 }
 
@@ -49,7 +51,7 @@ export function newMembers<Query, Answer>(
     isAway: (peer) => options.liveness?.isAway(peer) === true,
     survey: parts.state.survey,
     checkVoter: (peer) => parts.checkVoter(peer),
-    refusal: () => loop.proposalRefusal(),
+    refusal: () => parts.admission.refusal(),
     wake: () => loop.wake(),
     onChanged: ({ confState, table }, peers, gone) => {
       network.setPeers(peers);

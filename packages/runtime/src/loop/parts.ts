@@ -49,6 +49,10 @@ import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
 import { type Entries, inMemoryOf, type LoopOptions, type Opened } from "./opened.ts";
 import { newCommandBuffers, newDiskGuard, newDiskQueue, newLogReader } from "./disk-parts.ts";
+import type { Admission } from "../admission/admission.ts";
+import type { Proposal } from "../calls/proposal.ts";
+import type { BottleneckMonitor } from "../observe/bottleneck.ts";
+import { newAdmission, newBottleneckMonitor } from "./admission-parts.ts";
 import { newIdleGroup } from "./idle-parts.ts";
 import {
   newFastFailover,
@@ -103,6 +107,8 @@ export class ReplicaParts<Query, Answer> {
   readonly bootstrap: Bootstrap;
   readonly membersCalls: MembersCalls;
   readonly gate: CommandGate | undefined;
+  readonly admission: Admission<Proposal>;
+  readonly bottlenecks: BottleneckMonitor;
   readonly proposals: Proposals;
   readonly reads: Reads<Query, Answer>;
   readonly digests: Digests;
@@ -184,6 +190,8 @@ export class ReplicaParts<Query, Answer> {
     this.#defineMethods();
     this.gate = this.#newGate();
     this.memory = new MemoryGuard(options, inMemoryOf(opened), this);
+    this.admission = newAdmission(wiring);
+    this.bottlenecks = newBottleneckMonitor(wiring);
     this.proposals = this.#newProposals();
     this.reads = this.#newReads();
     const interrupt = (task: ExclusiveTask): void => this.interrupt(task);
@@ -227,13 +235,15 @@ export class ReplicaParts<Query, Answer> {
    * Tells the parts that count ticks that `count` ticks have passed. Returns how many of them the
    * core should receive.
    */
-  onTicks(count: number): number {
+  onTicks(count: number, lateMs: number): number {
     this.outbox.onTicks();
     this.heartbeats?.onTicks(count, this.#isCalm);
     this.diskGuard.onTicks(count);
     this.logReader.onTicks();
     this.memory.onTicks();
     this.state.lag.onTicks(count);
+    this.admission.onTicks(count, this.proposals.awaitsAnswer);
+    this.bottlenecks.onTicks(lateMs);
     this.gate?.onTicks();
     const unheld = this.#schedule?.onTicks(count) ?? count;
     if (unheld === 0) this.memory.onTicksHeld();
@@ -355,7 +365,8 @@ export class ReplicaParts<Query, Answer> {
     this.memory.measure();
     this.commitNotifier?.onApplied();
     this.gate?.observe();
-    this.proposals.onApplied();
+    // A pump does this once, after all its calls of the state machine.
+    if (!this.#loop.isPumping()) this.admission.onApplied();
     // If only commands were applied and the core has no work, no part needs a pump.
     if (restored !== undefined || !this.#wereCommands || node.hasReady) this.#loop.wake();
   }
@@ -414,18 +425,15 @@ export class ReplicaParts<Query, Answer> {
       deadlines: this.deadlines,
       runs: this.runs,
       onBufferDone: this.buffers?.adopt.bind(this.buffers),
-      refusal: () => {
-        this.idleGroup?.stir();
-        return this.#loop.proposalRefusal();
-      },
       refusalOf: (command) => {
+        this.idleGroup?.stir();
         const refusal = this.#sessionSupport.refusalOf(command);
         return refusal && (this.gate?.ownRefusalOf(command) ?? refusal);
       },
       check: (command) => this.gate?.check(command),
       isBootstrapping: () => this.members.isBootstrapping,
-      memory: this.memory,
-      lag: this.state.lag,
+      isTransferring: () => this.leadership.isTransferring,
+      admission: this.admission,
       unacknowledgedBytes: () => this.observer.unacknowledgedBytes,
       forward: (leader, command, timeoutMs) => this.forwarding.send(leader, command, timeoutMs),
       wake: () => this.#loop.wake(),

@@ -5,6 +5,7 @@ import { type ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallsDeps } from "../calls/calls.ts";
 import { ApplyMonitor } from "../leadership/apply-monitor.ts";
 import type { Members } from "../members/members.ts";
+import type { BottleneckMonitor } from "../observe/bottleneck.ts";
 import type { ApplyQueue } from "../state/apply-queue.ts";
 import { ApplyLag } from "../state/lag.ts";
 import { ApplyPace } from "../state/pace.ts";
@@ -23,6 +24,8 @@ const hostDivisor = 4;
 
 interface Neighbours {
   readonly members: Members;
+  readonly proposals: { readonly count: number };
+  readonly bottlenecks: Pick<BottleneckMonitor, "lateMs" | "applyOverloadedMs">;
   readonly applyQueue: Pick<ApplyQueue<never, unknown>, "running">;
 }
 
@@ -32,6 +35,7 @@ export interface StateParts {
   readonly lag: ApplyLag;
   readonly survey: ApplySurvey;
   readonly monitor: ApplyMonitor;
+  readonly ownReport: () => ApplyReport;
 }
 
 /** Creates the `StateParts` of a replica. */
@@ -43,8 +47,8 @@ export function newStateParts<Query, Answer>(
   const ownSliceMs = Math.min(sliceMsMax, (tickMs * electionTimeoutTicks) / slicesPerTimeout);
   const sliceMs = liveness === undefined ? ownSliceMs : ownSliceMs / hostDivisor;
   const pace = new ApplyPace(clock, sliceMs, () => loop.wake());
-  const lag = new ApplyLag(options, node, pace.batchSize);
-  const ownReport = (): ApplyReport => reportOf(node, lag, pace);
+  const lag = new ApplyLag(electionTimeoutTicks, node);
+  const ownReport = (): ApplyReport => reportOf(node, lag, pace, parts);
   const survey = new ApplySurvey(calls, tickMs / 2, ownReport);
   const monitor = new ApplyMonitor(electionTimeoutTicks, {
     node,
@@ -52,10 +56,11 @@ export function newStateParts<Query, Answer>(
     lag,
     survey,
     ownReport,
+    overloadedTicks: () => parts.bottlenecks.applyOverloadedMs / tickMs,
     runningCall: () => parts.applyQueue.running,
     isChangingMembers: () => parts.members.change !== undefined,
   });
-  return { pace, lag, survey, monitor };
+  return { pace, lag, survey, monitor, ownReport };
 }
 
 /**
@@ -72,9 +77,19 @@ export function stopStateMachine<Query, Answer>(
   return Scope.ofCall(clock, {}, closeWaitMs).wait("the state machine", stopped).catch(expected);
 }
 
-function reportOf(node: RaftNode, lag: ApplyLag, pace: ApplyPace): ApplyReport {
-  const { id, appliedIndex, commitIndex, firstIndex, confState } = node;
+function reportOf(node: RaftNode, lag: ApplyLag, pace: ApplyPace, parts: Neighbours): ApplyReport {
+  const { id, appliedIndex, commitIndex, firstIndex, lastIndex, confState } = node;
   const isRestoring = appliedIndex < firstIndex - 1;
   const canLead = confState.voters.includes(id) && !isRestoring && !lag.isStalled;
-  return { appliedIndex, commitIndex, isRestoring, canLead, applyMs: Math.round(pace.totalMs) };
+  return {
+    appliedIndex,
+    commitIndex,
+    isRestoring,
+    canLead,
+    applyMs: Math.round(pace.totalMs),
+    lastIndex,
+    unpersistedCount: Math.max(0, lastIndex - node.status().persistedIndex),
+    proposalCount: parts.proposals.count,
+    lateMs: Math.max(0, Math.round(parts.bottlenecks.lateMs)),
+  };
 }

@@ -25,29 +25,6 @@ export function isOver({ kind }: ReplicaState): boolean {
   return kind === "removed" || kind === "failed" || kind === "closed";
 }
 
-/**
- * Returns why a replica in this state, with so many bytes waiting for the disk and the state
- * machine, accepts no command. Returns undefined if it accepts one.
- */
-export function proposalRefusalIn(
-  { kind }: ReplicaState,
-  unpersistedBytes: number,
-  unappliedBytes: number,
-  limits: { readonly unpersistedBytesMax: number; readonly unappliedBytesMax: number },
-): RaftError | undefined {
-  if (kind === "full") return new RaftError("disk_full", "the disk is full; free some space on it");
-  if (unpersistedBytes > limits.unpersistedBytesMax) {
-    return new RaftError("busy", `${unpersistedBytes} bytes of entries are waiting for the disk`);
-  }
-  if (unappliedBytes > limits.unappliedBytesMax) {
-    return new RaftError(
-      "busy",
-      `${unappliedBytes} bytes of entries are waiting for the state machine`,
-    );
-  }
-  return undefined;
-}
-
 /** Returns why a replica in `state` accepts no call, or undefined if it accepts calls. */
 export function refusalIn(state: ReplicaState): RaftError | undefined {
   switch (state.kind) {

@@ -15,7 +15,7 @@ import { messageBytes } from "../network/outbox.ts";
 import { largeMessageBytes } from "../options/frames.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
 import type { Clock, Network } from "../api/ports.ts";
-import type { ApplyLag } from "../state/lag.ts";
+import type { BottleneckMonitor } from "./bottleneck.ts";
 import type { ApplyPace } from "../state/pace.ts";
 import { Stall } from "../time/stall.ts";
 
@@ -32,7 +32,9 @@ export interface ObserverDeps {
 export interface ObservedParts {
   readonly leadership: Pick<Leadership, "disk">;
   readonly applyQueue: { readonly running: string | undefined };
-  readonly state: { readonly lag: ApplyLag; readonly pace: ApplyPace };
+  readonly state: { readonly pace: ApplyPace };
+  readonly admission: { readonly isCongested: boolean };
+  readonly bottlenecks: Pick<BottleneckMonitor, "overload" | "applyOverloadedMs">;
   readonly reads: { readonly oldest: unknown };
   readonly members: Pick<Members, "change" | "origin" | "apart">;
 }
@@ -160,6 +162,7 @@ export class Observer {
       leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
       election: this.#elections.report(),
       strain: this.#strain(now),
+      overload: parts.bottlenecks.overload,
       limits: {
         proposalCountMax,
         proposalBytesMax,
@@ -189,14 +192,15 @@ export class Observer {
   }
 
   #strain(now: number): Strain {
-    const { leadership, applyQueue, state } = this.#deps.parts;
+    const { leadership, applyQueue, state, admission, bottlenecks } = this.#deps.parts;
     const { writingTicks, isStuck } = leadership.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),
       applyStalledMs: this.#apply.lastedMs(now),
       runningCall: applyQueue.running,
-      applyOverloadedMs: state.lag.overloadedTicks * this.#options.tickMs,
+      applyOverloadedMs: bottlenecks.applyOverloadedMs,
+      isCongested: admission.isCongested,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#options.tickMs,

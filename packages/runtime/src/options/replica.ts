@@ -171,7 +171,8 @@ export interface ReplicaOptions<Query, Answer>
 
   /**
    * How many bytes of committed entries may wait for the state machine. Beyond that, a leader
-   * refuses proposals as `busy`, and a follower drops appends, which the leader sends again. The
+   * refuses proposals as `busy`, and a follower drops appends, which the leader sends again. A
+   * follower also does so if the objects of very many small entries take that much memory. The
    * count does not include what was in the log at startup. At least 1.
    *
    * @default 64 MiB

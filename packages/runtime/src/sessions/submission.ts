@@ -1,6 +1,7 @@
 import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
+import type { ReplicaStatus } from "../api/status.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
@@ -150,8 +151,8 @@ class Submission {
     if (leftMs < silenceMsMin) return;
     this.#next = this.#submitter.clock.setTimer(leftMs / 2, () => {
       // The node that has the command may have lost it. If it is only slow, its answer still counts. But
-      // without a leader, all attempts would wait, and then reach the next one together.
-      if (waitsForLeader(this.#submitter.replica)) this.#repeatIfSilent(leftMs / 2);
+      // an attempt that only queues behind the first one adds to the load.
+      if (isKnownToWait(this.#submitter.replica)) this.#repeatIfSilent(leftMs / 2);
       else void this.attempt();
     });
     routinely(this.#next, retrying);
@@ -164,8 +165,12 @@ interface Caller {
   reject(error: unknown): void;
 }
 
-function waitsForLeader(replica: Proposer): boolean {
-  return replica.waitsForLeader?.() ?? replica.status?.().leader === none;
+/** Whether a command is more likely to wait, for a leader or behind others, than to be lost. */
+function isKnownToWait(replica: Proposer): boolean {
+  const waitsForLeader = replica.waitsForLeader?.();
+  if (waitsForLeader === true) return true;
+  const status: Partial<ReplicaStatus> | undefined = replica.status?.();
+  return status?.strain?.isCongested === true || (waitsForLeader ?? status?.leader === none);
 }
 
 function resultOf({ index, result }: Applied): SessionResult {

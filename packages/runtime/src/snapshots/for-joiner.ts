@@ -1,4 +1,4 @@
-import { entryMemoryBytes, ignoreError, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { ignoreError, type LogIndex, none } from "@quorate/core";
 import type { StoredSnapshot } from "@quorate/wal";
 import type { Snapshotter } from "./snapshotter.ts";
 
@@ -22,18 +22,4 @@ export async function prepareForJoiner(
   if (!isLong || bytes < shareMin * (newest?.contentBytes ?? 0)) return;
   // A failure is reported elsewhere, and the log will do.
   await snapshotter.take().catch(ignoreError);
-}
-
-/** The part of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. */
-const learnerShare = 1 / 4;
-
-/**
- * Whether `node` is a learner that should take no more entries until it has applied some. No commit waits for
- * a learner, so during a long restore the entries are better left on the leader's disk than in memory here.
- */
-export function isLearnerBehind(node: RaftNode, unappliedBytes: number, bytesMax: number): boolean {
-  if (unappliedBytes === 0 || !node.confState.learners.includes(node.id)) return false;
-  const count =
-    node.commitIndex - Math.max(node.appliedIndex, node.evictedIndex, node.firstIndex - 1);
-  return unappliedBytes + count * entryMemoryBytes > bytesMax * learnerShare;
 }

@@ -68,13 +68,3 @@ test.each([1, 100])("%i calls that skip their sync do not keep later calls small
   size.onCall(1, 300);
   expect(burst(size, 600, () => 300).length).toBeLessThanOrEqual(count === 1 ? 1 : 4);
 });
-
-test("one delayed call does not let a whole burst into the log, but a fast call does", () => {
-  const size = new BatchSize(50);
-  // Each command costs 5 ms. A pause during the first call makes it seem as if commands were free.
-  size.onCall(5, 25 + 30);
-  size.onCall(10, 50);
-  expect(size.countWithin(500)).toBe(512);
-  size.onCall(10, 0.01);
-  expect(size.countWithin(500)).toBeGreaterThan(100_000);
-});

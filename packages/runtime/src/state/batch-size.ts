@@ -1,9 +1,6 @@
 /** The most commands in the first call of `apply`, when nothing is known about their cost. */
 const firstCountMax = 32;
 
-/** How many commands may wait for `apply` although no call has shown that it keeps up with them. */
-const unmeasuredCountMax = 512;
-
 /** A call may have this many times as many commands as one that was measured. */
 const growthMax = 8;
 
@@ -39,7 +36,6 @@ export class BatchSize {
   readonly #targetMs: number;
   #countMax = firstCountMax;
   #callMs = 0;
-  #commandMs: number | undefined;
   /** The call with which the next one of another size is compared. */
   #earlierCount = 0;
   #earlierMs = 0;
@@ -55,23 +51,14 @@ export class BatchSize {
     return this.#countMax;
   }
 
-  /** How many commands take about `ms`, but at least those of two calls. */
-  countWithin(ms: number): number {
-    if (this.#commandMs === undefined) return unmeasuredCountMax;
-    const estimated = Math.max(2, Math.max(ms, 2 * this.#callMs) / this.#commandMs);
-    // After one delayed call, commands can seem to cost nothing. So the last call's rate limits the estimate.
-    const measured = (ms * this.#earlierCount) / this.#earlierMs;
-    return Math.min(estimated, Math.max(measured, 2 * this.#countMax, unmeasuredCountMax));
-  }
-
   /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */
   onCall(count: number, ms: number, hasBlocked = true): void {
     this.#estimateCall(count, ms);
     const callMs = this.#callMs;
     const targetMs = hasBlocked ? this.#targetMs : unblockedFactor * this.#targetMs;
     const commandsMs = Math.max(0, ms - callMs);
-    this.#commandMs = commandsMs / count;
-    const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs) / this.#commandMs));
+    const commandMs = commandsMs / count;
+    const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs) / commandMs));
     const isCostly = commandsMs > Math.max(2 * callMs, noiseShare * targetMs);
     if (isCostly) this.#countMax = Math.min(this.#countMax, fitting);
     this.#fallBackTo(Math.ceil(this.#countMax / 2));

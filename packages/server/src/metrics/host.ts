@@ -96,6 +96,7 @@ function summedStatus(own: ReplicaStatus, sets: readonly SetFigures[]): ReplicaS
     ...own,
     counters: sets.flatMap(({ counters }) => counters).reduce(added, own.counters),
     pending: all.map(({ pending }) => pending).reduce(added),
+    overload: all.find(({ overload }) => overload !== undefined)?.overload,
     logBytes: sum(all, ({ logBytes }) => logBytes),
     unpersistedBytes: sum(all, ({ unpersistedBytes }) => unpersistedBytes),
     unappliedBytes: sum(all, ({ unappliedBytes }) => unappliedBytes),

@@ -2,7 +2,12 @@ import { storeStatusOf } from "@quorate/coordinate";
 import { membersOf, type NodeId, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
-import type { Replica, ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
+import {
+  bottlenecks,
+  type Replica,
+  type ReplicaObserver,
+  type ReplicaStatus,
+} from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "prom-client";
 import type { RefusedClient } from "../http/admission/connections.ts";
@@ -205,6 +210,16 @@ export class NodeMetrics {
   }
 
   #addQueues(): void {
+    this.#gauge(
+      "quorate_overloaded",
+      "1 for the bottleneck while commands arrive faster than the group completes them.",
+      ["bottleneck"],
+      (gauge, { overload }) => {
+        for (const bottleneck of bottlenecks) {
+          gauge.set({ bottleneck }, Number(bottleneck === overload?.bottleneck));
+        }
+      },
+    );
     this.#number(
       "quorate_unpersisted_bytes",
       "Bytes of entries waiting for the disk.",

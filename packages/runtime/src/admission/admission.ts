@@ -1,0 +1,302 @@
+import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import type { ApplyCalls } from "../state/pace.ts";
+import { HeldCommands, type Hold, type Queued } from "./held.ts";
+import type { MemoryGuard } from "./memory-guard.ts";
+import { Window, type WindowTimes } from "./window.ts";
+
+/** The time from the append to the apply. */
+export const leaderTimes: WindowTimes = { patienceMs: 1000, queueMs: 300 };
+/** The time from forwarding to the answer, which includes the leader's. */
+const followerTimes: WindowTimes = { patienceMs: 1500, queueMs: 700 };
+
+/** Commands that have had to wait for this long are an overload, and not a burst. */
+const burstMsMax = 1500;
+/** An overload is over when no command has had to wait for this long. */
+const calmMsMin = 500;
+
+/** A held command keeps a quarter of its time, but at most this much, in case it takes longer than others. */
+const marginMsMax = 1000;
+
+/** What the rule needs to know of a command. */
+export interface Candidate extends Queued {
+  readonly command: Uint8Array;
+  /** Whether the command passes those that wait, and the limits on time. */
+  readonly overtakes: boolean;
+  /** How long its caller still waits, in milliseconds. */
+  leftMs(clock: Pick<Clock, "now">): number;
+}
+
+/** The options of a replica that set its pace, and bound its memory. */
+export interface AdmissionOptions {
+  readonly clock: Clock;
+  readonly tickMs: number;
+  readonly electionTimeoutTicks: Ticks;
+  readonly proposalCountMax: number;
+  readonly proposalBytesMax: number;
+  readonly unpersistedBytesMax: number;
+  readonly unappliedBytesMax: number;
+}
+
+/** What the rule measures, and where commands go. */
+export interface AdmissionDeps<Command> {
+  readonly node: Pick<RaftNode, "id" | "term" | "leader" | "appliedIndex">;
+  readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
+  readonly diskQueue: { readonly unpersistedBytes: number };
+  readonly applyBacklog: { readonly bytes: number };
+  readonly takeApplyCalls: () => ApplyCalls;
+  isDiskFull(): boolean;
+  /** Names what the commands in flight wait for, and says what helps. */
+  cause(): string;
+  /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
+  dispatch(command: Command): void;
+  /** Ends a held command, which is then deleted here. */
+  refuse(command: Command, error: RaftError): void;
+}
+
+/**
+ * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
+ * a follower. `docs/internals/overload.md` explains the rule.
+ *
+ * A command that times out after that step has an unknown outcome, and still takes the group's time. So only
+ * as many take the step as are done soon, according to the `Window`. The others are held here, and are
+ * refused as not applied when they no longer have the time.
+ */
+export class Admission<Command extends Candidate> {
+  readonly #options: AdmissionOptions;
+  readonly #deps: AdmissionDeps<Command>;
+  readonly #held = new HeldCommands<Command>();
+  /** The window of the latest leadership under which this replica had a command. */
+  #latest: { readonly leader: NodeId; readonly term: Term; readonly window: Window } | undefined;
+  /** What the first of the held commands lacks. */
+  #lack: "time" | "memory" = "time";
+  /** The held command that is being dispatched. */
+  #first: Command | undefined;
+  /** Whether the oldest entry was overdue at the last tick, or after the last apply. */
+  #isOverdue = false;
+  #waitingMs = 0;
+  #calmMs = Infinity;
+  /** Refusals share an error until the next tick, since making one costs more than a small command. */
+  #busy: RaftError | undefined;
+
+  constructor(options: AdmissionOptions, deps: AdmissionDeps<Command>) {
+    this.#options = options;
+    this.#deps = deps;
+  }
+
+  /** How many commands are held. */
+  get heldCount(): number {
+    return this.#held.count;
+  }
+
+  /** For how long commands have been waiting for the group to get through earlier ones. */
+  get waitingMs(): number {
+    return this.#waitingMs;
+  }
+
+  /** The commands in flight under the present leader, if there have been any. */
+  get window(): Window | undefined {
+    const latest = this.#latest;
+    const { leader, term } = this.#deps.node;
+    return latest?.leader === leader && latest.term === term ? latest.window : undefined;
+  }
+
+  /** Whether a command that has had no answer for long is more likely in a queue than lost. */
+  get isCongested(): boolean {
+    return this.#waitingMs > 0 || this.window?.isSlowButMoving === true;
+  }
+
+  /** Why this replica passes on no command now, and no change of members. */
+  refusal(): RaftError | undefined {
+    if (this.#deps.isDiskFull()) {
+      return new RaftError("disk_full", "the disk is full; free some space on it");
+    }
+    const { unpersistedBytes } = this.#deps.diskQueue;
+    if (unpersistedBytes > this.#options.unpersistedBytesMax) {
+      return new RaftError("busy", `${unpersistedBytes} bytes of entries are waiting for the disk`);
+    }
+    // A follower only forwards commands, so the backlog of its own state machine does not matter.
+    const unappliedBytes = this.#leads ? this.#deps.applyBacklog.bytes : 0;
+    if (unappliedBytes <= this.#options.unappliedBytesMax) return undefined;
+    return new RaftError(
+      "busy",
+      `${unappliedBytes} bytes of entries are waiting for the state machine`,
+    );
+  }
+
+  /** Why a new command of `length` bytes may not even wait beside the `pending` ones. */
+  refusalOfNew(
+    length: number,
+    overtakes: boolean,
+    pending: { readonly count: number; readonly bytes: number },
+  ): RaftError | undefined {
+    const count = pending.count - (overtakes ? this.#held.count : 0);
+    const bytes = pending.bytes - (overtakes ? this.#held.bytes : 0);
+    const isTooMany = count >= this.#options.proposalCountMax;
+    const isTooMuch = count > 0 && bytes + length > this.#options.proposalBytesMax;
+    if (!isTooMany && !isTooMuch) return this.refusal();
+    if (this.#held.count > 0) return this.delay();
+    const amount = isTooMany ? count : `${bytes} bytes of`;
+    return new RaftError("busy", `${amount} proposals are pending`);
+  }
+
+  /**
+   * Why `candidate` is refused, or that it must be held; undefined if it may go on now. A leader must be
+   * known. `pendingBytes` is the length of all pending commands.
+   */
+  check(candidate: Command, pendingBytes: number): RaftError | "wait" | undefined {
+    const isFirst = candidate === this.#first;
+    if (!candidate.overtakes) {
+      if (this.#held.count > 0 && !isFirst) return "wait";
+      if (!this.#hasTimeFor(candidate)) return this.#waitFor("time");
+    }
+    if (!this.#leads) return undefined;
+    const heldBytes = this.#held.bytes - (isFirst ? candidate.bytes : 0);
+    const verdict = this.#deps.memory.check(candidate.command, pendingBytes, heldBytes);
+    return verdict === "wait" ? this.#waitFor("memory") : verdict;
+  }
+
+  /** `candidate` was appended at the index `position`, or forwarded in the request with that id. */
+  onPassed(candidate: Command, position: number): void {
+    (this.window ?? this.#openWindow()).add(position, candidate.bytes);
+  }
+
+  /** Holds `candidate`. If it is already held, it keeps its place. */
+  hold(candidate: Command): void {
+    if (this.#held.has(candidate)) return;
+    const leftMs = candidate.leftMs(this.#options.clock);
+    const frees = this.#lack === "memory" && this.#deps.memory.frees(candidate.command);
+    const marginMs = frees ? leftMs / 2 : Math.min(leftMs / 4, marginMsMax);
+    this.#held.add({ command: candidate, marginMs, frees, hasLeft: false });
+  }
+
+  /** Returns whether `candidate` was held. */
+  delete(candidate: Command): boolean {
+    return this.#held.delete(candidate);
+  }
+
+  /** The error for a command that cannot be held any longer. */
+  delay(): RaftError {
+    if (this.#lack === "memory") return (this.#busy ??= this.#deps.memory.delay());
+    if (this.#busy !== undefined) return this.#busy;
+    const earlier = `${this.window?.count ?? 0} earlier commands of node ${this.#deps.node.id}`;
+    return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${this.#deps.cause()}`));
+  }
+
+  /** Commands wait, here or in a queue in front of the replica. */
+  onWaiting(): void {
+    this.#calmMs = 0;
+  }
+
+  /** The state machine may have applied entries, which makes room at a leader. */
+  onApplied(): void {
+    const { window } = this;
+    if (window === undefined || !this.#leads) return;
+    window.onDone(this.#deps.node.appliedIndex, this.#waitingMs >= burstMsMax);
+    this.#isOverdue &&= window.isOverdue;
+    if (this.#lack === "time") this.release();
+  }
+
+  /** `peer` has answered the request `id`. So the earlier ones have arrived too, or never will. */
+  onAnswered(peer: NodeId, id: number): void {
+    if (peer === this.#deps.node.leader) this.window?.onDone(id, this.#waitingMs >= burstMsMax);
+  }
+
+  /** What was forwarded to `peer` will not be answered. */
+  onDisconnected(peer: NodeId): void {
+    if (peer === this.#latest?.leader) this.#latest = undefined;
+  }
+
+  /** `count` ticks have passed. `awaitsAnswer` says whether any forwarded command is still pending. */
+  onTicks(count: Ticks, awaitsAnswer: boolean): void {
+    const { tickMs, electionTimeoutTicks } = this.#options;
+    const ms = count * tickMs;
+    this.#waitingMs = this.#calmMs < calmMsMin ? this.#waitingMs + ms : 0;
+    this.#calmMs += ms;
+    this.#busy = undefined;
+    const { window } = this;
+    const isOverdue = window?.isOverdue === true && window.oldestMs > tickMs * electionTimeoutTicks;
+    this.#isOverdue = this.#leads && isOverdue;
+    // Frames may have been lost, and must not fill the window for good.
+    if (!this.#leads && !awaitsAnswer && isOverdue) window.onDone(Infinity, false);
+  }
+
+  /** Hands over as many held commands as there is room for. */
+  release(): void {
+    if (this.#held.count === 0 || this.#first !== undefined) return;
+    const isLate = this.#lateness();
+    for (let hold = this.#held.next(); hold !== undefined; hold = this.#held.next()) {
+      if (isLate(hold) && !hold.frees) this.#deps.refuse(hold.command, this.delay());
+      else if (!this.#dispatch(hold)) return;
+    }
+  }
+
+  /** Refuses the held commands that no longer have the time. */
+  refuseLate(): void {
+    if (this.#held.count === 0) return;
+    const isLate = this.#lateness();
+    for (const holds of this.#held.byOrigin()) {
+      // A command that frees memory is not refused: those that keep it waiting are.
+      let urgentCount = 1 + holds.findLastIndex((hold) => hold.frees && isLate(hold));
+      for (const hold of holds) {
+        const mustLeave = urgentCount-- > 0 ? !this.#dispatch(hold) : isLate(hold);
+        if (mustLeave && !hold.hasLeft) this.#deps.refuse(hold.command, this.delay());
+      }
+    }
+  }
+
+  /** Refuses all held commands with `error`. */
+  stop(error: RaftError): void {
+    for (const { command } of this.#held.byOrigin().flat()) this.#deps.refuse(command, error);
+  }
+
+  get #leads(): boolean {
+    return this.#deps.node.leader === this.#deps.node.id;
+  }
+
+  #hasTimeFor(candidate: Command): boolean {
+    const window = this.window ?? this.#openWindow();
+    if (this.#isOverdue) return false;
+    if (window.hasRoom(candidate.bytes, candidate.leftMs(this.#options.clock))) return true;
+    return !this.#leads && window.mayProbe(candidate.bytes);
+  }
+
+  #waitFor(lack: "time" | "memory"): "wait" {
+    if (lack !== this.#lack) this.#busy = undefined;
+    this.#lack = lack;
+    if (lack === "time") this.onWaiting();
+    return "wait";
+  }
+
+  /** Returns a test of whether a command has less time left than it would need. */
+  #lateness(): (hold: Hold<Command>) => boolean {
+    // Without a leader, the commands go on to wait for one, with all the time that they have.
+    if (this.#deps.node.leader === none) return () => false;
+    const now = this.#options.clock.now();
+    const clock = { now: () => now };
+    const delayMs = this.window?.delayMs ?? 0;
+    return ({ command, marginMs }) => command.leftMs(clock) <= delayMs + marginMs;
+  }
+
+  /** Returns whether the command has left. */
+  #dispatch(hold: Hold<Command>): boolean {
+    if (hold.hasLeft) return true;
+    this.#first = hold.command;
+    this.#deps.dispatch(hold.command);
+    this.#first = undefined;
+    if (this.#held.has(hold.command)) return false;
+    this.#held.onServed(hold.command);
+    return true;
+  }
+
+  #openWindow(): Window {
+    const { clock } = this.#options;
+    const { leader, term } = this.#deps.node;
+    const window = this.#leads
+      ? new Window(clock, leaderTimes, this.#deps.takeApplyCalls)
+      : new Window(clock, followerTimes);
+    this.#latest = { leader, term, window };
+    this.#isOverdue = false;
+    return window;
+  }
+}

@@ -1,0 +1,32 @@
+import { entryMemoryBytes, type RaftNode } from "@quorate/core";
+
+/** The part of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. */
+const learnerShare = 1 / 4;
+
+/** So many entries may wait however low the limits are, since a sound follower gets them in one batch. */
+const countMin = 32_768;
+
+/** The options that bound the memory of entries. */
+interface BacklogLimits {
+  readonly unappliedBytesMax: number;
+  readonly logCountMax?: number | undefined;
+}
+
+/**
+ * Whether a follower should take no more entries until it has applied some. They are better left on the
+ * leader's disk than in memory here. A small entry takes many times its length, so their number counts too.
+ * No commit waits for a learner, which therefore stops earlier.
+ */
+export function isBacklogFull(
+  node: RaftNode,
+  unappliedBytes: number,
+  { unappliedBytesMax, logCountMax = Infinity }: BacklogLimits,
+): boolean {
+  if (unappliedBytes === 0) return false;
+  const count =
+    node.commitIndex - Math.max(node.appliedIndex, node.evictedIndex, node.firstIndex - 1);
+  const countMax = Math.max(countMin, Math.min(logCountMax, unappliedBytesMax / entryMemoryBytes));
+  if (unappliedBytes > unappliedBytesMax || count > countMax) return true;
+  if (!node.confState.learners.includes(node.id)) return false;
+  return unappliedBytes + count * entryMemoryBytes > unappliedBytesMax * learnerShare;
+}

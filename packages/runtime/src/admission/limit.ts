@@ -1,0 +1,107 @@
+/** A limit is at most this many times an amount that was measured, unless the caller knows better. */
+export const growthMax = 16;
+
+/** Two rounds tell the fixed delay from a queue only if one had this many times the amount of the other. */
+const contrastMin = 1.5;
+
+/** The fixed delay is allowed this many times, so that it takes less than a third of a full round. */
+export const fixedFactor = 3;
+
+/** After this many rounds with about the same amount, a larger one measures the fixed delay. */
+const alikeCountMax = 6;
+const probeFactor = 1.7;
+
+/** Beyond this target, such a round would take too much of the time that its commands have left. */
+const probedMsMax = 1000;
+
+/** What was measured in one round. */
+export interface Round {
+  /** The most work that a command of the round had before it, with its own. */
+  readonly amount: number;
+  /** The most work in flight until the round ended. Later work delays a round if they share a batch. */
+  readonly peak: number;
+  /** The longest time that a command of the round took. */
+  readonly delayMs: number;
+  /** Whether the work came at once. Work that trickles in shows no cost until it fills a link. */
+  readonly isBurst: boolean;
+}
+
+/**
+ * Finds the amount of work, in bytes or in commands, that is done within a given time.
+ *
+ * A delay has a part that grows with the amount, and a fixed part, such as a round trip or a sync. A lower
+ * limit shortens only the first. So the fixed part is estimated from rounds with different amounts, and is
+ * allowed in addition.
+ */
+export class DelayLimit {
+  /** The amount that is expected to take `#targetMs`. */
+  #amount: number;
+  #targetMs: number;
+  #fixedMs = 0;
+  /** The round with which the next one of another amount is compared. */
+  #earlier: Round | undefined;
+  #alikeCount = 0;
+
+  /** Until the first round, `amount` is assumed to take `targetMs`. */
+  constructor(amount: number, targetMs: number) {
+    this.#amount = amount;
+    this.#targetMs = targetMs;
+  }
+
+  /** The limit. */
+  get amount(): number {
+    const probes = this.#alikeCount === alikeCountMax && this.#targetMs <= probedMsMax;
+    return probes ? probeFactor * this.#amount : this.#amount;
+  }
+
+  /** The part of the delay that does not depend on the amount. */
+  get fixedMs(): number {
+    return this.#fixedMs;
+  }
+
+  /** The amount that is expected to take `ms`. */
+  amountWithin(ms: number): number {
+    return (this.#amount * ms) / this.#targetMs;
+  }
+
+  /** Sets the limit from `round`, for a queue of `queueMs`, and to at most `growth` times its amount. */
+  onRound(round: Round, queueMs: number, growth: number = growthMax): void {
+    const { amount, delayMs } = round;
+    const fixedMs = (this.#fixedMs = this.#estimateFixed(round));
+    const targetMs = (this.#targetMs = queueMs + fixedFactor * fixedMs);
+    const linear = (targetMs - fixedMs) / (delayMs - fixedMs);
+    const scale = Math.max(targetMs / delayMs, round.isBurst ? Math.min(linear, growthMax) : 0);
+    // A small round between large ones does not take back all that they have shown.
+    const kept = Math.min(this.#amount / 2, amount * linear);
+    this.#amount = Math.max(amount * Math.min(scale, growth), kept);
+  }
+
+  /** Raises the limit to `amount`, until the next round. */
+  assume(amount: number): void {
+    this.#amount = Math.max(this.#amount, amount);
+  }
+
+  /** Draws a line through this round and an earlier one. Its height at no work is the fixed delay. */
+  #estimateFixed(round: Round): number {
+    const earlier = (this.#earlier ??= round);
+    const small = round.amount < earlier.amount ? round : earlier;
+    const large = small === round ? earlier : round;
+    if (large.amount < contrastMin * small.peak) {
+      this.#alikeCount = (this.#alikeCount % alikeCountMax) + 1;
+      const hasChanged =
+        isAlike(round.amount, earlier.amount) && !isAlike(round.delayMs, earlier.delayMs);
+      if (hasChanged || !isAlike(earlier.amount, earlier.peak)) this.#earlier = round;
+      return Math.min(this.#fixedMs, round.delayMs);
+    }
+    this.#earlier = round;
+    this.#alikeCount = 0;
+    const slope = Math.max(0, large.delayMs - small.delayMs) / (large.amount - small.peak);
+    const height = Math.min(small.delayMs - slope * small.peak, large.delayMs);
+    // Work waits for the batch before it in some rounds and not in others, so two rounds prove little.
+    return Math.min(round.delayMs, Math.max(this.#fixedMs / 2, height));
+  }
+}
+
+function isAlike(one: number, other: number): boolean {
+  return one < contrastMin * other && other < contrastMin * one;
+}

@@ -1,0 +1,243 @@
+import type { Clock } from "../api/ports.ts";
+import type { ApplyCalls } from "../state/pace.ts";
+import { DelayLimit, fixedFactor, growthMax, type Round } from "./limit.ts";
+
+/** What a command takes on links and disks besides its own bytes. */
+export const overheadBytes = 32;
+
+/** A light load does not show the capacity. So this much is allowed for as long as commands need not wait. */
+const assumedBytes = 1024 * 1024;
+const assumedCount = 512;
+
+/** That assumption ends once so many bytes have queued for so long. */
+const tellingBytes = 8 * 1024;
+const tellingMs = 100;
+
+/** Less than this in flight is no queue, however long it takes. */
+const freeBytes = 64 * 1024;
+const freeCount = 2;
+
+/**
+ * So many commands are let in beyond the limits, if they have the time. Two large ones keep two links
+ * busy, and four show whether a state machine's cost is for each call or for each command.
+ */
+const largeCountMin = 2;
+const costlyCountMin = 4;
+
+/** The share of its remaining time that a command may be expected to take. */
+const usedShare = 0.8;
+
+/** A burst is divided into this many batches, so that each makes room as soon as it is done. */
+const batchesPerWindow = 8;
+
+/** The delays that a window allows besides the fixed ones, in milliseconds. */
+export interface WindowTimes {
+  /** The delay up to which no command has to wait. */
+  readonly patienceMs: number;
+  /** The delay while commands wait. It is shorter, because they have used most of their time. */
+  readonly queueMs: number;
+}
+
+/** Commands that entered together. */
+interface Batch {
+  /** The position of the last one. */
+  position: number;
+  bytes: number;
+  count: number;
+  /** The bytes in flight before them. */
+  readonly bytesAhead: number;
+  readonly enteredAt: number;
+  next: Batch | undefined;
+}
+
+/**
+ * The commands in flight, and how many there may be: at a leader from the append to the apply, and at a
+ * follower from forwarding to the answer. Each has a position, which is its index or the id of its request.
+ *
+ * The whole delay limits the bytes. The calls of `apply` limit the number of commands. Both
+ * limits change once in a *round*, which has all batches that enter before the first of them is done.
+ */
+export class Window {
+  readonly #clock: Pick<Clock, "now">;
+  readonly #times: WindowTimes;
+  readonly #takeCalls: (() => ApplyCalls) | undefined;
+  readonly #bytesLimit: DelayLimit;
+  readonly #countLimit: DelayLimit;
+  #bytes = 0;
+  #count = 0;
+  #first: Batch | undefined;
+  #last: Batch | undefined;
+  /** The last batch, while it takes more commands. */
+  #open: Batch | undefined;
+  /** The last batch of the current round, once its first is done. */
+  #roundEnd: Batch | undefined;
+  /** What the batches of this round have shown so far. */
+  #round = newRound();
+  /** The delays of the last three rounds. */
+  readonly #delays = [0, 0, 0];
+  #roundCount = 0;
+  #doneAt = -Infinity;
+
+  /** A follower cannot see the leader's state machine, and gives no `takeCalls`. */
+  constructor(clock: Pick<Clock, "now">, times: WindowTimes, takeCalls?: () => ApplyCalls) {
+    this.#clock = clock;
+    this.#times = times;
+    this.#takeCalls = takeCalls;
+    this.#bytesLimit = new DelayLimit(assumedBytes, times.patienceMs);
+    const count = takeCalls === undefined ? Infinity : this.#assumedCount(takeCalls());
+    this.#countLimit = new DelayLimit(count, times.patienceMs);
+  }
+
+  /** How many commands are in flight. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** How long a command takes from here on. A single pause makes two rounds slow, and does not count. */
+  get delayMs(): number {
+    return Math.min(...this.#delays);
+  }
+
+  /** For how long the oldest command has been in flight. */
+  get oldestMs(): number {
+    return this.#first === undefined ? 0 : this.#clock.now() - this.#first.enteredAt;
+  }
+
+  /** Whether the oldest command has taken longer than the limits were meant to allow. */
+  get isOverdue(): boolean {
+    const fixedMs = Math.max(this.#bytesLimit.fixedMs, this.#countLimit.fixedMs);
+    return this.oldestMs > this.#times.patienceMs + fixedFactor * fixedMs;
+  }
+
+  /** Whether commands take long, although earlier ones keep getting done. */
+  get isSlowButMoving(): boolean {
+    const { patienceMs } = this.#times;
+    return this.oldestMs > patienceMs && this.#clock.now() - this.#doneAt < patienceMs;
+  }
+
+  /** Whether a command of `length` bytes is within the limits, and should be done within `leftMs`. */
+  hasRoom(length: number, leftMs: number): boolean {
+    const bytes = this.#bytes;
+    const count = this.#count;
+    if (bytes >= freeBytes) {
+      if (bytes >= this.#bytesLimit.amount && count >= largeCountMin) return false;
+      if (bytes + length > this.#bytesLimit.amountWithin(usedShare * leftMs)) return false;
+    }
+    if (count < freeCount) return true;
+    if (count >= this.#countLimit.amount && count >= costlyCountMin) return false;
+    return count < this.#countLimit.amountWithin(usedShare * leftMs);
+  }
+
+  /** Whether a small command may go beyond the limits, to find out whether those before it were lost. */
+  mayProbe(length: number): boolean {
+    const movedAt = Math.max(this.#doneAt, this.#last?.enteredAt ?? -Infinity);
+    return length < freeBytes && this.#clock.now() - movedAt > this.#times.patienceMs;
+  }
+
+  /** A command of `length` bytes has entered, at a later `position` than all before it. */
+  add(position: number, length: number): void {
+    const batch = this.#open ?? this.#openBatch();
+    batch.position = position;
+    batch.bytes += length + overheadBytes;
+    batch.count++;
+    this.#bytes += length + overheadBytes;
+    this.#count++;
+    const isFull =
+      batch.bytes * batchesPerWindow >= this.#bytesLimit.amount ||
+      batch.count * batchesPerWindow >= this.#countLimit.amount;
+    if (isFull) this.endBatch();
+  }
+
+  /** Time may pass before the next command. */
+  endBatch(): void {
+    this.#open = undefined;
+  }
+
+  /** The commands up to `position` are done. `isOverloaded` says whether commands have long been waiting. */
+  onDone(position: number, isOverloaded: boolean): void {
+    if (this.#first === undefined || this.#first.position > position) return;
+    const now = (this.#doneAt = this.#clock.now());
+    this.endBatch();
+    while (this.#first !== undefined && this.#first.position <= position) {
+      const batch: Batch = this.#first;
+      if (this.#roundEnd === undefined) this.#beginRound(batch, now);
+      this.#first = batch.next;
+      batch.next = undefined;
+      this.#measure(batch, now);
+      this.#bytes -= batch.bytes;
+      this.#count -= batch.count;
+      if (batch === this.#roundEnd) this.#endRound(isOverloaded);
+    }
+    if (this.#first === undefined) this.#last = undefined;
+  }
+
+  #openBatch(): Batch {
+    const batch: Batch = {
+      position: 0,
+      bytes: 0,
+      count: 0,
+      bytesAhead: this.#bytes,
+      enteredAt: this.#clock.now(),
+      next: undefined,
+    };
+    const wasIdle =
+      this.#last === undefined && batch.enteredAt - this.#doneAt > this.#times.patienceMs;
+    if (wasIdle) this.#delays.fill(0);
+    if (this.#last === undefined) this.#first = batch;
+    else this.#last.next = batch;
+    this.#last = this.#open = batch;
+    return batch;
+  }
+
+  #beginRound(first: Batch, now: number): void {
+    const last = (this.#roundEnd = this.#last ?? first);
+    this.#round = newRound();
+    this.#round.isBurst =
+      first.bytesAhead === 0 &&
+      last.enteredAt - first.enteredAt <= (now - first.enteredAt) / growthMax;
+  }
+
+  #measure(batch: Batch, now: number): void {
+    const round = this.#round;
+    round.amount = Math.max(round.amount, batch.bytesAhead + batch.bytes);
+    round.peak = Math.max(round.peak, round.amount, this.#bytes);
+    round.delayMs = Math.max(round.delayMs, now - batch.enteredAt);
+  }
+
+  #endRound(isOverloaded: boolean): void {
+    const { amount, delayMs } = this.#round;
+    this.#roundEnd = undefined;
+    this.#delays[this.#roundCount++ % this.#delays.length] = delayMs;
+    const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
+    this.#bytesLimit.onRound(this.#round, queueMs);
+    const hasQueued = amount >= tellingBytes && delayMs - this.#bytesLimit.fixedMs >= tellingMs;
+    if (!isOverloaded && !hasQueued) this.#bytesLimit.assume(assumedBytes);
+    const calls = this.#takeCalls?.();
+    if (calls === undefined || calls.count === 0) return;
+    this.#limitCount(calls, queueMs);
+    if (!isOverloaded) this.#countLimit.assume(this.#assumedCount(calls));
+  }
+
+  /** Sets the limit on commands from the average of the `calls` of a round. */
+  #limitCount({ count, commandCount, ms }: ApplyCalls, queueMs: number): void {
+    const { delayMs } = this.#round;
+    // The state machine needs work for the time in which the next commands are on their way to it.
+    const idleMs = Math.max(0, Math.min(delayMs - ms, this.#bytesLimit.fixedMs));
+    // The next commands may cost more than these. So the limit grows in steps, unless rounds are slow for
+    // another reason, and each step would cost a burst much time.
+    const growth = count * growthMax * Math.max(1, delayMs / Math.max(ms, 1));
+    const amount = commandCount / count;
+    const call = { amount, peak: amount, delayMs: ms / count, isBurst: true };
+    this.#countLimit.onRound(call, queueMs + fixedFactor * idleMs, growth);
+  }
+
+  /** How many commands to allow under a light load. */
+  #assumedCount({ commandCount, ms }: ApplyCalls): number {
+    const { patienceMs } = this.#times;
+    return ms === 0 ? assumedCount : Math.min(assumedCount, (commandCount * patienceMs) / ms);
+  }
+}
+
+function newRound(): { -readonly [Name in keyof Round]: Round[Name] } {
+  return { amount: 0, peak: 0, delayMs: 0, isBurst: false };
+}

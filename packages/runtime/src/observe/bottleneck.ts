@@ -1,0 +1,124 @@
+import { type NodeId, none, type RaftNode } from "@quorate/core";
+import type { Window } from "../admission/window.ts";
+import type { Bottleneck, Overload } from "../api/observations.ts";
+import type { Clock } from "../api/ports.ts";
+import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+
+/** For how long commands must have waited before other members are asked, and an overload is reported. */
+const reportedMsMin = 1000;
+
+/** An answer of another member counts for this long, in milliseconds. */
+const answerMsMax = 3000;
+
+/** The weight of the latest tick in the averages. */
+const tickWeight = 0.1;
+
+/** A command needs about this many turns of event loops. */
+const turnCount = 10;
+
+/** What the search for a bottleneck works with. */
+export interface BottleneckDeps {
+  readonly node: RaftNode;
+  readonly clock: Clock;
+  readonly survey: Pick<ApplySurvey, "poll">;
+  readonly admission: { readonly waitingMs: number; readonly window: Window | undefined };
+  ownReport(): ApplyReport;
+}
+
+/**
+ * Finds what limits an overloaded group. Commands pile up in front of the slowest stage, so each tick counts
+ * where those in flight are. If late event loops explain the delay, the processor is the limit instead.
+ */
+export class BottleneckMonitor {
+  readonly #deps: BottleneckDeps;
+  #ownLateMs = 0;
+  /** Averages over the ticks of this overload: the commands at each stage, and the delay of event loops. */
+  #average: { network: number; disk: number; apply: number; lateMs: number } | undefined;
+
+  constructor(deps: BottleneckDeps) {
+    this.#deps = deps;
+  }
+
+  /** By how much this node's recent ticks were late, on average. */
+  get lateMs(): number {
+    return this.#ownLateMs;
+  }
+
+  /** What the commands in flight wait for most; undefined unless others wait behind them. */
+  get bottleneck(): Bottleneck | undefined {
+    if (this.#average === undefined) return undefined;
+    const { network, disk, apply, lateMs } = this.#average;
+    if (apply > Math.max(network, disk)) return "state-machine";
+    if (turnCount * lateMs > this.#delayMs) return "processor";
+    return disk > network ? "disk" : "network";
+  }
+
+  get overload(): Overload | undefined {
+    const { bottleneck } = this;
+    const forMs = this.#deps.admission.waitingMs;
+    if (bottleneck === undefined || forMs <= reportedMsMin) return undefined;
+    return { bottleneck, forMs };
+  }
+
+  /** For how long this leader has been holding commands back because of its state machine. */
+  get applyOverloadedMs(): number {
+    const isOwn = this.#deps.node.role === "leader" && this.bottleneck === "state-machine";
+    return isOwn ? this.#deps.admission.waitingMs : 0;
+  }
+
+  /** Ticks came late by `lateMs`. */
+  onTicks(lateMs: number): void {
+    const { node, admission } = this.#deps;
+    this.#ownLateMs += tickWeight * (lateMs - this.#ownLateMs);
+    if (admission.waitingMs === 0 || node.leader === none) this.#average = undefined;
+    else this.#sample();
+  }
+
+  get #delayMs(): number {
+    const { window } = this.#deps.admission;
+    return Math.max(window?.delayMs ?? 0, window?.oldestMs ?? 0);
+  }
+
+  #sample(): void {
+    const { node, admission } = this.#deps;
+    const voters = node.confState.voters.filter((id) => id !== node.leader);
+    const followers = voters.flatMap((id) => this.#reportOf(id) ?? []);
+    // The fastest followers that make a majority with the leader decide the pace.
+    const place = Math.min(Math.ceil(voters.length / 2), followers.length) - 1;
+    const ofMajority = (valueOf: (report: ApplyReport) => number): number =>
+      followers.map(valueOf).sort((a, b) => a - b)[place] ?? 0;
+    const leader = this.#reportOf(node.leader);
+    const {
+      appliedIndex = none,
+      commitIndex = none,
+      lastIndex = none,
+      proposalCount = 0,
+    } = leader ?? {};
+    const unpersistedCount = leader?.unpersistedCount ?? 0;
+    const apply = Math.max(0, Math.min(commitIndex, lastIndex - unpersistedCount) - appliedIndex);
+    const disk = Math.max(
+      unpersistedCount,
+      ofMajority((report) => report.unpersistedCount),
+    );
+    const forwarded = node.role === "leader" ? 0 : (admission.window?.count ?? 0);
+    const network =
+      Math.max(0, lastIndex - appliedIndex - apply - disk) + Math.max(0, forwarded - proposalCount);
+    const lateMs = Math.max(
+      this.#ownLateMs,
+      leader?.lateMs ?? 0,
+      ofMajority((report) => report.lateMs),
+    );
+    const average = (this.#average ??= { network: 0, disk: 0, apply: 0, lateMs });
+    average.network += tickWeight * (network - average.network);
+    average.disk += tickWeight * (disk - average.disk);
+    average.apply += tickWeight * (apply - average.apply);
+    average.lateMs = lateMs;
+  }
+
+  #reportOf(id: NodeId): ApplyReport | undefined {
+    const { node, clock, survey, admission } = this.#deps;
+    if (id === node.id) return this.#deps.ownReport();
+    if (2 * admission.waitingMs <= reportedMsMin) return undefined;
+    return survey.poll(id, clock.now() - answerMsMax)?.report;
+  }
+}
