@@ -96,7 +96,12 @@ test.each([1999, 2000])(
 );
 
 /** A guard whose log has just outgrown the reserve, on a disk that reports `freeBytes`. */
-async function outgrown(disk: MemoryDisk, freeBytes: number, deps: Partial<DiskGuardDeps> = {}) {
+async function outgrown(
+  disk: MemoryDisk,
+  freeBytes: number,
+  deps: Partial<DiskGuardDeps> = {},
+  clock = new ManualClock(),
+) {
   const { wal: log, reserve, snapshots: store } = await openWal(disk, growingOptions);
   const budget = new DiskBudget({
     log,
@@ -106,7 +111,6 @@ async function outgrown(disk: MemoryDisk, freeBytes: number, deps: Partial<DiskG
     isBusy: () => false,
     growthBytes: () => 0,
   });
-  const clock = new ManualClock();
   const guard = new DiskGuard(
     { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
     { ...hostOf(log, reserve), budget, isStoring: () => false, ...deps },
@@ -131,6 +135,23 @@ test.each([
   async (freeBytes, wanted) => {
     const next = await outgrown(new MemoryDisk(), freeBytes);
     expect([await next(), await next(), await next()]).toEqual(wanted);
+  },
+);
+
+test.each([
+  [500, 4500],
+  [60_000, 10_000],
+])(
+  "DiskGuard follows a step of the reserve of %i ms with a pause of %i ms",
+  async (stepMs, pauseMs) => {
+    const [disk, clock] = [new MemoryDisk(), new ManualClock()];
+    disk.intercept = ({ kind, name }) => {
+      if (kind === "write" && name === "reserve") clock.advance(stepMs);
+      return undefined;
+    };
+    const next = await outgrown(disk, 2 ** 40, {}, clock);
+    for (let ms = 0; ms < pauseMs; ms += 500) expect(await next()).toBe(1);
+    expect(await next()).toBe(2);
   },
 );
 

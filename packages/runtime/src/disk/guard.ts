@@ -346,8 +346,9 @@ export class DiskGuard {
     const { reserve, budget } = this.#deps;
     const isRoomy = budget?.isRoomy === true;
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
+    const beganMs = this.#clock.now();
     if (isRoomy && (await reserve.growSlightly())) {
-      if (reserve.isOutgrown && !this.#isStopped) this.#pause.start();
+      if (reserve.isOutgrown && !this.#isStopped) this.#pause.start(this.#clock.now() - beganMs);
     } else if (!(await reserve.grow())) await this.#compactInTime("all");
   }
 

@@ -1,7 +1,11 @@
 import type { Clock, Timer } from "../api/ports.ts";
 
-/** How long it lasts, in milliseconds. */
-const pauseMs = 500;
+/** How long a pause lasts, in milliseconds. */
+const pauseMsMin = 500;
+const pauseMsMax = 10_000;
+
+/** A pause is this many times as long as the step before it, so a slow disk gives the reserve a tenth. */
+const pausePerStep = 9;
 
 /** The time between two small steps by which a reserve grows, in which the disk is left to the log. */
 export class GrowthPause {
@@ -18,8 +22,9 @@ export class GrowthPause {
     return this.#timer !== undefined;
   }
 
-  /** Unless it is running. Does not keep a process alive. */
-  start(): void {
+  /** Begins the pause after a step of `stepMs`, unless one is running. Does not keep a process alive. */
+  start(stepMs = 0): void {
+    const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, pausePerStep * stepMs));
     this.#timer ??= this.#clock.setTimer(pauseMs, () => {
       this.#timer = undefined;
       this.#onEnd();
