@@ -88,9 +88,11 @@ export class LoadChecker {
   /** Demands that all `calls` have succeeded, and about as fast as the same calls did `before`. */
   checkSpeed(stall: WholeStall, before: readonly AnyCall[], calls: readonly AnyCall[]): void {
     this.#demandAll(stall, [...before, ...calls]);
-    const [usualMs, ms] = [meanMsOf(before), meanMsOf(calls)];
-    if (ms <= 1.5 * Math.max(usualMs, fixedDelayMsOf(this.#plan)) + 50) return;
-    this.#fail(stall, `calls take ${ms} ms, and took ${usualMs} ms before`);
+    for (const kind of ["write", "read"] as const) {
+      const [usualMs, ms] = [medianMsOf(before, kind), medianMsOf(calls, kind)];
+      if (ms <= 1.5 * Math.max(usualMs, fixedDelayMsOf(this.#plan)) + 50) continue;
+      this.#fail(stall, `a ${kind} takes ${ms} ms, and took ${usualMs} ms before`);
+    }
   }
 
   /** Demands that the replicas keep nothing of writes that have ended. */
@@ -167,7 +169,7 @@ export class LoadChecker {
   }
 }
 
-function meanMsOf(calls: readonly AnyCall[]): number {
-  const us = calls.reduce((sum, { at, endAt = at }) => sum + endAt - at, 0);
-  return Math.round(us / Math.max(1, calls.length) / usPerMs);
+function medianMsOf(calls: readonly AnyCall[], kind: "read" | "write"): number {
+  const times = calls.flatMap(({ call, at, endAt = at }) => (call.kind === kind ? endAt - at : []));
+  return Math.round((times.sort((a, b) => a - b)[times.length >> 1] ?? 0) / usPerMs);
 }

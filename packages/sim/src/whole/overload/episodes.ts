@@ -180,13 +180,13 @@ export class LoadEpisodes {
     await driver.converge();
   }
 
-  /** Makes a small write at each computer in turn. Returns these and the reads of that time. */
+  /** Makes small writes at the computers in turn for 2 s. Returns these and the reads of that time. */
   async #probe(): Promise<readonly AnyCall[]> {
     const driver = this.#driver;
     const { clients, testbed } = driver;
     const first = clients.calls.length;
-    for (const node of testbed.world.born) {
-      clients.write({ nodes: [node], bytes: 0, inSessions: false });
+    for (let count = 0; count < 10; count++) {
+      clients.write({ nodes: testbed.world.born, bytes: 0, inSessions: false });
       await driver.run(200);
     }
     const calls = clients.calls.slice(first);

@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Network, Peer } from "@quorate/runtime";
-import { encodeFrame } from "@quorate/wire";
+import { encodeFrame, frameHeaderBytes } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { Trace } from "../../engine/trace.ts";
 import { FrameNetwork } from "./frame-network.ts";
@@ -307,4 +307,28 @@ test("a stranger at the former address of a peer does not end the connection to 
   expect(await bench.pass(500)).toContain("1: connected 8");
   await bench.start(3, 3, [], { id: 8, address: "c", clusterId: "" });
   expect(await bench.pass(500)).toEqual([]);
+});
+
+test("frames on a link with a speed take their turns, and then travel together", async () => {
+  const bench = await pair();
+  bench.network.setSpeed(route, { bytesPerSecond: 1e6, distanceUs: 5000 });
+  const frameUs = frameHeaderBytes + 1;
+  for (const byte of [1, 2, 3]) bench.send(1, 2, byte);
+  expect(await bench.pass(5101)).toEqual([]);
+  for (const byte of [1, 2, 3]) expect(await bench.pass(frameUs)).toEqual([`2: ${byte} from 1`]);
+});
+
+test("a link with a speed has a limited queue, which ends with its connection", async () => {
+  const bench = await pair();
+  bench.network.setSpeed(route, { bytesPerSecond: 2 ** 22, distanceUs: 1e9 });
+  const network = bench.networks.get(1);
+  const frame = encodeFrame("raft", [new Uint8Array(2 ** 22 - frameHeaderBytes)]);
+  let sentCount = 0;
+  const accepted = Array.from({ length: 9 }, () => network?.send(2, frame, () => sentCount++));
+  expect([accepted.indexOf(false), sentCount]).toEqual([8, 0]);
+  await bench.pass(2_500_000);
+  expect([network?.queuedBytes?.(2), sentCount]).toEqual([6 * 2 ** 22, 2]);
+  bench.network.reset(route);
+  await bench.pass(10_000_000);
+  expect([network?.queuedBytes?.(2), sentCount]).toEqual([0, 2]);
 });
