@@ -28,3 +28,10 @@ test("a failure that nobody listens for ends the load", async () => {
   const load = callInLoops(() => Promise.reject(new Error("refused")), { clients: 1, ms: 5 });
   await expect(load).rejects.toThrow("refused");
 });
+
+test("a rate that is too high starts only a burst in each tick", async () => {
+  let tickCount = 0;
+  const pacing = { perSecond: 1e9, tickMs: 1, burstMax: 10, isOver: () => ++tickCount === 3 };
+  // Only one call is due at the start.
+  expect(await callAtRate(async () => {}, pacing)).toHaveLength(1 + 10 + 10);
+});

@@ -24,7 +24,7 @@ interface Setting extends NetworkPlan {
 
 const overloads: Record<Row["bottleneck"], Omit<Overload, "place" | "factor">> = {
   link: { bottleneck: { kind: "link", megabitsPerSecond: 20 }, bytes: 16_384, ms: 30_000 },
-  disk: { bottleneck: { kind: "disk", megabytesPerSecond: 4 }, bytes: 16_384, ms: 30_000 },
+  disk: { bottleneck: { kind: "disk", megabytesPerSecond: 8 }, bytes: 16_384, ms: 30_000 },
   processor: { bottleneck: { kind: "processor" }, bytes: 200, ms: 20_000 },
 };
 

@@ -90,8 +90,9 @@ async function narrow(group: NetworkGroup, id: number, overload: Overload): Prom
   machines.setAllLinks({ roundTripMs: 1 });
   if (bottleneck.kind === "disk") {
     for (const each of machines.ids) machines.setDisk(each, { syncMs: 3, ...bottleneck });
-    return (bottleneck.megabytesPerSecond * 1e6) / bytes;
   }
-  const waiting = await group.ask(id, "load", { call: "write", bytes, clients: 256, ms: 8000 });
+  // A disk's capacity is measured too, since a member also writes snapshots and prepares files.
+  const clients = bottleneck.kind === "disk" ? 64 : 256;
+  const waiting = await group.ask(id, "load", { call: "write", bytes, clients, ms: 10_000 });
   return waiting.steadyPerSecond;
 }

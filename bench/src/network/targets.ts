@@ -11,16 +11,16 @@ export const chartedNames = { offered: "offered", succeeded: "succeed" } as cons
 export function figuresOf(outcome: Outcome, noiseMs = 10): readonly Figure[] {
   const { overload, capacity, writes, reads, before, after, isLockKept } = outcome;
   const offered = (writes.okCount + writes.failedCount) / (overload.ms / 1000) / capacity;
-  const shareMin = Math.min(
-    overload.bottleneck.kind === "processor" ? 0.4 : 0.75,
-    0.9 * overload.factor,
-  );
+  const isProcessor = overload.bottleneck.kind === "processor";
+  // Callers fall behind their rate when they lack a processor, which voids a row about links or disks.
+  const offeredMin = isProcessor ? undefined : 0.9 * overload.factor;
+  const shareMin = Math.min(isProcessor ? 0.4 : 0.75, 0.9 * overload.factor);
   const failedReads = reads.reduce((sum, { failedCount }) => sum + failedCount, 0);
   const beforeMs = before.medianMs ?? Number.NaN;
   const afterMs = after.failedCount > 0 ? Infinity : (after.medianMs ?? Infinity);
   return [
     figure("capacity", capacity, "/s", "more"),
-    figure(chartedNames.offered, offered, "×", "more"),
+    figure(chartedNames.offered, offered, "×", "more", offeredMin),
     figure(chartedNames.succeeded, writes.steadyPerSecond / capacity, "×", "more", shareMin),
     figure("unknown", writes.unknownCount, "", "less", writes.okCount / 50),
     figure("elections", outcome.electionCount, "", "less", 0),

@@ -1,0 +1,27 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../scripts/processes/of-test.ts";
+import { needs } from "../../scripts/suite/needs.ts";
+
+test("--network measures a group whose followers are of another checkout", async () => {
+  needs("gcc, iproute2 and TUN devices");
+  const processes = testProcesses();
+  const dir = processes.directory();
+  mkdirSync(join(dir, "dist"));
+  writeFileSync(
+    join(dir, "dist/index.mjs"),
+    `import { appendFileSync } from "node:fs";
+    export * from "${new URL("../../dist/index.mjs", import.meta.url)}";
+    appendFileSync(new URL("../loads", import.meta.url), "loaded ");`,
+  );
+  const row = "link,replica,follower,0.5x,new-leader";
+  const run = processes.node([
+    new URL("../dist/main.js", import.meta.url),
+    ...["--own-runtime", "--network", "--quick", "--only", row, "--against", dir],
+    ...["--dir", dir, "--json", join(dir, "report.json")],
+  ]);
+  expect((await run.exited).status).toBe(0);
+  expect(run.stdout).toContain(`| ${row} | 153 /s`);
+  expect(readFileSync(join(dir, "loads"), "utf8")).toBe("loaded loaded ");
+});
