@@ -4,6 +4,7 @@ import {
   RaftError,
   type RaftNode,
   type ReadId,
+  type ReadIndexResponse,
   type ReadState,
   type Term,
 } from "@quorate/core";
@@ -94,6 +95,9 @@ class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
   }
 }
 
+/** How many requests that the core has given up are kept for a late answer. */
+const overdueCountMax = 1024;
+
 /** A requested read index. */
 interface PendingReadIndex<Query, Answer> {
   readonly began: Moment;
@@ -130,6 +134,8 @@ export class Reads<Query, Answer> {
   readonly #pending = new Set<Read<Query, Answer>>();
   #arrived = new Set<Read<Query, Answer>>();
   readonly #asked = new Map<ReadId, PendingReadIndex<Query, Answer>>();
+  /** The requests that the core has given up, oldest first. Their reads are also part of later requests. */
+  readonly #overdue = new Map<ReadId, PendingReadIndex<Query, Answer>>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
   #retry: Timer | undefined;
@@ -212,6 +218,27 @@ export class Reads<Query, Answer> {
         else this.#await(read, index);
       }
       if (index === none && this.#arrived.size > 0) this.#backOff();
+      if (index === none && this.#overdue.size < overdueCountMax) {
+        this.#overdue.set(readId, question);
+      }
+    }
+    this.#pruneOverdue();
+  }
+
+  /**
+   * Uses a leader's answer to a request that the core has given up, as it does after an election timeout. If
+   * every answer took that long, no read would succeed otherwise. The answer covers only the writes before
+   * its own request, so it serves no later read, and is evidence for the time and term of that request.
+   */
+  onResponse({ readId, term, index }: ReadIndexResponse): void {
+    const late = this.#overdue.get(readId);
+    if (late === undefined || late.term !== term || index === none) return;
+    this.#overdue.delete(readId);
+    this.#cache.note({ began: late.began, term: late.term, index });
+    for (const read of late.reads) {
+      const lacksIndex =
+        this.#arrived.delete(read) || this.#asked.get(read.readId)?.reads.delete(read) === true;
+      if (lacksIndex) this.#await(read, index);
     }
   }
 
@@ -253,6 +280,17 @@ export class Reads<Query, Answer> {
     this.#deps.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
+  }
+
+  /** Forgets the oldest overdue requests, as far as their reads have settled. */
+  #pruneOverdue(): void {
+    for (const [readId, { reads }] of this.#overdue) {
+      for (const read of reads) {
+        if (!read.isSettled) return;
+        reads.delete(read);
+      }
+      this.#overdue.delete(readId);
+    }
   }
 
   #begin(read: Read<Query, Answer>, { consistency }: ReadDemand): void {

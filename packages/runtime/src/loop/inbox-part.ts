@@ -1,5 +1,6 @@
 // This file creates the inbox, and connects it to the other parts.
 import type { MemoryGuard } from "../admission/memory-guard.ts";
+import type { Reads } from "../calls/reads.ts";
 import type { DiskQueue } from "../disk/queue.ts";
 import type { Members } from "../members/members.ts";
 import type { Observer } from "../observe/observer.ts";
@@ -29,6 +30,7 @@ interface Neighbours extends Pick<
   readonly applyBacklog: ApplyBacklog;
   readonly memory: MemoryGuard;
   readonly members: Members;
+  readonly reads: Pick<Reads<never, unknown>, "onResponse">;
 }
 
 /** Creates the part that takes the frames of other nodes. All other parts must exist. */
@@ -52,6 +54,7 @@ export function newInbox<Query, Answer>(
     receiver: parts.receiver,
     onMessage: (message) => {
       parts.observer.onMessage(message);
+      if (message.kind === "read-index-response") parts.reads.onResponse(message);
       schedule?.onMessage?.(message);
     },
     isBehind: () =>
