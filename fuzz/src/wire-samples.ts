@@ -9,6 +9,7 @@ import {
 } from "@quorate/core";
 import { encodeEntriesRequest } from "@quorate/runtime";
 import * as wire from "@quorate/wire";
+import { framePiece, framePieceReceipt } from "@quorate/wire";
 import { join } from "./target.ts";
 
 const incarnation = new Uint8Array(16).fill(7);
@@ -146,6 +147,12 @@ export const payloads: Record<wire.FrameType, readonly Uint8Array[]> = {
   "call-result": [
     join(wire.encodeCallResult({ requestId: 1, ok: true, result: command })),
     join(wire.encodeCallResult({ requestId: 1, ...failed })),
+  ],
+  piece: [[], wire.encodeFrame("forward", [command])].map(
+    (data, place) => wire.decodeFrame(framePiece(7, 1 + place, data)).payload,
+  ),
+  "piece-receipt": [
+    wire.decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 1 })).payload,
   ],
   groups: [Uint8Array.of(0x08, 1)],
   probe: [join(wire.encodeProbe({ prompt: true, padding: new Uint8Array(9) }))],

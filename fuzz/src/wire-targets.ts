@@ -5,7 +5,16 @@ import {
   encodeConfState,
 } from "@quorate/core";
 import * as wire from "@quorate/wire";
-import { decodeJson, decodeRecord, limit, listOf } from "@quorate/wire";
+import {
+  decodeJson,
+  decodeRecord,
+  decodePiece,
+  decodePieceReceipt,
+  framePiece,
+  framePieceReceipt,
+  limit,
+  listOf,
+} from "@quorate/wire";
 import { type DecoderOf, join, type Target, target } from "./target.ts";
 import {
   command,
@@ -49,6 +58,12 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
   decodeHello: target(wire.decodeHello, payloads.hello, { encode: wire.encodeHello }),
   decodeWelcome: target(wire.decodeWelcome, payloads.welcome, { encode: wire.encodeWelcome }),
   decodeProbe: target(wire.decodeProbe, payloads.probe, { encode: wire.encodeProbe }),
+  decodePiece: target(decodePiece, payloads.piece, {
+    encode: ({ streamId, number, data }) => framePiece(streamId, number, [data]).slice(1),
+  }),
+  decodePieceReceipt: target(decodePieceReceipt, payloads["piece-receipt"], {
+    encode: (receipt) => framePieceReceipt(receipt).slice(1),
+  }),
   decodeRefusal: target(wire.decodeRefusal, payloads.refusal, { encode: wire.encodeRefusal }),
   decodeForward: target(wire.decodeForward, payloads.forward, { encode: wire.encodeForward }),
   decodeForwardResult: target(wire.decodeForwardResult, payloads["forward-result"], {

@@ -32,6 +32,7 @@ import { spotMutants, stuckMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
+import { slowLinkMutants } from "./slow-link-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { stateMachineMutants } from "./state-machine-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
@@ -80,6 +81,7 @@ export const catalogue: readonly Mutant[] = [
   ...versionMutants,
   ...transferMutants,
   ...leaseMutants,
+  ...slowLinkMutants,
   ...streamMutants,
   ...identityMutants,
   ...bootstrapMutants,

@@ -47,6 +47,29 @@ longTest(
   },
 );
 
+test.for([1, 2])(
+  "a large command on host %i does not depose the leader of its own group",
+  async (host) => {
+    const world = await Linked.of(3);
+    await world.found(1, 1, { callTimeoutMs: 30_000 });
+    const { term } = world.copy(1, 1).replica.status();
+    const freeAt = new Map<string, number>();
+    world.delaysOf = (from, to, bytes) => {
+      const endMs = Math.max(freeAt.get(`${from}-${to}`) ?? 0, world.clock.now()) + bytes / 500;
+      freeAt.set(`${from}-${to}`, endMs);
+      return [endMs - world.clock.now()];
+    };
+    const { replica } = world.copy(1, host);
+    const written = replica.propose("x".repeat(2_000_000));
+    await world.run(500);
+    const askedAt = world.clock.now();
+    await world.done(world.copy(1, 2).replica.read("all"));
+    expect(world.clock.now() - askedAt).toBeLessThan(1500);
+    await world.done(written);
+    expect(world.copy(1, 1).replica.status()).toMatchObject({ term, role: "leader" });
+  },
+);
+
 test("a copy that is not open elsewhere sends nothing, and says why it is alone", async () => {
   const world = await Linked.of(3);
   const { replica } = await world.open(1, 1);

@@ -281,3 +281,18 @@ test("the sender of a bulk frame is told once the kernel has its last byte", asy
   await socket.take();
   expect([told, queue.bytes]).toEqual([["long", "short"], 0]);
 });
+
+test("an urgent frame is reported as sent only when the kernel has all of it", async () => {
+  const socket = new SlowSocket();
+  const queue = new SendQueue(socket, unlimited);
+  const sent: number[] = [];
+  for (const bytes of [10, 400_000]) {
+    queue.push([new Uint8Array(bytes)], "urgent", () => sent.push(bytes));
+  }
+  await turn();
+  expect(sent).toEqual([]);
+  await socket.take();
+  expect(sent).toEqual([10]);
+  await socket.take();
+  expect(sent).toEqual([10, 400_000]);
+});

@@ -130,3 +130,5 @@ export type { ContinuationPlan } from "./api/forming.ts";
 export type { Background, BackgroundTask, TaskName } from "./api/background.ts";
 export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
 export { bottlenecks } from "./api/observations.ts";
+export { Overtaking } from "./network/overtaking.ts";
+export { SendWindow } from "./network/window.ts";

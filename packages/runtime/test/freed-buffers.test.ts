@@ -34,6 +34,8 @@ test.each([0, 100_000])("with a tail of %i bytes, all get whole commands", async
 test("the network has all appends before it is asked what it still holds", async () => {
   const cluster = await Cluster.ready(2, { logTailBytes: 0 });
   const { replica, buffers } = cluster.leader;
+  // This widens the window, so that each of the next appends travels whole.
+  await writeAll(cluster);
   let sentIndex = replica.status().last.index;
   cluster.hub.meddle(({ frame }) => {
     if (frame.payload.length > 17_000) sentIndex += 1;

@@ -1,5 +1,5 @@
 import { type AppendEntries, at, type Message, type NodeId } from "@quorate/core";
-import { writeBatch } from "./batch.ts";
+import { piecesAnnouncement, writeBatch } from "./batch.ts";
 import { FrameMemory } from "./chunk-writer.ts";
 import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
 import { receiverOffset } from "./message.ts";
@@ -26,13 +26,16 @@ const memory = new FrameMemory();
  */
 export class BatchFramer {
   readonly #runs: Runs | undefined;
+  /** What precedes the messages in each payload. */
+  readonly #prefix: readonly number[];
   #latest: Made | undefined;
 
   /**
-   * Entries that `runs` has are not encoded again.
+   * Entries that `runs` has are not encoded again. With `takesPieces`, each frame announces that.
    * @internal
    */
-  constructor(runs?: Runs) {
+  constructor(runs?: Runs, takesPieces = false) {
+    this.#prefix = takesPieces ? piecesAnnouncement : [];
     this.#runs = runs;
   }
 
@@ -41,7 +44,9 @@ export class BatchFramer {
     const append = messages.length === 1 ? messages[0] : undefined;
     if (append?.kind !== "append-entries") return this.#newFrame(messages);
     for (let made = this.#latest; made !== undefined; made = made.earlier) {
-      if (isAlike(made.append, append)) return readdressed(made.frame, append.to);
+      if (isAlike(made.append, append)) {
+        return readdressed(made.frame, append.to, this.#prefix.length);
+      }
     }
     const frame = this.#newFrame(messages);
     this.#latest = { append, frame, earlier: this.#latest };
@@ -54,7 +59,10 @@ export class BatchFramer {
   }
 
   #newFrame(messages: readonly Message[]): Uint8Array[] {
-    const chunks = writeBatch(messages, frameHeaderBytes, pieceBytesMin, memory, this.#runs);
+    const prefix = this.#prefix;
+    const freeBytes = frameHeaderBytes + prefix.length;
+    const chunks = writeBatch(messages, freeBytes, pieceBytesMin, memory, this.#runs);
+    for (let i = 0; i < prefix.length; i++) at(chunks, 0)[frameHeaderBytes + i] = at(prefix, i);
     return sealFrame("raft", chunks);
   }
 }
@@ -76,10 +84,10 @@ function isAlike(one: AppendEntries, other: AppendEntries): boolean {
 }
 
 /** `frame`, which carries one message, with `to` as the receiver of that. */
-function readdressed(frame: readonly Uint8Array[], to: NodeId): Uint8Array[] {
+function readdressed(frame: readonly Uint8Array[], to: NodeId, prefixBytes: number): Uint8Array[] {
   const first = at(frame, 0);
   // The message follows its tag and its length.
-  let lengthEnd = frameHeaderBytes + 1;
+  let lengthEnd = frameHeaderBytes + prefixBytes + 1;
   while ((first[lengthEnd] ?? 0) >= 0x80) lengthEnd++;
   const start = lengthEnd + 1 + receiverOffset;
   const end = start + varintBytes(to);

@@ -1,12 +1,39 @@
 import { at, type Message } from "@quorate/core";
 import { ChunkWriter, type FrameMemory, referenceBytesMin } from "./chunk-writer.ts";
+import { frameHeaderBytes } from "./frame.ts";
 import { type MessagePlan, planMessage, readMessage, writeMessage } from "./message.ts";
 import { prefixedBytes, ProtoReader, withItem } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
-/** The only tag of `MessageBatch`. */
+/** The only tag of `MessageBatch` that its decoder reads. */
 const tagMessages = 0x0a;
 const batchFieldMax = 1;
+
+/** The field `takes_pieces`, with which a payload may begin. */
+export const piecesAnnouncement: readonly number[] = [0x10, 0x01];
+
+/** Whether the sender of a `raft` frame with this payload takes frames in pieces. */
+export function announcesPieces(payload: Uint8Array): boolean {
+  return payload[0] === piecesAnnouncement[0] && payload[1] === piecesAnnouncement[1];
+}
+
+/** The number of MsgApp, which follows the first tag of its message. */
+const appendType = 3;
+
+/** Returns false if a frame of a `BatchFramer` certainly carries no append. Decodes no message. */
+export function mayHaveAppends(frame: readonly Uint8Array[]): boolean {
+  if (frame.length !== 1) return true;
+  const bytes = at(frame, 0);
+  let offset = frameHeaderBytes;
+  if (bytes[offset] !== tagMessages) offset += piecesAnnouncement.length;
+  while (offset < bytes.length) {
+    // The length of a message without entries takes one byte.
+    const length = bytes[offset + 1] ?? 0;
+    if (length >= 0x80 || bytes[offset + 3] === appendType) return true;
+    offset += 2 + length;
+  }
+  return false;
+}
 
 /**
  * The payload of one `raft` frame that carries `messages` in order, as chunks that belong together.

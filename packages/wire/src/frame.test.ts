@@ -38,6 +38,8 @@ const types: Record<FrameType, number> = {
   "call-result": 11,
   probe: 12,
   groups: 13,
+  piece: 14,
+  "piece-receipt": 15,
 };
 
 for (const [type, number] of Object.entries(types) as [FrameType, number][]) {
@@ -98,7 +100,7 @@ test("decodeFrame tells another version from other bytes, whatever its checksums
   expect(() => decodeFrame(frame)).toThrow(malformed);
 });
 
-for (const number of [0, 14, 255]) {
+for (const number of [0, 16, 255]) {
   test(`decodeFrame refuses frame type ${number}`, () => {
     const frame = withHeader((header) => header.fill(number, 3, 4));
     expect(() => decodeFrame(frame)).toThrow(malformed);

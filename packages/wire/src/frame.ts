@@ -12,6 +12,7 @@ import { malformed, viewOf, writeRaw } from "./protobuf.ts";
  * - `call` and `call-result` carry anything else that one replica asks of another.
  * - `probe` only tests its connection.
  * - `groups` carries what the groups of one host send to those of another.
+ * - `piece` carries a part of a large frame, and `piece-receipt` confirms it.
  */
 export type FrameType = (typeof frameTypes)[number];
 
@@ -30,6 +31,8 @@ export const frameTypes = [
   "call-result",
   "probe",
   "groups",
+  "piece",
+  "piece-receipt",
 ] as const;
 
 /** Whether frames of `type` belong to the handshake of a connection, and have no place after it. */

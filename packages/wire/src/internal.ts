@@ -13,7 +13,17 @@ export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cDifferenceAfter } from "./crc32c.ts";
 export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./chunk-writer.ts";
-export { readBatch } from "./batch.ts";
+export { announcesPieces, mayHaveAppends, readBatch } from "./batch.ts";
+export { ChunkQueue } from "./chunk-queue.ts";
+export {
+  decodePiece,
+  decodePieceReceipt,
+  framePiece,
+  framePieceReceipt,
+  type Piece,
+  type PieceReceipt,
+  splitFrameBytesMax,
+} from "./piece.ts";
 export { isOwnBuffer, ownBufferBytesMin } from "./own-buffers.ts";
 export { Runs, RunWriter } from "./runs.ts";
 export { encodeOrigin, originProblem, readOrigin } from "./origin.ts";

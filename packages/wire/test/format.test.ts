@@ -26,6 +26,8 @@ import {
   decodeHello,
   decodeMembers,
   decodeMessage,
+  decodePiece,
+  decodePieceReceipt,
   decodeProbe,
   decodeRefusal,
   decodeSnapshotChunk,
@@ -53,6 +55,8 @@ import {
   encodeWelcome,
   type Forward,
   type ForwardResult,
+  framePiece,
+  framePieceReceipt,
   type Hello,
   type MembersDelta,
   type MemberTable,
@@ -276,6 +280,21 @@ const examples: Record<string, Example> = {
   call: {
     encoded: () => joined(encodeCall(call)),
     check: (bytes) => expect(decodeCall(bytes)).toEqual(call),
+  },
+  piece: {
+    encoded: () =>
+      decodeFrame(framePiece(7, 2, [Uint8Array.of(0x51), Uint8Array.of(0x46)])).payload,
+    check: (bytes) =>
+      expect(decodePiece(bytes)).toEqual({
+        streamId: 7,
+        number: 2,
+        data: Uint8Array.of(0x51, 0x46),
+      }),
+  },
+  "piece-receipt": {
+    encoded: () => decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 2 })).payload,
+    check: (bytes) =>
+      expect(decodePieceReceipt(bytes)).toEqual({ streamId: 7, number: 2, received: 2 }),
   },
   "call-done": {
     encoded: () => joined(encodeCallResult(done)),

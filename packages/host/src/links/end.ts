@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { isSamePoint, type Timer } from "@quorate/runtime";
+import { isSamePoint, Overtaking, type Timer } from "@quorate/runtime";
 import { frameHeaderBytes, frameTypeOf, payloadChecksumOf } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { Route } from "./bundle.ts";
@@ -22,7 +22,10 @@ export class End {
   #shown: Card | undefined;
   /** Set while each copy has let the other in. */
   #route: Route | undefined;
+  readonly #overtaking = new Overtaking();
+  /** Heartbeats and the like, entries and commands, and snapshots each have a flow of their own. */
   readonly #urgent = new Flow();
+  readonly #ordered = new Flow();
   readonly #bulk = new Flow();
 
   constructor(session: Session, group: GroupId, number: number) {
@@ -38,7 +41,7 @@ export class End {
 
   /** Bytes that wait for their turn. */
   get queuedBytes(): number {
-    return this.#urgent.bytes + this.#bulk.bytes;
+    return this.#urgent.bytes + this.#ordered.bytes + this.#bulk.bytes;
   }
 
   /** The card that was last shown to the other host. */
@@ -69,6 +72,7 @@ export class End {
   disconnect(): void {
     this.#route = undefined;
     this.session.clear(this.#urgent);
+    this.session.clear(this.#ordered);
     this.session.clear(this.#bulk);
   }
 
@@ -80,12 +84,15 @@ export class End {
     for (const chunk of chunks) bytes += chunk.length;
     const checksum = payloadChecksumOf(first);
     const parcel = { route, type, chunks, skippedBytes: frameHeaderBytes, bytes, checksum };
-    return this.session.send(type === "snapshot-chunk" ? this.#bulk : this.#urgent, parcel);
+    if (type === "snapshot-chunk") return this.session.send(this.#bulk, parcel);
+    const isUrgent = this.#overtaking.allows(chunks, this.#ordered.bytes);
+    return this.session.send(isUrgent ? this.#urgent : this.#ordered, parcel);
   }
 
   /** Resolves once no frame waits, apart from those of snapshots. */
   async drained(): Promise<void> {
-    if (this.#urgent.bytes === 0) return;
-    await new Promise<void>((resolve) => (this.#urgent.onEmpty = resolve));
+    for (const flow of [this.#ordered, this.#urgent]) {
+      if (flow.bytes > 0) await new Promise<void>((resolve) => (flow.onEmpty = resolve));
+    }
   }
 }

@@ -1,7 +1,7 @@
+import { SendWindow } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import type { Parcel } from "./bundle.ts";
 import { FairQueue, Flow, sizeOf } from "./fair-queue.ts";
-import { SendWindow } from "./window.ts";
 
 const kibi = 1024;
 const block = new Uint8Array(1024 * kibi);
@@ -13,7 +13,7 @@ function parcelOf(group: number, bytes: number): Parcel {
 
 /** A queue whose window is full. */
 function fullQueue(): { queue: FairQueue; window: SendWindow } {
-  const window = new SendWindow(25);
+  const window = new SendWindow({ bytesMin: 128 * kibi, bytesMax: 128 * kibi, spanMs: 25 });
   window.onSent(1, window.bytes, 0);
   return { queue: new FairQueue(window), window };
 }
@@ -51,17 +51,4 @@ test("what waits is limited, and a flow that sends little passes all the same", 
   const light = new Flow();
   for (let count = 0; count < 10; count++) expect(queue.push(light, parcelOf(2, kibi))).toBe(true);
   expect(queue.take().map(({ route }) => route.group)).toEqual([2, 2, 2, 2, 2, 2, 2]);
-});
-
-test("the window grows while the link keeps up, however long it is, and shrinks when it does not", () => {
-  const window = new SendWindow(25);
-  let number = 0;
-  const sizeAfter = (roundTripMs: number): number => {
-    for (let round = 0; round < 20; round++) {
-      window.onSent(++number, window.bytes, 0);
-      window.onEcho(number, roundTripMs);
-    }
-    return window.bytes / kibi;
-  };
-  expect([sizeAfter(200), sizeAfter(300)]).toEqual([8192, 128]);
 });

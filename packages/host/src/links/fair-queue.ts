@@ -1,7 +1,7 @@
 import { at } from "@quorate/core";
+import type { SendWindow } from "@quorate/runtime";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
-import { payloadBytesMax, split } from "./pieces.ts";
-import type { SendWindow } from "./window.ts";
+import { payloadBytesMax, pieceBytes, split } from "./pieces.ts";
 
 /** How many bytes may wait in one flow, and in all. A larger frame is taken if nothing else waits there. */
 const flowBytesMax = 16 * 1024 * 1024;
@@ -98,8 +98,15 @@ export class FairQueue {
     return this.#window.roomBytes - this.#leavingBytes;
   }
 
+  /** A larger frame is split. It would be confirmed all at once, which makes a narrow link seem wide. */
+  get #wholeBytesMax(): number {
+    return Math.max(2 * pieceBytes, this.#window.bytes / 4);
+  }
+
   #mayPass(flow: Flow, bytes: number): boolean {
-    if (this.#turns.size === 0 && bytes <= this.#roomBytes) return true;
+    if (this.#turns.size === 0 && bytes <= Math.min(this.#roomBytes, this.#wholeBytesMax)) {
+      return true;
+    }
     if (flow.round !== this.#round) {
       flow.round = this.#round;
       flow.passedBytes = 0;
@@ -122,11 +129,11 @@ export class FairQueue {
     flow.creditBytes = Math.min(turnBytes, flow.creditBytes + turnBytes);
     while (flow.creditBytes > 0 && flow.bytes > 0) {
       const parcel = at(flow.parcels, flow.next);
-      if (parcel.bytes > this.#window.bytes) {
-        if (this.#splitting !== undefined) break;
+      if (parcel.bytes > this.#wholeBytesMax && this.#splitting === undefined) {
         this.#split(flow, parcel);
         continue;
       }
+      if (parcel.bytes > this.#window.bytes) break;
       flow.next++;
       flow.creditBytes -= sizeOf(parcel);
       this.#count(flow, -sizeOf(parcel));

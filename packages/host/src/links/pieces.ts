@@ -1,10 +1,10 @@
 // A frame that would hold up the others of its link travels in pieces.
 import { joinChunks } from "@quorate/core";
-import { viewOf } from "@quorate/wire";
+import { ChunkQueue } from "@quorate/wire";
 import type { Parcel, Piece } from "./bundle.ts";
 
 /** The size of all pieces but the last, in bytes. */
-const pieceBytes = 64 * 1024;
+export const pieceBytes: number = 64 * 1024;
 
 /** The largest payload that a link carries, in bytes: no network takes a larger frame. */
 export const payloadBytesMax: number = 1024 * 1024 * 1024;
@@ -16,27 +16,13 @@ const partialCountMax = 2;
 export function split(parcel: Parcel, whole: number): Parcel[] {
   const { route, type } = parcel;
   const count = Math.ceil(parcel.bytes / pieceBytes);
-  const pieces: Parcel[] = [];
-  let chunks: Uint8Array[] = [];
-  let bytes = 0;
-  const cut = (): void => {
-    const piece = { whole, index: pieces.length, count };
-    pieces.push({ route, type, piece, chunks, skippedBytes: 0, bytes });
-    chunks = [];
-    bytes = 0;
-  };
-  for (const [position, chunk] of parcel.chunks.entries()) {
-    let start = position === 0 ? parcel.skippedBytes : 0;
-    while (start < chunk.length) {
-      const end = Math.min(chunk.length, start + pieceBytes - bytes);
-      chunks.push(viewOf(chunk, start, end));
-      bytes += end - start;
-      start = end;
-      if (bytes === pieceBytes) cut();
-    }
-  }
-  if (bytes > 0) cut();
-  return pieces;
+  const rest = new ChunkQueue(parcel.chunks);
+  rest.take([], parcel.skippedBytes);
+  return Array.from({ length: count }, (_, index) => {
+    const chunks: Uint8Array[] = [];
+    const bytes = rest.take(chunks, pieceBytes);
+    return { route, type, piece: { whole, index, count }, chunks, skippedBytes: 0, bytes };
+  });
 }
 
 /** Puts pieces together again. A frame of which one is lost is lost. */

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { Clock, Network } from "@quorate/runtime";
+import type { Clock, Network, SendWindow } from "@quorate/runtime";
 import type { Frame, FrameMemory } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import {
@@ -15,7 +15,7 @@ import type { Card } from "./card.ts";
 import { CardExchange } from "./card-exchange.ts";
 import { FairQueue, type Flow, sizeOf } from "./fair-queue.ts";
 import { Assembly } from "./pieces.ts";
-import { confirmBytes, SendWindow } from "./window.ts";
+import { confirmBytes, newWindow } from "./window.ts";
 
 /** What sessions work with. */
 export interface SessionDeps {
@@ -66,7 +66,7 @@ export class Session {
     this.own = own;
     this.other = other;
     this.#deps = deps;
-    this.#window = new SendWindow(deps.tickMs / 4);
+    this.#window = newWindow(deps.tickMs);
     this.#queue = new FairQueue(this.#window);
   }
 
@@ -120,7 +120,7 @@ export class Session {
     this.#echo = Math.max(this.#echo, number);
     this.#unconfirmedBytes += bytes + parcels.length * parcelHeadBytesMax;
     if (cards !== undefined || this.#unconfirmedBytes >= confirmBytes) this.#isOwing = true;
-    if (this.#window.onEcho(echo, this.#deps.clock.now()) !== undefined) {
+    if (this.#window.onEcho(echo, this.#deps.clock.now())) {
       this.#isAnswered = true;
       this.#queue.onEcho();
     }

@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { bytesOf } from "@quorate/wire";
+import { bytesOf, ChunkQueue } from "@quorate/wire";
 
 /**
  * How much to hand to the kernel at a time, in bytes. Small enough that a slow link shows progress, and large
@@ -48,6 +48,9 @@ export class SendQueue {
   readonly #socket: Writable;
   readonly #limits: LaneLimits;
   readonly #urgent = new ChunkQueue();
+  /** The callbacks of urgent frames, each due when `#urgentTakenBytes` reaches its `endBytes`. */
+  readonly #urgentEnds: { readonly endBytes: number; readonly onSent: () => void }[] = [];
+  #urgentTakenBytes = 0;
   /** Bulk frames that have not been started. */
   readonly #bulk: BulkFrame[] = [];
   /** The rest of the bulk frame that was started. It goes first, since other frames must not interrupt it. */
@@ -129,7 +132,7 @@ export class SendQueue {
 
   /**
    * Queues one frame. Returns false, and queues nothing, if its lane has no room for it, or the queue has
-   * ended. Calls `onSent` once the kernel has all of a bulk frame.
+   * ended. Calls `onSent` once the kernel has all of the frame.
    */
   push(chunks: readonly Uint8Array[], lane: Lane, onSent?: () => void): boolean {
     const bytes = bytesOf(chunks);
@@ -138,6 +141,9 @@ export class SendQueue {
     this.#waiting[lane] += bytes;
     if (lane === "urgent") this.#urgent.push(chunks);
     else this.#bulk.push({ chunks, onSent });
+    if (lane === "urgent" && onSent !== undefined) {
+      this.#urgentEnds.push({ endBytes: this.#urgentTakenBytes + this.#waiting.urgent, onSent });
+    }
     if (!this.#busy) {
       this.#busy = true;
       process.nextTick(this.#flush);
@@ -212,8 +218,12 @@ export class SendQueue {
     this.#waiting.urgent -= writing.urgent;
     this.#waiting.bulk -= writing.bulk;
     this.#takenBytes += writing.urgent + writing.bulk;
+    this.#urgentTakenBytes += writing.urgent;
     writing.urgent = 0;
     writing.bulk = 0;
+    while ((this.#urgentEnds[0]?.endBytes ?? Infinity) <= this.#urgentTakenBytes) {
+      this.#urgentEnds.shift()?.onSent();
+    }
     if (this.#onBegunSent !== undefined && this.#begun.isEmpty) {
       this.#onBegunSent();
       this.#onBegunSent = undefined;
@@ -236,44 +246,5 @@ export class SendQueue {
     this.#writing.urgent = urgent;
     this.#writing.bulk = bulk;
     return batch;
-  }
-}
-
-/** Bytes in pieces, first in, first out. */
-class ChunkQueue {
-  readonly #chunks: Uint8Array[] = [];
-  /** How many of `#chunks` have been taken, counted from the first. */
-  #takenCount = 0;
-
-  /** The chunks that have not been taken. */
-  get chunks(): readonly Uint8Array[] {
-    return this.#chunks.slice(this.#takenCount);
-  }
-
-  get isEmpty(): boolean {
-    return this.#takenCount === this.#chunks.length;
-  }
-
-  push(chunks: readonly Uint8Array[]): void {
-    for (const chunk of chunks) if (chunk.length > 0) this.#chunks.push(chunk);
-  }
-
-  /** Moves up to `bytesMax` bytes into `batch`, splitting the last chunk if necessary. Returns how many. */
-  take(batch: Uint8Array[], bytesMax: number): number {
-    let room = bytesMax;
-    while (room > 0) {
-      const chunk = this.#chunks[this.#takenCount];
-      if (chunk === undefined) break;
-      if (chunk.length <= room) this.#takenCount++;
-      else this.#chunks[this.#takenCount] = chunk.subarray(room);
-      batch.push(chunk.length <= room ? chunk : chunk.subarray(0, room));
-      room -= Math.min(room, chunk.length);
-    }
-    // Removing the taken chunks one by one would move all others each time.
-    if (this.#takenCount * 2 >= this.#chunks.length) {
-      this.#chunks.splice(0, this.#takenCount);
-      this.#takenCount = 0;
-    }
-    return bytesMax - room;
   }
 }

@@ -215,9 +215,7 @@ export class TcpNetwork implements Network {
     const type = frameTypeOf(chunks);
     // A replica, or a host, has already collected the messages of its turn.
     if (type === "raft" || type === "groups") return link.sendAtOnce(chunks);
-    return type === "snapshot-chunk"
-      ? link.send(chunks, "bulk", onSent)
-      : link.send(chunks, "urgent");
+    return link.send(chunks, type === "snapshot-chunk" ? "bulk" : "urgent", onSent);
   }
 
   async answers(peer: NodeId, timeoutMs: number): Promise<boolean> {

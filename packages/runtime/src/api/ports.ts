@@ -75,10 +75,10 @@ export interface Introduction {
  * sent to one run of a replica never reaches a later run, which would not recognize a forwarded
  * command that it has already taken.
  *
- * A network must carry frames of up to 6.5 MiB, because a command is never split. If one entry cannot
+ * A network must carry frames of up to 6.5 MiB, as a command may travel whole. If one entry cannot
  * reach a majority, the group commits nothing after it. With other options, the size is 2 MiB, plus twice
  * `raft.messageBytesMax`, plus the greater of 1 MiB and `raft.commandBytesMax`. A command's result and a
- * chunk of a snapshot also travel in one frame each.
+ * chunk of a snapshot may also travel in one frame each.
  *
  * Which nodes the network connects with depends on what this node knows of its group, which may be
  * out of date:

@@ -161,6 +161,10 @@ export class Inbox {
       case "snapshot-receipt":
         sender.onReceipt(from, decodeSnapshotReceipt(frame.payload));
         break;
+      case "piece":
+      case "piece-receipt":
+        // `PacedNetwork` takes all that it can read.
+        throw new RaftError("malformed", `a ${frame.type} frame cannot be read`);
       default:
         throw new RaftError(
           "unknown_message",

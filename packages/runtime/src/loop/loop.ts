@@ -427,7 +427,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   #handOut(ready: Ready): void {
     const { outbox, sender, diskQueue, applyQueue, logReader, receiver, reads } = this.#parts;
     const selected = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
-    const messages = logReader.sendable(withShortProbes(selected, this.#node));
+    const needed = this.#parts.probes.select(selected);
+    const messages = logReader.sendable(withShortProbes(needed, this.#node));
     outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);
     diskQueue.accept(ready);
     if (ready.snapshot !== undefined) {

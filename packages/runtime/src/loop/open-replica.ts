@@ -19,6 +19,7 @@ import {
 } from "../members/table.ts";
 import { CountedNetwork } from "../network/counted.ts";
 import { newIncarnation } from "../network/incarnation.ts";
+import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
@@ -143,11 +144,18 @@ async function open<Query, Answer>(
   const { wal, network } = await openLog(complete, walOptionsOf(complete), disk);
   let loop: ReplicaLoop<Query, Answer> | undefined;
   try {
-    const counted = new CountedNetwork(network);
+    // A host paces the frames of all its copies together.
+    const paced = options.liveness === undefined ? new PacedNetwork(network, options) : undefined;
+    const buffers = options.buffers && (paced?.guard(options.buffers) ?? options.buffers);
+    const counted = new CountedNetwork(paced ?? network);
     const opened = { network: counted, ...(await begin(complete, wal)) };
     checkWanted(signal);
     disk.release();
-    loop = new ReplicaLoop({ ...complete, network: counted }, opened, entriesOf(wal.storage));
+    loop = new ReplicaLoop(
+      { ...complete, network: counted, buffers },
+      opened,
+      entriesOf(wal.storage),
+    );
     await counted.open(loop.receiver, wal.wal.incarnation);
     loop.start();
     return loop;

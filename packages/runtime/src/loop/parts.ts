@@ -1,5 +1,5 @@
 import { at, isMember, type LogIndex, type NodeId, type RaftError } from "@quorate/core";
-import { Runs } from "@quorate/wire";
+import { BatchFramer, Runs } from "@quorate/wire";
 import { machineFailureOf } from "../api/failure.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
@@ -41,6 +41,7 @@ import type { TickSchedule } from "../time/idle.ts";
 import type { IdleGroup } from "../time/idle-group.ts";
 import { IdleTicks } from "../time/idle-ticks.ts";
 import { Outbox } from "../network/outbox.ts";
+import { ProbeFilter } from "../network/probe-filter.ts";
 import { Proposals } from "../calls/proposals.ts";
 import { Reads } from "../calls/reads.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
@@ -79,6 +80,7 @@ export class ReplicaParts<Query, Answer> {
   readonly events: Events;
   readonly observer: Observer;
   readonly outbox: Outbox;
+  readonly probes: ProbeFilter;
   /** Thins out heartbeats. Present only in a group that forms itself. */
   readonly heartbeats: HeartbeatFilter | undefined;
   /** Withholds ticks while the group is idle. Present only on a host. */
@@ -161,8 +163,9 @@ export class ReplicaParts<Query, Answer> {
         this.failover.onSent(messages);
       },
       (message) => this.members.isFutile(message),
-      this.runs,
+      new BatchFramer(this.runs, options.liveness === undefined),
     );
+    this.probes = new ProbeFilter(opened.node, network, options.electionTimeoutTicks);
     const wiring = { options, opened, loop, parts: this };
     this.forwarding = new Forwarding(network, random);
     this.state = newStateParts(wiring, this.#callsHost());
@@ -237,6 +240,7 @@ export class ReplicaParts<Query, Answer> {
    */
   onTicks(count: number, lateMs: number): number {
     this.outbox.onTicks();
+    this.probes.onTicks(count);
     this.heartbeats?.onTicks(count, this.#isCalm);
     this.diskGuard.onTicks(count);
     this.logReader.onTicks();
@@ -271,6 +275,7 @@ export class ReplicaParts<Query, Answer> {
   onDisconnected(peer: NodeId, reason: string): void {
     this.observer.onDisconnected(peer, reason);
     this.#opened.node.reportUnreachable(peer);
+    this.probes.forget(peer);
     this.sender.onDisconnected(peer);
     this.leadership.onDisconnected(peer);
     this.#loop.wake();

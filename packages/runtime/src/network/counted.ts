@@ -1,6 +1,6 @@
 import { at, type NodeId } from "@quorate/core";
 import type { Network, Receiver } from "../api/ports.ts";
-import { WrappedNetwork } from "./wrapped.ts";
+import { passingOn, WrappedNetwork } from "./wrapped.ts";
 
 /** A network that counts what passes through it. */
 export class CountedNetwork extends WrappedNetwork {
@@ -22,18 +22,12 @@ export class CountedNetwork extends WrappedNetwork {
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void> {
     const { received } = this;
     const counting: Receiver = {
+      ...passingOn(receiver),
       onFrame: (from, frame) => {
         received.frames++;
         received.bytes += frame.payload.length;
         receiver.onFrame(from, frame);
       },
-      onConnected: (peer, log) => receiver.onConnected(peer, log),
-      onDisconnected: (peer, reason) => receiver.onDisconnected(peer, reason),
-      onConnectFailed: (peer, reason) => receiver.onConnectFailed?.(peer, reason),
-      onPeerGone: (peer) => receiver.onPeerGone?.(peer),
-      onRemoved: (by) => receiver.onRemoved(by),
-      onPeerSeen: (node) => receiver.onPeerSeen(node),
-      onForeignSeen: (node) => receiver.onForeignSeen?.(node),
     };
     return this.#network.open(counting, incarnation);
   }

@@ -59,7 +59,8 @@ test("Outbox splits what is large into several frames, and never one message", (
   outbox.add([append(2, 2, 150 * kibi), append(2, 3, 150 * kibi), append(2, 4, 25 * kibi)]);
   outbox.add([append(2, 5, 750 * kibi), heartbeat(2, 1)]);
   outbox.flush();
-  expect(frames.map(({ messages }) => messages.length)).toEqual([1, 2, 1, 1]);
+  expect(frames.map(({ messages }) => messages.length)).toEqual([1, 1, 2, 1]);
+  expect(frames[0]?.messages).toEqual([heartbeat(2, 1)]);
 });
 
 test.each([

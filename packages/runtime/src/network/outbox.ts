@@ -1,6 +1,7 @@
 import { at, entryBytes, type Message, type NodeId, none, type RaftNode } from "@quorate/core";
-import { BatchFramer, type Runs } from "@quorate/wire";
+import { BatchFramer } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
+import { smallFrameBytesMax } from "./overtaking.ts";
 
 /**
  * The maximum size of the entries in one frame, in bytes, not counting its first message. Small enough that
@@ -47,16 +48,16 @@ export class Outbox {
 
   /**
    * `onUnreachable` is called for every peer that a frame could not be sent to, and `onSent` with everything
-   * that is being sent. What `isFutile` is never sent. What `runs` has is not encoded again.
+   * that is being sent. What `isFutile` is never sent.
    */
   constructor(
     network: Network,
     onUnreachable: (peer: NodeId) => void,
     onSent: (messages: readonly Message[]) => void = () => {},
     isFutile: (message: Message) => boolean = () => false,
-    runs?: Runs,
+    framer: BatchFramer = new BatchFramer(),
   ) {
-    this.#framer = new BatchFramer(runs);
+    this.#framer = framer;
     this.#network = network;
     this.#onUnreachable = onUnreachable;
     this.#onSent = onSent;
@@ -140,6 +141,12 @@ export class Outbox {
     let bytes = 0;
     const sizes = messages.map(messageBytes);
     let unsentBytes = sizes.reduce((sum, size) => sum + size, 0);
+    const mayWait = unsentBytes > smallFrameBytesMax || (this.#network.queuedBytes?.(to) ?? 0) > 0;
+    if (mayWait && messages.some(isAppend) && !messages.every(isAppend)) {
+      // Only a frame without appends may overtake others.
+      const others = messages.filter((message) => !isAppend(message));
+      return this.#send(to, others) && this.#send(to, messages.filter(isAppend));
+    }
     for (let offset = 0; offset < messages.length && unsentBytes > lastFrameBytesMax; offset++) {
       const size = at(sizes, offset);
       if (offset > start && bytes + size > frameBytesMax) {
@@ -158,6 +165,10 @@ export class Outbox {
     if (isTaken) this.#messageCount += messages.length;
     return isTaken;
   }
+}
+
+function isAppend({ kind }: Message): boolean {
+  return kind === "append-entries";
 }
 
 /** Whether a message of `madeUpKinds` can still achieve anything in the sender's current term. */

@@ -47,3 +47,17 @@ export abstract class WrappedNetwork implements Network {
     return this.#network.close();
   }
 }
+
+/** Returns a receiver that passes everything on to `receiver`, for a wrapper to replace some methods of. */
+export function passingOn(receiver: Receiver): Receiver {
+  return {
+    onFrame: (from, frame) => receiver.onFrame(from, frame),
+    onConnected: (peer, log) => receiver.onConnected(peer, log),
+    onDisconnected: (peer, reason) => receiver.onDisconnected(peer, reason),
+    onConnectFailed: (peer, reason) => receiver.onConnectFailed?.(peer, reason),
+    onPeerGone: (peer) => receiver.onPeerGone?.(peer),
+    onRemoved: (by) => receiver.onRemoved(by),
+    onPeerSeen: (node) => receiver.onPeerSeen(node),
+    onForeignSeen: (node) => receiver.onForeignSeen?.(node),
+  };
+}

@@ -55,8 +55,8 @@ export interface SnapshotOptions {
   readonly snapshotBytesPerSecond?: number;
 
   /**
-   * How many bytes of a snapshot may be on the way to one follower, or waiting there for its disk. A
-   * heartbeat may have to wait behind this many bytes. At least `snapshotChunkBytes`.
+   * How many bytes of a snapshot may be on the way to one follower, or waiting there for its disk.
+   * At least `snapshotChunkBytes`.
    *
    * @default 2 MiB
    */

@@ -173,6 +173,7 @@ export class SnapshotSender {
         throttle: this.#throttle,
         open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
         close: (source) => this.#close(source),
+        hasQueued: (to) => (this.#deps.network.queuedBytes?.(to) ?? 0) > 0,
         sendOffer: (to, offer) =>
           this.#deps.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
         sendChunk: (to, chunk, onSent) =>

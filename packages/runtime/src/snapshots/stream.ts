@@ -23,6 +23,8 @@ export interface SnapshotStreamDeps {
   sendOffer(to: NodeId, offer: SnapshotOffer): boolean;
   /** May call `onSent` once the data of `chunk` is no longer needed. */
   sendChunk(to: NodeId, chunk: SnapshotChunk, onSent: () => void): boolean;
+  /** Whether frames for `to` still wait on this side of the link. */
+  hasQueued?(to: NodeId): boolean;
   /** The stream has ended, and does nothing more. Called once, unless the stream was cancelled. */
   onEnded(stream: SnapshotStream, ending: StreamEnding): void;
   /** Runs `work` as a separate event. */
@@ -65,7 +67,7 @@ const blockedMs = 20;
  *                    ▲                     │
  *                    └── connection lost, silence
  *
- * At most `snapshotWindowBytes` are on the way, so that a heartbeat never waits for more. If something is
+ * At most `snapshotWindowBytes` are on the way, which bounds the memory on both sides. If something is
  * lost on the way, the follower falls silent. The snapshot is then offered again under the same id, and the
  * answer says from where the follower needs it.
  */
@@ -296,6 +298,14 @@ export class SnapshotStream {
     this.#armTimer();
     const isAwaiting =
       this.#phase === "offered" || this.#isEndSent || this.#sentBytes > this.#ackedBytes;
+    // On a narrow link, one chunk can take longer than the follower may be silent.
+    if (
+      this.#phase === "streaming" &&
+      !isDelayed &&
+      this.#deps.hasQueued?.(this.purpose.peer) === true
+    ) {
+      return;
+    }
     const silentMs = now - this.#heardAt;
     if (isAwaiting && silentMs >= this.#resendMs) this.#offer();
     else if (isDelayed && silentMs >= snapshotStallMs) this.#remind();

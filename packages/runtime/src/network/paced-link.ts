@@ -1,0 +1,212 @@
+import {
+  bytesOf,
+  ChunkQueue,
+  frameTypeOf,
+  type PieceReceipt,
+  splitFrameBytesMax,
+} from "@quorate/wire";
+import type { Timer } from "../api/ports.ts";
+import { Overtaking, smallFrameBytesMax } from "./overtaking.ts";
+import { type Borrow, PieceWriter, type PieceWriterDeps } from "./piece-writer.ts";
+
+/** How many bytes may wait for one peer. A larger frame is taken if nothing else waits. */
+export const waitingBytesMax: number = 32 * 1024 * 1024;
+
+/** The largest piece, in bytes. A snapshot's chunk of the default size fits into one. */
+const pieceBytesMax = 264 * 1024;
+
+/** After so many spans without progress, the frames that wait are left to the network. */
+const silentSpansMax = 100;
+
+/** A frame that waits for room in the window. */
+interface Waiting {
+  readonly chunks: readonly Uint8Array[];
+  readonly bytes: number;
+  readonly borrow: Borrow | undefined;
+  /** Ends the queue's own use of the bytes. */
+  readonly onLeft: (() => void) | undefined;
+  next: Waiting | undefined;
+}
+
+/**
+ * Sends frames to one peer that takes pieces. Data leaves in order and only while the window has room, whole
+ * if it is small beside the window. The frames that `Overtaking` allows leave at once.
+ */
+export class PacedLink {
+  readonly #deps: PieceWriterDeps;
+  readonly #overtaking = new Overtaking();
+  #writer: PieceWriter;
+  #first: Waiting | undefined;
+  #last: Waiting | undefined;
+  /** What is left of the first frame, once a piece of it was sent. */
+  #rest: ChunkQueue | undefined;
+  #waitingBytes = 0;
+  /** Whether the network has refused what is next. */
+  #isRefused = false;
+  #timer: Timer | undefined;
+  #silentSpans = 0;
+
+  constructor(deps: PieceWriterDeps) {
+    this.#deps = deps;
+    this.#writer = new PieceWriter(deps);
+  }
+
+  /** The size of the frames that have not left completely. */
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
+  /** Adds the buffers that this link may still read to `buffers`. */
+  addUnsent(buffers: Set<ArrayBufferLike>): void {
+    const frames = this.#writer.kept;
+    for (let one = this.#first; one !== undefined; one = one.next) frames.push(one.chunks);
+    for (const chunks of frames) for (const { buffer } of chunks) buffers.add(buffer);
+  }
+
+  /** Sends or queues a frame, as `Network.send` does. */
+  send(chunks: readonly Uint8Array[], onSent?: () => void): boolean {
+    if (this.#overtaking.allows(chunks, this.#waitingBytes)) return this.#deps.send(chunks, onSent);
+    const bytes = bytesOf(chunks);
+    const last = this.#last;
+    if (last === undefined && this.#writer.hasRoom && this.#goesWhole(chunks, bytes)) {
+      if (!this.#deps.send(chunks, onSent)) return false;
+      this.#writer.onWhole(bytes);
+      this.#watch();
+      return true;
+    }
+    const isFull = this.#isRefused || this.#waitingBytes + bytes > waitingBytesMax;
+    if (last !== undefined && isFull) return false;
+    const borrow = onSent && afterAllUsers(onSent);
+    this.#last = { chunks, bytes, borrow, onLeft: borrow?.(), next: undefined };
+    this.#waitingBytes += bytes;
+    if (last !== undefined) {
+      last.next = this.#last;
+      return true;
+    }
+    this.#first = this.#last;
+    this.#flush();
+    if (!this.#isRefused || this.#rest !== undefined) return true;
+    this.#clear();
+    return false;
+  }
+
+  /** Takes a receipt, and sends what fits into the window now. */
+  onReceipt(receipt: PieceReceipt): void {
+    const outcome = this.#writer.onReceipt(receipt);
+    if (outcome === "unchanged") return;
+    if (outcome === "broken") this.#beginStream();
+    if (outcome === "stuck") this.release();
+    this.#silentSpans = 0;
+    this.#flush();
+  }
+
+  /** Gives the network all frames that wait, whole. The peer cannot complete one that was begun in pieces. */
+  release(): void {
+    const first = this.#first;
+    this.drop();
+    for (let one = first; one !== undefined; one = one.next) {
+      this.#deps.send(one.chunks, one.onLeft);
+    }
+  }
+
+  /** Forgets all frames, and stops the timer. */
+  drop(): void {
+    this.#clear();
+    this.#beginStream();
+    this.#watch();
+  }
+
+  #clear(): void {
+    this.#first = undefined;
+    this.#last = undefined;
+    this.#waitingBytes = 0;
+  }
+
+  #beginStream(): void {
+    this.#writer = new PieceWriter(this.#deps);
+    this.#rest = undefined;
+  }
+
+  #goesWhole(chunks: readonly Uint8Array[], bytes: number): boolean {
+    if (bytes > splitFrameBytesMax) return true;
+    if (this.#writer.mayReorder) return false;
+    if (bytes <= smallFrameBytesMax) return true;
+    // A network may hold back the chunks of snapshots, so that the pieces behind them would arrive first.
+    return bytes <= this.#writer.stepBytes && frameTypeOf(chunks) !== "snapshot-chunk";
+  }
+
+  #flush(): void {
+    this.#isRefused = false;
+    while (this.#first !== undefined && this.#writer.hasRoom && !this.#isRefused) {
+      const first = this.#first;
+      const isWhole = this.#rest === undefined && this.#goesWhole(first.chunks, first.bytes);
+      this.#isRefused = !(isWhole ? this.#sendWhole(first) : this.#sendPiece(first));
+    }
+    this.#watch();
+  }
+
+  #sendWhole(frame: Waiting): boolean {
+    if (!this.#deps.send(frame.chunks, frame.borrow?.())) return false;
+    this.#remove(frame);
+    this.#writer.onWhole(frame.bytes);
+    return true;
+  }
+
+  #sendPiece(frame: Waiting): boolean {
+    const rest = this.#rest ?? new ChunkQueue(frame.chunks);
+    const data: Uint8Array[] = [];
+    rest.take(data, Math.min(this.#writer.stepBytes, pieceBytesMax));
+    if (!this.#writer.write(data, frame.borrow)) {
+      this.#rest &&= new ChunkQueue([...data, ...rest.chunks]);
+      return false;
+    }
+    if (rest.isEmpty) this.#remove(frame);
+    else if (frame === this.#first) this.#rest = rest;
+    return true;
+  }
+
+  #remove(frame: Waiting): void {
+    // A network may report a lost connection from within `send`.
+    if (frame !== this.#first) return;
+    this.#first = frame.next;
+    if (frame.next === undefined) this.#last = undefined;
+    this.#rest = undefined;
+    this.#waitingBytes -= frame.bytes;
+    frame.onLeft?.();
+  }
+
+  /** Keeps the timer running for as long as a frame waits or a receipt is due. */
+  #watch(): void {
+    if (this.#first === undefined && !this.#writer.isAwaiting) {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+    } else if (this.#timer === undefined) {
+      this.#timer = this.#deps.clock.setTimer(this.#deps.spanMs, this.#onSpan);
+    }
+  }
+
+  readonly #onSpan = (): void => {
+    this.#timer = undefined;
+    if (++this.#silentSpans > silentSpansMax) {
+      this.#silentSpans = 0;
+      this.release();
+      return;
+    }
+    // The last pieces or their receipts may be lost, which only the receipt for another piece can show.
+    if (this.#silentSpans > 1) this.#writer.write([]);
+    this.#flush();
+    // All that was sent has arrived, so it is not for lack of room that the network refuses more.
+    if (this.#isRefused && !this.#writer.isAwaiting) this.release();
+  };
+}
+
+/** Returns a `Borrow` that calls `onSent` when the last user is done. */
+function afterAllUsers(onSent: () => void): Borrow {
+  let userCount = 0;
+  return () => {
+    userCount++;
+    return () => {
+      if (--userCount === 0) onSent();
+    };
+  };
+}

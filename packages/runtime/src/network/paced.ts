@@ -1,0 +1,167 @@
+import { expected, type NodeId, type Ticks } from "@quorate/core";
+import {
+  announcesPieces,
+  decodePiece,
+  decodePieceReceipt,
+  type Frame,
+  framePieceReceipt,
+} from "@quorate/wire";
+import type { BufferPort } from "../api/buffers.ts";
+import type { Clock, Network, Peer, Random, Receiver } from "../api/ports.ts";
+import { PacedLink } from "./paced-link.ts";
+import { PieceReader } from "./piece-reader.ts";
+import { passingOn, WrappedNetwork } from "./wrapped.ts";
+
+/** The options of a replica that its paced network needs. */
+export interface PacingOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly tickMs: number;
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** A long election timeout is no reason to let reads wait longer. */
+const spanMsMax = 100;
+
+/** The streams of so many nodes that are not peers are kept. */
+const guestCountMax = 4;
+
+/**
+ * A network on which heartbeats, votes and reads do not wait behind much data. It keeps data back until the
+ * peer has confirmed what went before, so the queues of the network around which it is wrapped stay short.
+ * Frames for a peer that has not announced pieces pass unchanged. docs/internals/links.md has the design.
+ */
+export class PacedNetwork extends WrappedNetwork {
+  readonly #network: Network;
+  readonly #options: PacingOptions;
+  readonly #connected = new Set<NodeId>();
+  /** The links to the connected nodes that take pieces. */
+  readonly #links = new Map<NodeId, PacedLink>();
+  /** The two latest streams of each node, since a late piece of the older one must not end the newer. */
+  readonly #readers = new Map<NodeId, readonly PieceReader[]>();
+  #peers: readonly Peer[] = [];
+
+  constructor(network: Network, options: PacingOptions) {
+    super(network);
+    this.#network = network;
+    this.#options = options;
+  }
+
+  open(receiver: Receiver, incarnation?: Uint8Array): Promise<void> {
+    const pacing: Receiver = {
+      ...passingOn(receiver),
+      onFrame: (from, frame) => {
+        if (frame.type === "piece" || frame.type === "piece-receipt") {
+          for (const whole of this.#take(from, frame)) receiver.onFrame(from, whole);
+          return;
+        }
+        if (frame.type === "raft") this.#setPaced(from, announcesPieces(frame.payload));
+        receiver.onFrame(from, frame);
+      },
+      onConnected: (peer, log) => {
+        // The peer may now run an older version.
+        this.#setPaced(peer, false);
+        this.#connected.add(peer);
+        receiver.onConnected(peer, log);
+      },
+      onDisconnected: (peer, reason) => {
+        this.#connected.delete(peer);
+        this.#links.get(peer)?.drop();
+        this.#links.delete(peer);
+        receiver.onDisconnected(peer, reason);
+      },
+    };
+    return this.#network.open(pacing, incarnation);
+  }
+
+  send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
+    const link = this.#links.get(to);
+    return link === undefined ? this.#network.send(to, chunks, onSent) : link.send(chunks, onSent);
+  }
+
+  override queuedBytes(peer: NodeId): number {
+    return super.queuedBytes(peer) + (this.#links.get(peer)?.waitingBytes ?? 0);
+  }
+
+  override setPeers(peers: readonly Peer[]): void {
+    this.#peers = peers;
+    super.setPeers(peers);
+  }
+
+  override close(): Promise<void> {
+    this.#connected.clear();
+    for (const peer of this.#links.keys()) this.#setPaced(peer, false);
+    this.#readers.clear();
+    return super.close();
+  }
+
+  /** Returns a port like `port`, for which the frames that are kept here count as unsent too. */
+  guard(port: BufferPort): BufferPort {
+    return {
+      bufferBytesMin: port.bufferBytesMin,
+      commandBytesMin: port.commandBytesMin,
+      isAlone: (payload) => port.isAlone(payload),
+      free: (buffer) => port.free(buffer),
+      unsent: () => {
+        const buffers = new Set(port.unsent());
+        for (const link of this.#links.values()) link.addUnsent(buffers);
+        return buffers;
+      },
+    };
+  }
+
+  #setPaced(peer: NodeId, isPaced: boolean): void {
+    const link = this.#links.get(peer);
+    if (isPaced === (link !== undefined)) return;
+    this.#links.delete(peer);
+    link?.release();
+    if (isPaced && this.#connected.has(peer)) this.#links.set(peer, this.#newLink(peer));
+  }
+
+  #newLink(peer: NodeId): PacedLink {
+    const { clock, random, tickMs, electionTimeoutTicks } = this.#options;
+    return new PacedLink({
+      clock,
+      random,
+      spanMs: Math.min(spanMsMax, (tickMs * electionTimeoutTicks) / 10),
+      send: (chunks, onSent) => this.#network.send(peer, chunks, onSent),
+    });
+  }
+
+  /** Takes a piece or a receipt, and returns the frames to deliver. The receiver refuses a malformed one. */
+  #take(from: NodeId, frame: Frame): readonly Frame[] {
+    try {
+      if (frame.type === "piece") return this.#onPiece(from, frame.payload);
+      const receipt = decodePieceReceipt(frame.payload);
+      // A network may deliver the receipt before the `send` of its piece has returned.
+      this.#options.clock.defer(() => this.#links.get(from)?.onReceipt(receipt));
+      return [];
+    } catch (error) {
+      expected(error);
+      this.#readers.delete(from);
+      return [frame];
+    }
+  }
+
+  #onPiece(from: NodeId, payload: Uint8Array): readonly Frame[] {
+    const piece = decodePiece(payload);
+    const { streamId, number } = piece;
+    const reader = this.#readerOf(from, streamId);
+    const frames = reader.add(piece);
+    this.#network.send(from, framePieceReceipt({ streamId, number, received: reader.received }));
+    return frames;
+  }
+
+  #readerOf(from: NodeId, streamId: number): PieceReader {
+    const readers = this.#readers.get(from) ?? [];
+    const known = readers.find((reader) => reader.streamId === streamId);
+    if (known !== undefined) return known;
+    const reader = new PieceReader(streamId);
+    this.#readers.set(from, [reader, ...readers.slice(0, 1)]);
+    const guests = [...this.#readers.keys()].filter(
+      (node) => node !== from && !this.#peers.some(({ id }) => id === node),
+    );
+    for (const guest of guests.slice(0, 1 - guestCountMax)) this.#readers.delete(guest);
+    return reader;
+  }
+}

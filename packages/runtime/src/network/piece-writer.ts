@@ -1,0 +1,163 @@
+import { bytesOf, framePiece, type PieceReceipt } from "@quorate/wire";
+import type { Clock, Random } from "../api/ports.ts";
+import { smallFrameBytesMax } from "./overtaking.ts";
+import { SendWindow } from "./window.ts";
+
+/** What a stream of pieces to one peer works with. */
+export interface PieceWriterDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** See `WindowLimits.spanMs`. */
+  readonly spanMs: number;
+  /** Gives a frame to the network, as `Network.send` does. */
+  send(chunks: readonly Uint8Array[], onSent?: () => void): boolean;
+}
+
+/** Notes one more user of a frame's bytes, and returns the function which that user calls when it is done. */
+export type Borrow = () => () => void;
+
+/** A piece that may have to be sent again. */
+interface Unconfirmed {
+  readonly number: number;
+  readonly frame: readonly Uint8Array[];
+  readonly borrow: Borrow | undefined;
+  readonly onConfirmed: (() => void) | undefined;
+  /** When it was last sent. */
+  atMs: number;
+  isAnswered: boolean;
+  repeatCount: number;
+}
+
+const bytesMin = 4 * smallFrameBytesMax;
+const bytesMax = 64 * 1024 * 1024;
+
+/** A piece that is lost more often than this, while others arrive, is too large for the network. */
+const repeatCountMax = 8;
+
+/** Fewer bytes than this in a span fill no link, and need no receipt. */
+const trickleBytes = smallFrameBytesMax / 2;
+
+/**
+ * The sending side of one stream of pieces. It repeats lost pieces, since a frame of hundreds would otherwise
+ * never cross a network that loses a few. Its window also counts the frames that travel whole between them.
+ */
+export class PieceWriter {
+  readonly #deps: PieceWriterDeps;
+  readonly #window: SendWindow;
+  /** Consecutive pieces, up to the last that was sent. */
+  readonly #unconfirmed: Unconfirmed[] = [];
+  #streamId = 0;
+  #sentCount = 0;
+  #lastWithData = 0;
+  #hasSeenGap = false;
+  /** The bytes of the whole frames that no piece has followed yet, and since when they are counted. */
+  #wholeBytes = 0;
+  #wholeSinceMs = Number.NEGATIVE_INFINITY;
+
+  constructor(deps: PieceWriterDeps) {
+    this.#deps = deps;
+    this.#window = new SendWindow({ bytesMin, bytesMax, spanMs: deps.spanMs });
+  }
+
+  /** Whether the window takes more. */
+  get hasRoom(): boolean {
+    return this.#window.roomBytes > 0;
+  }
+
+  /** How many bytes one receipt should confirm at most, so that the window can follow the link. */
+  get stepBytes(): number {
+    return Math.max(smallFrameBytesMax, Math.floor(this.#window.bytes / 8));
+  }
+
+  /** Whether a receipt is due. */
+  get isAwaiting(): boolean {
+    return this.#unconfirmed.length > 0;
+  }
+
+  /** Whether a whole frame might overtake data, on a network that has lost or reordered a piece before. */
+  get mayReorder(): boolean {
+    return this.#hasSeenGap && this.#lastWithData > this.#confirmedCount;
+  }
+
+  /** The frames that may be sent again. */
+  get kept(): (readonly Uint8Array[])[] {
+    return this.#unconfirmed.map(({ frame }) => frame);
+  }
+
+  /** Counts a frame that was sent whole, and asks for a receipt if enough of them were. */
+  onWhole(bytes: number): void {
+    const nowMs = this.#deps.clock.now();
+    if (nowMs - this.#wholeSinceMs >= this.#deps.spanMs) {
+      if (this.#wholeBytes >= trickleBytes) this.write([]);
+      else this.#wholeBytes = 0;
+      this.#wholeSinceMs = nowMs;
+    }
+    this.#wholeBytes += bytes;
+    if (this.#wholeBytes >= this.stepBytes) this.write([]);
+  }
+
+  /** Sends the next piece. Returns false if the network has not taken it. */
+  write(data: readonly Uint8Array[], borrow?: Borrow): boolean {
+    const { clock, random } = this.#deps;
+    // The first piece is empty, so it measures the round trip alone.
+    if (this.#sentCount === 0 && data.length > 0 && !this.write([])) return false;
+    this.#streamId ||= 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
+    const number = this.#sentCount + 1;
+    const frame = framePiece(this.#streamId, number, data);
+    const onConfirmed = borrow?.();
+    if (!this.#deps.send(frame, borrow?.())) return false;
+    const atMs = clock.now();
+    this.#sentCount = number;
+    if (data.length > 0) this.#lastWithData = number;
+    this.#unconfirmed.push({
+      number,
+      frame,
+      borrow,
+      onConfirmed,
+      atMs,
+      isAnswered: false,
+      repeatCount: 0,
+    });
+    this.#window.onSent(number, this.#wholeBytes + bytesOf(data), atMs);
+    this.#wholeBytes = 0;
+    this.#wholeSinceMs = atMs;
+    return true;
+  }
+
+  /**
+   * Takes a receipt. The stream is of no more use if it is `broken`, because the peer lacks its beginning, or
+   * `stuck`, because one of its pieces never arrives.
+   */
+  onReceipt({
+    streamId,
+    number,
+    received,
+  }: PieceReceipt): "advanced" | "unchanged" | "broken" | "stuck" {
+    if (streamId !== this.#streamId || received > this.#sentCount) return "unchanged";
+    const nowMs = this.#deps.clock.now();
+    const confirmed = this.#unconfirmed.splice(0, received - this.#confirmedCount);
+    for (const { onConfirmed } of confirmed) onConfirmed?.();
+    const answered = this.#unconfirmed[number - this.#confirmedCount - 1];
+    if (answered !== undefined) {
+      this.#hasSeenGap = true;
+      answered.isAnswered = true;
+      // Pieces that left at nearly the same time may only have changed places.
+      const lostBeforeMs = answered.atMs - this.#deps.spanMs / 4;
+      const lost = this.#unconfirmed.filter(
+        // The peer may have answered the first missing piece without having had room to keep it.
+        (piece, position) => piece.atMs < lostBeforeMs && (position === 0 || !piece.isAnswered),
+      );
+      if (lost.length > 0 && received === 0) return "broken";
+      for (const piece of lost) {
+        if (++piece.repeatCount > repeatCountMax) return "stuck";
+        piece.atMs = nowMs;
+        this.#deps.send(piece.frame, piece.borrow?.());
+      }
+    }
+    return this.#window.onEcho(received, nowMs) ? "advanced" : "unchanged";
+  }
+
+  get #confirmedCount(): number {
+    return this.#sentCount - this.#unconfirmed.length;
+  }
+}

@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { SendWindow } from "./window.ts";
+
+const kibi = 1024;
+
+interface Path {
+  readonly bytesPerMs: number;
+  readonly roundTripMs: number;
+  /** The sender reads confirmations only once in so many milliseconds. */
+  readonly turnMs?: number;
+}
+
+/** Fills a window for 20 s on each path in turn, and measures the last 5 s. */
+function flood(...paths: Path[]): { share: number; waitMs: number } {
+  const window = new SendWindow({ bytesMin: 64 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 });
+  const echoesAt: number[] = [];
+  let [nowMs, freeAt, echo, share, waitMs] = [0, 0, 0, 0, 0];
+  for (const { bytesPerMs, roundTripMs, turnMs = 1 } of paths) {
+    [share, waitMs] = [0, 0];
+    for (const endMs = nowMs + 20_000; nowMs < endMs; nowMs += turnMs) {
+      while ((echoesAt[echo] ?? Infinity) <= nowMs) window.onEcho(++echo, nowMs);
+      while (window.roomBytes > 0) {
+        const bytes = Math.max(16 * kibi, Math.floor(window.bytes / 8));
+        freeAt = Math.max(freeAt, nowMs) + bytes / bytesPerMs;
+        window.onSent(echoesAt.push(freeAt + roundTripMs), bytes, nowMs);
+        if (nowMs < endMs - 5000) continue;
+        share += bytes / bytesPerMs / 5000;
+        waitMs = Math.max(waitMs, freeAt - nowMs);
+      }
+    }
+  }
+  return { share, waitMs };
+}
+
+const near = { bytesPerMs: 25_000, roundTripMs: 1 };
+
+test.for<[string, Path[]]>([
+  ["narrow", [{ bytesPerMs: 500, roundTripMs: 20 }]],
+  ["long and wide", [{ bytesPerMs: 100_000, roundTripMs: 300 }]],
+  ["narrower than it was", [near, { ...near, bytesPerMs: 1000 }]],
+  ["longer than it was", [near, { ...near, roundTripMs: 150 }]],
+])("a link that is %s is used in full, and its queue stays short", ([, paths]) => {
+  const { share, waitMs } = flood(...paths);
+  expect(share).toBeGreaterThan(0.95);
+  expect(waitMs).toBeLessThan(450);
+});
+
+test("a busy event loop is not taken for a narrow link", () => {
+  expect(flood(near, { ...near, turnMs: 250 }).share).toBeGreaterThan(0.95);
+});
