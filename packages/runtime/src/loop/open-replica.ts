@@ -195,6 +195,7 @@ function walOptionsOf<Query, Answer>(
     reserveGrows,
     coveredBytesMax: keptWithinMemory(options).snapshotKeepBytesMax,
     tailBytes: options.logTailBytes,
+    now: () => options.clock.now(),
     keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
   };

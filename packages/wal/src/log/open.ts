@@ -102,6 +102,12 @@ export interface WalOptions {
    * @internal
    */
   readonly keepsVersion3?: () => boolean;
+  /**
+   * Gives the time in milliseconds, with which the log fits the filling of new files to the rate of the disk.
+   *
+   * @internal
+   */
+  readonly now?: () => number;
 }
 
 /** An open log with its snapshots, and everything that was durable. Close both after use. */
@@ -124,7 +130,14 @@ export interface OpenedWal {
 /** The parts of a log, except its segments. */
 type WalSetup = Pick<
   WalParts,
-  "disk" | "identity" | "incarnation" | "lengths" | "keepsVersion3" | "snapshots" | "reserve"
+  | "disk"
+  | "identity"
+  | "incarnation"
+  | "lengths"
+  | "keepsVersion3"
+  | "now"
+  | "snapshots"
+  | "reserve"
 >;
 
 const segmentBytesMin = 2 * 1024;
@@ -145,7 +158,7 @@ const segmentBytesMax = 1024 * 1024 * 1024;
  */
 export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWal> {
   const lengths = validateOptions(options);
-  const { identity, start, keepsVersion3 = () => false } = options;
+  const { identity, start, now, keepsVersion3 = () => false } = options;
   const { log, found, reset } = await find(disk, options);
 
   for (const name of found.temporaries) await disk.remove(name);
@@ -155,7 +168,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   await disk.syncDirectory();
   const incarnation = log.incarnation ?? options.incarnation.slice();
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
-  const setup = { disk, identity, incarnation, lengths, keepsVersion3, snapshots, reserve };
+  const setup = { disk, identity, incarnation, lengths, keepsVersion3, now, snapshots, reserve };
   const wal = await createWal(setup, log, repaired);
   reserve.freeOther = () => wal.dropKept();
   if (options.reserveGrows === true) {

@@ -14,6 +14,8 @@ export interface WalParts {
   readonly identity: WalIdentity;
   readonly incarnation: Uint8Array;
   readonly lengths: SegmentLengths;
+  /** See `WalOptions.now`. @internal */
+  readonly now?: (() => number) | undefined;
   /** See `WalOptions.keepsVersion3`. */
   readonly keepsVersion3: () => boolean;
   /** The segments that hold batches, in order. */

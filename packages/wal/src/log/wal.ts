@@ -79,12 +79,12 @@ export class Wal {
     this.#segments = parts.segments;
     this.#snapshots = parts.snapshots;
     this.#file = parts.file;
-    const { disk, identity, incarnation, lengths, keepsVersion3, segments } = parts;
+    const { disk, identity, incarnation, lengths, keepsVersion3, now, segments } = parts;
     const lifecycle = this.#lifecycle;
     const kept = new KeptFiles(disk, lifecycle);
     this.#kept = kept;
     this.#next = new NextSegment(
-      { disk, identity, incarnation, lengths, keepsVersion3, kept, lifecycle, segments },
+      { disk, identity, incarnation, lengths, keepsVersion3, now, kept, lifecycle, segments },
       parts.spare,
     );
     this.#lengths = lengths;

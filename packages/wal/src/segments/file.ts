@@ -4,6 +4,7 @@ import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
+import { chunkBytesMax, type FillPace } from "./fill-pace.ts";
 import { writtenBytes } from "./sectors.ts";
 import {
   encodeSegmentHeader,
@@ -116,14 +117,13 @@ function forget(segment: Segment, base: EntryId): void {
   segment.highestIndex = none;
 }
 
-/** How much is filled and synced at once, so that appends to the current segment do not wait long. */
-const fillChunkBytes = 4 * 1024 * 1024;
-/** Up to this length, that is not worth a second sync. */
+/** Up to this length, a file is filled with a single sync. */
 const atOnceBytesMax = 64 * 1024;
 
 /**
  * Creates a segment of `size` bytes, all of them allocated on the disk unless it is sparse. It gets its name
  * only once it is complete and durable. Replaces any segment of that name, which must hold no batches.
+ * A `pace` may make it shorter.
  *
  * Throws `disk_full` if there is no room: nothing has happened then, and it may be tried again. Any
  * other error means that the state of the disk is unknown.
@@ -132,10 +132,11 @@ export async function createSegment(
   disk: Disk,
   header: SegmentHeader,
   size: number,
+  pace?: FillPace,
 ): Promise<{ readonly segment: Segment; readonly file: DiskFile }> {
   const segment = newSegment(header, roundUp(size, sectorBytes), header.version !== 3);
   const file = await makeFile(disk, segment.name, (made) =>
-    (header.isSparse ? leaveSparse : preallocate)(made, header, segment.size),
+    header.isSparse ? leaveSparse(made, header, segment.size) : preallocate(made, segment, pace),
   );
   return { segment, file };
 }
@@ -168,23 +169,32 @@ async function leaveSparse(file: DiskFile, header: SegmentHeader, size: number):
   await file.sync();
 }
 
-async function preallocate(file: DiskFile, header: SegmentHeader, size: number): Promise<void> {
-  const isAtOnce = file.fillSynced === undefined || size <= atOnceBytesMax;
-  const chunk = new Uint8Array(Math.min(size, isAtOnce ? fillChunkBytes : pageBytes));
-  repeatInto(chunk, 0, header.fill);
+/** Lowers the size of `segment` if `pace` ends the file early. */
+async function preallocate(file: DiskFile, segment: Segment, pace?: FillPace): Promise<void> {
+  const { header, size } = segment;
+  const filled = (length: number): Uint8Array => {
+    const bytes = new Uint8Array(length);
+    repeatInto(bytes, 0, header.fill);
+    return bytes;
+  };
   const head = encodeSegmentHeader(header);
-  await file.write(0, [head, chunk.subarray(head.length)]);
+  let offset = size <= atOnceBytesMax ? size : pageBytes;
+  pace?.begin();
+  await file.write(0, [head, filled(offset).subarray(head.length)]);
   await file.sync();
-  for (let offset = chunk.length; offset < size;) {
-    const length = Math.min(fillChunkBytes - (offset % fillChunkBytes), size - offset);
+  while (offset < size) {
+    const chunkBytes = pace?.next(offset) ?? chunkBytesMax;
+    if (chunkBytes === 0) break;
+    const length = Math.min(chunkBytes - (offset % chunkBytes), size - offset);
     if (file.fillSynced === undefined) {
-      await file.write(offset, [chunk.subarray(0, length)]);
+      await file.write(offset, [filled(length)]);
       await file.sync();
     } else {
       await file.fillSynced(offset, length, header.fill);
     }
     offset += length;
   }
+  segment.size = offset;
 }
 
 /**

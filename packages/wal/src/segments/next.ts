@@ -4,6 +4,7 @@ import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { batchBytesIn } from "./batch.ts";
 import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
+import { FillPace } from "./fill-pace.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
@@ -29,6 +30,8 @@ export interface NextSegmentDeps {
   readonly lengths: SegmentLengths;
   /** See `WalOptions.keepsVersion3`. */
   readonly keepsVersion3: () => boolean;
+  /** See `WalOptions.now`. */
+  readonly now: (() => number) | undefined;
   readonly kept: KeptFiles;
   /** The life of the log. */
   readonly lifecycle: Lifecycle;
@@ -241,16 +244,17 @@ export class NextSegment {
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
   async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
-    const { disk, kept } = this.#deps;
+    const { disk, kept, lengths, now } = this.#deps;
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
       try {
         const isReused = file !== undefined && place === 0;
         const isSparse = header.version !== 3 && this.#staysSparse;
+        const pace = now && new FillPace(now, Math.max(least, lengths.least));
         const made = isReused
           ? reuseSegment(disk, header, file)
-          : createSegment(disk, segmentHeaderOf(header, isSparse), size);
+          : createSegment(disk, segmentHeaderOf(header, isSparse), size, pace);
         const next = await this.#unlessFull(header, made);
         this.#isShortOfRoom = !isReused && size < usual;
         return next;
