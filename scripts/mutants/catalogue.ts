@@ -34,6 +34,7 @@ import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { slowLinkMutants } from "./slow-link-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
+import { overloadMutants } from "./overload-mutants.ts";
 import { stateMachineMutants } from "./state-machine-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
@@ -88,6 +89,7 @@ export const catalogue: readonly Mutant[] = [
   ...digestMutants,
   ...stuckMutants,
   ...stateMachineMutants,
+  ...overloadMutants,
   ...fullDiskMutants,
   ...spotMutants,
   ...transactionMutants,

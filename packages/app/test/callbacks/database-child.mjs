@@ -11,6 +11,7 @@ const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 
 let state = { index: 0, count: 0 };
 let paddingMebibytes = 0;
 let commandMs = 0;
+let callMs = 0;
 let fault;
 
 /** Returns `sound`, which hangs or throws while the fault is `NAME-hangs` or `NAME-throws`. */
@@ -26,7 +27,8 @@ function faulty(name, sound) {
 function apply(entries) {
   block(commandMs * entries.length);
   state = { index: entries.at(-1).index, count: state.count + entries.length };
-  return entries.map(() => Uint8Array.of());
+  const results = entries.map(() => Uint8Array.of());
+  return callMs === 0 ? results : delay(callMs, results);
 }
 
 /** A snapshot has the count, and as much padding as the command `fill` has written. */
@@ -80,6 +82,8 @@ async function timedWrite() {
 const commands = {
   fault: (name) => (fault = name),
   cost: (ms) => (commandMs = Number(ms)),
+  costOfCall: (ms) => (callMs = Number(ms)),
+  backlog: () => replica.status().last.index - replica.status().appliedIndex,
   status: (field) => replica.status()[field],
   takeOver: () => replica.transferLeadership(replica.id, patiently),
   write: () => replica.propose("x").then(() => "applied"),

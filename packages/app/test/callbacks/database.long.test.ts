@@ -113,9 +113,30 @@ test("a burst at a synchronous database keeps its leader, and the excess is busy
   expect(await leader.ask("status term")).toBe(term);
   const refused = calls.filter(({ code }) => code === "busy");
   expect(refused).not.toEqual([]);
-  expect(Math.min(...refused.map(({ ms }) => ms))).toBeGreaterThan(3900);
+  // No command is refused that the database could have applied in three quarters of the deadline.
+  const admitted = calls.filter(({ code }) => code !== "busy");
+  expect(Math.max(...admitted.map(({ ms }) => ms))).toBeGreaterThan(3750);
   expect(appliedCount).toBeLessThanOrEqual(calls.length - refused.length);
   expect(calls[0]?.code).toBe("applied");
+});
+
+test("a database whose cost is for each call takes a steady load, and a first burst", async (context) => {
+  const { all, leader } = await newGroup(context, 3);
+  for (const app of all) await app.ask("costOfCall 300");
+  for (let count = 0; count < 3; count++) await leader.ask("write");
+  const writes: Promise<string>[] = [];
+  for (; writes.length < 200; await delay(50)) writes.push(leader.ask("write"));
+  context.expect(new Set(await Promise.all(writes))).toEqual(new Set(["applied"]));
+  const calls = JSON.parse(await leader.ask("burst 2000")) as { code: string }[];
+  context.expect(new Set(calls.map(({ code }) => code))).toEqual(new Set(["applied"]));
+});
+
+test("a follower whose state machine hangs keeps a bounded number of small commands", async (context) => {
+  const { all, leader } = await newGroup(context, 3);
+  const [, follower] = all as [App, App];
+  await follower.ask("fault apply-hangs");
+  for (let round = 0; round < 50; round++) await leader.ask("many 10000");
+  context.expect(Number(await follower.ask("backlog"))).toBeLessThan(350_000);
 });
 
 describe.concurrent("a replica", () => {

@@ -103,7 +103,10 @@ export class Admission<Command extends Candidate> {
 
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
   get isCongested(): boolean {
-    return this.#waitingMs > 0 || this.window?.isSlowButMoving === true;
+    if (this.#waitingMs > 0) return true;
+    const { window } = this;
+    if (window === undefined || window.oldestMs <= leaderTimes.patienceMs) return false;
+    return this.#leads || window.isMoving;
   }
 
   /** Why this replica passes on no command now, and no change of members. */

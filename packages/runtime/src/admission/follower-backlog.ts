@@ -18,7 +18,10 @@ interface BacklogLimits {
  * No commit waits for a learner, which therefore stops earlier.
  */
 export function isBacklogFull(
-  node: RaftNode,
+  node: Pick<
+    RaftNode,
+    "id" | "confState" | "firstIndex" | "evictedIndex" | "appliedIndex" | "commitIndex"
+  >,
   unappliedBytes: number,
   { unappliedBytesMax, logCountMax = Infinity }: BacklogLimits,
 ): boolean {

@@ -11,8 +11,12 @@ export const fixedFactor = 3;
 const alikeCountMax = 6;
 const probeFactor = 1.7;
 
-/** Beyond this target, such a round would take too much of the time that its commands have left. */
+/**
+ * Beyond this target, such a round would take too much of the time that its commands have left. Each round
+ * with a queue then keeps only a share of the fixed delay, until a smaller round has measured it again.
+ */
 const probedMsMax = 1000;
+const keptShare = 0.85;
 
 /** What was measured in one round. */
 export interface Round {
@@ -91,7 +95,8 @@ export class DelayLimit {
       const hasChanged =
         isAlike(round.amount, earlier.amount) && !isAlike(round.delayMs, earlier.delayMs);
       if (hasChanged || !isAlike(earlier.amount, earlier.peak)) this.#earlier = round;
-      return Math.min(this.#fixedMs, round.delayMs);
+      const fades = this.#targetMs > probedMsMax && round.delayMs > contrastMin * this.#fixedMs;
+      return Math.min((fades ? keptShare : 1) * this.#fixedMs, round.delayMs);
     }
     this.#earlier = round;
     this.#alikeCount = 0;

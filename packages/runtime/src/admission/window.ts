@@ -73,7 +73,7 @@ export class Window {
   #roundEnd: Batch | undefined;
   /** What the batches of this round have shown so far. */
   #round = newRound();
-  /** The delays of the last three rounds. */
+  /** The delays that the last three rounds would have had within the limits that they led to. */
   readonly #delays = [0, 0, 0];
   #roundCount = 0;
   #doneAt = -Infinity;
@@ -109,10 +109,9 @@ export class Window {
     return this.oldestMs > this.#times.patienceMs + fixedFactor * fixedMs;
   }
 
-  /** Whether commands take long, although earlier ones keep getting done. */
-  get isSlowButMoving(): boolean {
-    const { patienceMs } = this.#times;
-    return this.oldestMs > patienceMs && this.#clock.now() - this.#doneAt < patienceMs;
+  /** Whether any commands have lately been done. */
+  get isMoving(): boolean {
+    return this.#clock.now() - this.#doneAt < this.#times.patienceMs;
   }
 
   /** Whether a command of `length` bytes is within the limits, and should be done within `leftMs`. */
@@ -201,21 +200,33 @@ export class Window {
     const round = this.#round;
     round.amount = Math.max(round.amount, batch.bytesAhead + batch.bytes);
     round.peak = Math.max(round.peak, round.amount, this.#bytes);
+    round.count = Math.max(round.count, this.#count);
     round.delayMs = Math.max(round.delayMs, now - batch.enteredAt);
   }
 
   #endRound(isOverloaded: boolean): void {
     const { amount, delayMs } = this.#round;
     this.#roundEnd = undefined;
-    this.#delays[this.#roundCount++ % this.#delays.length] = delayMs;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
+    // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
+    if (isOverloaded) this.#round.isBurst = false;
     this.#bytesLimit.onRound(this.#round, queueMs);
     const hasQueued = amount >= tellingBytes && delayMs - this.#bytesLimit.fixedMs >= tellingMs;
     if (!isOverloaded && !hasQueued) this.#bytesLimit.assume(assumedBytes);
     const calls = this.#takeCalls?.();
-    if (calls === undefined || calls.count === 0) return;
-    this.#limitCount(calls, queueMs);
-    if (!isOverloaded) this.#countLimit.assume(this.#assumedCount(calls));
+    if (calls !== undefined && calls.count > 0) {
+      this.#limitCount(calls, queueMs);
+      if (!isOverloaded) this.#countLimit.assume(this.#assumedCount(calls));
+    }
+    this.#delays[this.#roundCount++ % this.#delays.length] = delayMs * this.#allowedShare();
+  }
+
+  /** The share of the last round that the new limits would have let in. */
+  #allowedShare(): number {
+    const { amount, count } = this.#round;
+    const ofBytes = Math.max(freeBytes, this.#bytesLimit.amount) / amount;
+    const ofCount = Math.max(costlyCountMin, this.#countLimit.amount) / count;
+    return Math.min(1, Math.max(ofBytes, largeCountMin / count), ofCount);
   }
 
   /** Sets the limit on commands from the average of the `calls` of a round. */
@@ -238,6 +249,6 @@ export class Window {
   }
 }
 
-function newRound(): { -readonly [Name in keyof Round]: Round[Name] } {
-  return { amount: 0, peak: 0, delayMs: 0, isBurst: false };
+function newRound(): { -readonly [Name in keyof Round]: Round[Name] } & { count: number } {
+  return { count: 0, amount: 0, peak: 0, delayMs: 0, isBurst: false };
 }

@@ -5,7 +5,7 @@ import { Proposal } from "./proposal.ts";
 
 function proposalAt(index: number): Proposal {
   const ignore = (): void => {};
-  return Object.assign(new Proposal(new Uint8Array(0), ignore, ignore, false), { index });
+  return Object.assign(new Proposal(new Uint8Array(0), ignore, ignore, 0, index), { index });
 }
 
 test("AppendedProposals gives each command once, from either end, like a plain list", () => {

@@ -19,15 +19,15 @@ interface Bench {
 }
 
 /** The table of a follower that knows its leader but cannot reach it yet. */
-function newProposals(): { proposals: Proposals; bench: Bench } {
+function newProposals(): { proposals: Proposals; bench: Bench; admission: Admission<Proposal> } {
   const clock = new ManualClock();
   const bench: Bench = { clock, isConnected: false, forwarded: [], ended: new Map() };
   const node = new RaftNode(1, [2, 3]);
   node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commitIndex: 0, readRound: 0 });
   const limits = {
     proposalCountMax: 10,
-    proposalBytesMax: 1000,
-    commandBytesMax: 100,
+    proposalBytesMax: 1e7,
+    commandBytesMax: 1e6,
     retryMs: 20,
   };
   const admission = new Admission<Proposal>(
@@ -65,12 +65,18 @@ function newProposals(): { proposals: Proposals; bench: Bench } {
     wake: () => {},
     resume: (work) => work(),
   });
-  return { proposals, bench };
+  return { proposals, bench, admission };
 }
 
-function submit(proposals: Proposals, bench: Bench, name: number, timeoutMs: number): void {
+function submit(
+  proposals: Proposals,
+  bench: Bench,
+  name: number,
+  timeoutMs: number,
+  length = 1,
+): void {
   proposals.submit(
-    Uint8Array.of(name),
+    new Uint8Array(length).fill(name),
     timeoutMs,
     {},
     () => bench.ended.set(name, "applied"),
@@ -128,4 +134,32 @@ test("a follower copies the command of a user, and not that of the library", () 
   bench.isConnected = true;
   proposals.retry();
   expect(bench.forwarded).toEqual([1, 2]);
+});
+
+test.each([
+  { later: "small", length: 1, timeoutMs: 60_000 },
+  { later: "large", length: 100_000, timeoutMs: 2500 },
+])("lost commands hold a $later one back only for a while", ({ length, timeoutMs }) => {
+  const { proposals, bench, admission } = newProposals();
+  bench.isConnected = true;
+  for (const name of [1, 2]) submit(proposals, bench, name, timeoutMs, 600_000);
+  submit(proposals, bench, 3, 5000, length);
+  proposals.startDeadline();
+  expect(bench.forwarded).toEqual([1, 2]);
+  for (let tick = 0; tick < 30; tick++) {
+    bench.clock.advance(100);
+    admission.onTicks(1, proposals.awaitsAnswer);
+  }
+  expect(bench.forwarded).toEqual([1, 2, 3]);
+});
+
+test("held commands do not pass one that the leader has sent back", () => {
+  const { proposals, bench } = newProposals();
+  bench.isConnected = true;
+  for (const name of [1, 2, 3]) submit(proposals, bench, name, 5000, 600_000);
+  for (const requestId of [1, 2]) {
+    proposals.onResult(2, { requestId, ok: false, code: "transferring", message: "", leader: 2 });
+  }
+  bench.clock.advance(20);
+  expect(bench.forwarded).toEqual([1, 2, 1, 2, 3]);
 });

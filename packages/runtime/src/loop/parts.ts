@@ -155,16 +155,7 @@ export class ReplicaParts<Query, Answer> {
     this.observer = new Observer(options, { node: opened.node, clock, network, parts: this });
     this.heartbeats =
       options.instance && new HeartbeatFilter(opened.node, options.electionTimeoutTicks);
-    this.outbox = new Outbox(
-      network,
-      (peer) => opened.node.reportUnreachable(peer),
-      (messages) => {
-        this.observer.onSent(messages);
-        this.failover.onSent(messages);
-      },
-      (message) => this.members.isFutile(message),
-      new BatchFramer(this.runs, options.liveness === undefined),
-    );
+    this.outbox = this.#newOutbox();
     this.probes = new ProbeFilter(opened.node, network, options.electionTimeoutTicks);
     const wiring = { options, opened, loop, parts: this };
     this.forwarding = new Forwarding(network, random);
@@ -319,6 +310,20 @@ export class ReplicaParts<Query, Answer> {
 
   get #isCalm(): boolean {
     return this.#options.instance?.isCalm() === true && this.members.change === undefined;
+  }
+
+  #newOutbox(): Outbox {
+    const { network, liveness } = this.#options;
+    return new Outbox(
+      network,
+      (peer) => this.#opened.node.reportUnreachable(peer),
+      (messages) => {
+        this.observer.onSent(messages);
+        this.failover.onSent(messages);
+      },
+      (message) => this.members.isFutile(message),
+      new BatchFramer(this.runs, liveness === undefined),
+    );
   }
 
   #newApplyQueue(): ApplyQueue<Query, Answer> {

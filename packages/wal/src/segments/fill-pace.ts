@@ -39,8 +39,9 @@ export class FillPace {
     this.#markAt = now;
     if (this.#chunkMs === undefined) this.#chunkMs = Math.max(chunkMsMax, 3 * ms);
     else if (ms > this.#chunkMs) this.#chunkBytes = Math.max(chunkBytesMin, this.#chunkBytes / 2);
-    else if (2 * ms < this.#chunkMs)
+    else if (2 * ms < this.#chunkMs) {
       this.#chunkBytes = Math.min(chunkBytesMax, 4 * this.#chunkBytes);
+    }
     const isOver = now - this.#beganAt > chunkCountMax * this.#chunkMs;
     return isOver && offset >= this.#bytesMin ? 0 : this.#chunkBytes;
   }

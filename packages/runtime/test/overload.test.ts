@@ -1,0 +1,138 @@
+import { at, type Entry, type NodeId } from "@quorate/core";
+import { type Applied, exactlyOnce, explain, openSession } from "@quorate/runtime";
+import { expect, test } from "vitest";
+import type { ProposalOptions } from "../src/options/call.ts";
+import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
+
+/** Three replicas whose state machines take 20 ms for a command, without blocking. */
+async function slowGroup(options: ClusterOptions = {}): Promise<Cluster> {
+  const cluster = new Cluster(3, options);
+  const machineOf = (id: NodeId) => ({
+    async apply(entries: readonly Entry[]): Promise<Uint8Array[]> {
+      await new Promise<void>(
+        (done) => void cluster.clockOf(id).setTimer(20 * entries.length, done),
+      );
+      return entries.map(() => new Uint8Array());
+    },
+    query: (): string[] => [],
+  });
+  for (const id of cluster.voters) {
+    await cluster.start(id, undefined, { stateMachine: exactlyOnce(machineOf(id)) });
+  }
+  await cluster.untilLed();
+  await cluster.run(1500);
+  await cluster.write(cluster.leader, "first");
+  return cluster;
+}
+
+function burst(cluster: Cluster, member: Member, count: number, text = "x", timeoutMs?: number) {
+  return Array.from({ length: count }, () => cluster.propose(member, text, timeoutMs));
+}
+
+/** Waits for `calls`, and returns the different ways in which they ended. */
+async function endings(cluster: Cluster, calls: readonly Watched<Applied>[]): Promise<string[]> {
+  await cluster.until(() => calls.every(({ isSettled }) => isSettled));
+  return [...new Set(calls.map(({ code }) => code))];
+}
+
+function expectInOrder(calls: readonly Watched<Applied>[]): void {
+  const indexes = calls.flatMap((call) => (call.code === "resolved" ? call.value.index : []));
+  expect(indexes).toEqual(indexes.toSorted((a, b) => a - b));
+}
+
+test("the excess of a burst is refused, and stays out of the log", async () => {
+  const cluster = await slowGroup();
+  const { replica } = cluster.leader;
+  const before = replica.status().last.index;
+  const calls = burst(cluster, cluster.leader, 1000);
+  await cluster.run(2500);
+  const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
+  expect(finding?.message).toContain("the bottleneck is the state machine");
+  expect(await endings(cluster, calls)).toEqual(["resolved", "busy"]);
+  const { length } = calls.filter(({ code }) => code === "resolved");
+  expect(20 * length).toBeGreaterThanOrEqual(0.75 * 5000);
+  expect(replica.status().last.index - before).toBe(length);
+  expect(at(calls, 998).error).toBe(at(calls, 999).error);
+  expectInOrder(calls);
+  await cluster.run(1000);
+  expect(explain(replica.status())).toEqual([]);
+});
+
+test("callers with a short timeout get known outcomes too", async () => {
+  const cluster = await slowGroup();
+  const calls: Watched<Applied>[] = [];
+  for (let step = 0; step < 150; step++) {
+    calls.push(...burst(cluster, cluster.leader, 5, "x", 250));
+    await cluster.run(20);
+  }
+  expect(await endings(cluster, calls)).toEqual(["resolved", "busy"]);
+  expect(calls.filter(({ code }) => code === "resolved").length).toBeGreaterThan(0.75 * 150);
+});
+
+test("too many commands of one member do not shut out those of another", async () => {
+  const cluster = await slowGroup();
+  burst(cluster, cluster.leader, 1000, "x", 60_000);
+  expect(await endings(cluster, burst(cluster, at(cluster.followers, 0), 20))).toEqual([
+    "resolved",
+  ]);
+});
+
+test("a renewal and a change of members pass a full queue", async () => {
+  const cluster = await slowGroup({ proposalCountMax: 1000 });
+  const { leader } = cluster;
+  const calls = burst(cluster, leader, 1001, "x", 60_000);
+  const options: ProposalOptions = { overtakes: true };
+  await cluster.done(leader.replica.propose("renewal", options));
+  await cluster.done(leader.replica.members.remove(at(cluster.followers, 0).id));
+  expect([at(calls, 999).isSettled, at(calls, 1000).code]).toEqual([false, "busy"]);
+});
+
+test.each(["leader", "follower"])(
+  "held commands of a %s keep their order in a handover",
+  async (role) => {
+    const cluster = await slowGroup();
+    const { leader, followers } = cluster;
+    const calls = burst(
+      cluster,
+      role === "leader" ? leader : at(followers, 0),
+      300,
+      "x".repeat(8000),
+      20_000,
+    );
+    await cluster.run(500);
+    await cluster.done(leader.replica.transferLeadership(at(followers, 1).id));
+    expect(await endings(cluster, calls)).toEqual(["resolved"]);
+    expectInOrder(calls);
+  },
+);
+
+test.each(["leader", "follower"])(
+  "a session at a %s repeats no command that waits",
+  async (role) => {
+    const cluster = await slowGroup();
+    const { replica } = role === "leader" ? cluster.leader : at(cluster.followers, 0);
+    const session = await cluster.done(openSession(replica, { clock: cluster.clock }));
+    const before = replica.status().last.index;
+    const calls = Array.from({ length: 170 }, () => new Watched(session.propose("x")));
+    expect(await endings(cluster, calls)).toEqual(["resolved"]);
+    await cluster.run(2000);
+    expect(replica.status().last.index - before).toBe(170);
+  },
+);
+
+test("a leader whose entries are overdue takes no more", async () => {
+  const cluster = await Cluster.ready(3);
+  for (const { journal } of cluster.nodes) journal.holdsApplies = true;
+  cluster.propose(cluster.leader, "hangs");
+  await cluster.run(1500);
+  expect(await endings(cluster, burst(cluster, cluster.leader, 1))).toEqual(["busy"]);
+});
+
+test("a follower refuses by itself what it cannot get to its leader", async () => {
+  const cluster = await Cluster.ready(3);
+  const follower = at(cluster.followers, 0);
+  cluster.hub.meddle(({ from }) => (from === follower.id ? 0 : 1));
+  const calls = burst(cluster, follower, 40, "x".repeat(100_000));
+  await endings(cluster, calls);
+  expect(calls.filter(({ code }) => code === "busy").length).toBeGreaterThan(25);
+});

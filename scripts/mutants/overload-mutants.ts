@@ -1,0 +1,109 @@
+import type { Mutant } from "./mutant.ts";
+
+const room = "packages/runtime/src/admission";
+const inGroups = "packages/runtime/test/overload.test.ts";
+const inModel = "packages/runtime/test/admission-window.test.ts";
+
+/** The name, the file, what is replaced by what, the test that notices, and what goes wrong. */
+const rows: readonly (readonly [string, string, string, string, string, string])[] = [
+  [
+    "distance-is-a-queue",
+    `${room}/limit.ts`,
+    "= this.#estimateFixed(round)",
+    "= 0",
+    inModel,
+    "A distant group refuses a load that it could carry.",
+  ],
+  [
+    "limit-never-probed",
+    `${room}/limit.ts`,
+    "probeFactor * this.#amount",
+    "this.#amount",
+    inModel,
+    "A rate that was seen under the limit is taken for the capacity.",
+  ],
+  [
+    "bytes-not-limited",
+    `${room}/window.ts`,
+    "if (bytes >= freeBytes)",
+    "if (false)",
+    inModel,
+    "A narrow link carries only commands that have timed out.",
+  ],
+  [
+    "late-commands-enter",
+    `${room}/admission.ts`,
+    "<= delayMs + marginMs",
+    "<= 0",
+    inGroups,
+    "Commands enter the log without the time to be applied.",
+  ],
+  [
+    "overdue-log-grows",
+    `${room}/admission.ts`,
+    "if (this.#isOverdue) return false;",
+    "",
+    inGroups,
+    "Commands pile up behind one that hangs.",
+  ],
+  [
+    "renewals-wait",
+    `${room}/admission.ts`,
+    "if (!candidate.overtakes)",
+    "if (true)",
+    inGroups,
+    "An overload makes leases expire.",
+  ],
+  [
+    "lost-commands-block",
+    `${room}/admission.ts`,
+    "!this.#leads && window.mayProbe(candidate.bytes)",
+    "false",
+    "packages/runtime/src/calls/proposals.test.ts",
+    "A follower waits for answers that will never come.",
+  ],
+  [
+    "origins-take-no-turns",
+    `${room}/held.ts`,
+    "lane.servedBytes += bytes + overheadBytes;",
+    "",
+    inGroups,
+    "One member's commands shut out those of the others.",
+  ],
+  [
+    "returned-commands-passed",
+    "packages/runtime/src/calls/proposals.ts",
+    ".sort((a, b) => a.sequence - b.sequence)",
+    ".reverse()",
+    inGroups,
+    "Commands change their order in a handover.",
+  ],
+  [
+    "waiting-commands-repeated",
+    "packages/runtime/src/sessions/submission.ts",
+    "status?.strain?.isCongested === true",
+    "false",
+    inGroups,
+    "Sessions double the load of an overloaded group.",
+  ],
+  [
+    "small-entries-not-counted",
+    `${room}/follower-backlog.ts`,
+    " || count > countMax",
+    "",
+    `${room}/follower-backlog.test.ts`,
+    "A slow follower runs out of heap.",
+  ],
+];
+
+/** Bugs in the rule that admits commands. */
+export const overloadMutants: readonly Mutant[] = rows.map(
+  ([name, file, find, replace, test, why]) => ({
+    id: `E27-${name}`,
+    property: "AVAIL",
+    level: "unit",
+    tests: [test],
+    patches: [{ file, find, replace }],
+    why,
+  }),
+);
