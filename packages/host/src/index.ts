@@ -27,6 +27,7 @@ export { decodeCatalog, decodeChanges, encodeCatalog, encodeChanges } from "./ca
 export { type CatalogState, type GroupRecord, newCatalogState } from "./catalog/state.ts";
 export { directoryOf } from "./copies/directories.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";
+export { Assembly } from "./links/pieces.ts";
 export { decodeCards, encodeCard } from "./links/card.ts";
 export { decodeCopyQuestion } from "./observe/question.ts";
 export { partsOf } from "./open/host.ts";

@@ -131,4 +131,5 @@ export type { Background, BackgroundTask, TaskName } from "./api/background.ts";
 export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
 export { bottlenecks } from "./api/observations.ts";
 export { Overtaking } from "./network/overtaking.ts";
+export { PieceReader } from "./network/piece-reader.ts";
 export { SendWindow } from "./network/window.ts";

@@ -1,6 +1,13 @@
-import { type Entry, type Message, newEntry, RaftNode, type Status } from "@quorate/core";
+import {
+  type Entry,
+  joinChunks,
+  type Message,
+  newEntry,
+  RaftNode,
+  type Status,
+} from "@quorate/core";
 import type { StateMachine } from "@quorate/runtime";
-import { encodeBatch, type Frame } from "@quorate/wire";
+import { decodeFrame, encodeBatch, encodeFrame, type Frame, framePiece } from "@quorate/wire";
 import { expect, test } from "vitest";
 import type { App } from "../apps/app.ts";
 import { FrameChecker } from "./frame-checker.ts";
@@ -69,6 +76,15 @@ test.each<readonly [string, readonly Message[], string]>([
 ])("the frame checker finds %s", (_, messages, what) => {
   const frameChecker = new FrameChecker();
   expect(() => frameChecker.sent(frameOf(...messages))).toThrow(what);
+});
+
+test("the frame checker sees the entries of a frame that travels in pieces", () => {
+  const frameChecker = new FrameChecker();
+  frameChecker.sent(frameOf(append(1, 1, 0, entryOf(1, 1, 5))));
+  const bytes = joinChunks(encodeFrame("raft", encodeBatch([append(1, 1, 0, entryOf(1, 1, 6))])));
+  frameChecker.sent(decodeFrame(framePiece(7, 1, [bytes.subarray(0, 20)])));
+  const last = decodeFrame(framePiece(7, 2, [bytes.subarray(20)]));
+  expect(() => frameChecker.sent(last)).toThrow("I3:");
 });
 
 test.each<readonly [string, Message, Partial<Status>, string]>([

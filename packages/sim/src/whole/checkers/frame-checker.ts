@@ -1,5 +1,6 @@
 import type { Entry, LogIndex, Message, Status, Term } from "@quorate/core";
-import { decodeBatch, type Frame } from "@quorate/wire";
+import { PieceReader } from "@quorate/runtime";
+import { decodeBatch, decodePiece, type Frame } from "@quorate/wire";
 import { type Observer, Violation } from "../../checking/checker.ts";
 import { CommitMonotone } from "../../checkers/commit-monotone.ts";
 import { ElectionSafety } from "../../checkers/election-safety.ts";
@@ -53,9 +54,12 @@ const noLog: readonly Entry[] = [];
 export class FrameChecker {
   readonly promises: Promises = new Promises();
   readonly leaderTerms: LeaderTerms = new LeaderTerms();
+  readonly #entries = new SentEntries();
+  /** By the id of their stream. */
+  readonly #readers = new Map<number, PieceReader>();
   readonly #observers: readonly Observer[] = [
     new ElectionSafety(),
-    new SentEntries(),
+    this.#entries,
     new TermMonotone(),
     new VoteOnce(),
     new CommitMonotone(),
@@ -66,12 +70,18 @@ export class FrameChecker {
 
   /** A process sent a frame. Returns the messages in it. */
   sent(frame: Frame): readonly Message[] {
+    if (frame.type === "piece") this.#sentPiece(frame);
     if (frame.type !== "raft") return [];
     const messages = decodeBatch(frame.payload);
     for (const message of messages) {
       for (const observer of this.#observers) observer.sent?.(message);
     }
     return messages;
+  }
+
+  /** A process sent the last piece of `frame`. Only its entries are checked, since others have passed it. */
+  sentInPieces({ type, payload }: Frame): void {
+    if (type === "raft") for (const message of decodeBatch(payload)) this.#entries.sent(message);
   }
 
   /** A replica has started with the contents of its disk. */
@@ -85,5 +95,12 @@ export class FrameChecker {
     const isNew = before.role !== "leader" || before.term !== after.term;
     if (after.role !== "leader" || !isNew) return;
     for (const observer of this.#observers) observer.elected?.(after, noLog);
+  }
+
+  #sentPiece({ payload }: Frame): void {
+    const piece = decodePiece(payload);
+    const reader = this.#readers.get(piece.streamId) ?? new PieceReader(piece.streamId);
+    this.#readers.set(piece.streamId, reader);
+    for (const frame of reader.add(piece)) this.sentInPieces(frame);
   }
 }

@@ -1,5 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
 import {
+  Assembly,
   decodeBundle,
   type GroupId,
   type Host,
@@ -47,6 +48,8 @@ export class Cluster
   /** When a copy last told another host something new about itself. */
   cardMs = 0;
   readonly #catalogFrames = new FrameChecker();
+  /** For each link, the frame that it is sending in pieces. */
+  readonly #assemblies = new Map<string, Assembly>();
   readonly #overlaps: OverlapCoverage = new OverlapCoverage(this);
   #healedCount = 0;
 
@@ -192,7 +195,16 @@ export class Cluster
     work.groupFrames += 1;
     work.groupBytes += frame.payload.length;
     for (const parcel of parcels) {
-      if (parcel.group !== 0 && parcel.piece === undefined) this.group(parcel.group).sent(parcel);
+      const { group, type, piece } = parcel;
+      if (group === 0) continue;
+      if (piece === undefined) {
+        this.group(group).sent(parcel);
+        continue;
+      }
+      const link = `${from}>${to}`;
+      if (piece.index === 0) this.#assemblies.set(link, new Assembly());
+      const payload = this.#assemblies.get(link)?.add(piece, parcel.payload);
+      if (payload !== undefined) this.group(group).checker.frames.sentInPieces({ type, payload });
     }
   }
 }
