@@ -22,6 +22,12 @@ export function capacityOf(plan: OverloadPlan): number {
   );
 }
 
+/** The bottleneck of a plan that has only one, as a status names it. */
+export function bottleneckOf(speeds: Speeds): string {
+  if (speeds.linkBytesPerSecond > 0) return "network";
+  return speeds.diskBytesPerSecond > 0 ? "disk" : "state-machine";
+}
+
 /** The capacity with small batches, for which the log fills each file before it appends to it. */
 export function calmCapacityOf(plan: OverloadPlan): number {
   return capacityOf({ ...plan, diskBytesPerSecond: plan.diskBytesPerSecond / 2 });

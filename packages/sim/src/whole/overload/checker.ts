@@ -7,7 +7,7 @@ import type { AnyCall } from "../state-machines/clients.ts";
 import type { Driver } from "../state-machines/driver.ts";
 import { callTimeoutMs } from "../state-machines/plan.ts";
 import { describeCall } from "../world/describe.ts";
-import { capacityOf, fixedDelayMsOf, rateOf } from "./capacity.ts";
+import { bottleneckOf, capacityOf, fixedDelayMsOf, rateOf } from "./capacity.ts";
 import type { Load } from "./load.ts";
 import type { LoadEpisode, OverloadPlan } from "./plan.ts";
 
@@ -31,6 +31,8 @@ export class LoadChecker {
   readonly #firstCall: number;
   readonly #firstTerm: Term;
   readonly #firstElectionCount: number;
+  /** For each step, its time in the episode, and the bottlenecks that replicas have reported. */
+  readonly #reported: { readonly ms: number; readonly names: readonly string[] }[] = [];
   /** The longest queue so far, by the time that the bottleneck needs for it. */
   #longest = { ms: 0, where: "nowhere" };
 
@@ -50,12 +52,14 @@ export class LoadChecker {
     this.#firstElectionCount = this.#electionCount;
   }
 
-  /** Measures the queues. Call this after every step. */
+  /** Measures the queues, and notes the reports. Call this after every step. */
   look(): void {
     const { testbed } = this.#driver;
     const note = (seconds: number, where: string): void => {
       if (1000 * seconds > this.#longest.ms) this.#longest = { ms: 1000 * seconds, where };
     };
+    const names: string[] = [];
+    this.#reported.push({ ms: this.#driver.nowMs - this.#beganMs, names });
     for (const from of this.#sound) {
       for (const to of this.#sound.filter((node) => node !== from)) {
         const bytes = testbed.world.network.queuedBytes({ from, to });
@@ -63,6 +67,7 @@ export class LoadChecker {
       }
       const status = testbed.replicaOn(from)?.status();
       if (status === undefined) continue;
+      if (status.overload !== undefined) names.push(status.overload.bottleneck);
       const count = status.last.index - status.appliedIndex;
       note(count / capacityOf(this.#plan), `the log of n${from}`);
     }
@@ -83,6 +88,7 @@ export class LoadChecker {
       this.#fail("queue-not-bounded", "a queue has held more than can be served within a timeout");
     }
     this.#checkOrder();
+    this.#checkReports();
   }
 
   /** Demands that all `calls` have succeeded, and about as fast as the same calls did `before`. */
@@ -95,9 +101,10 @@ export class LoadChecker {
     }
   }
 
-  /** Demands that the replicas keep nothing of writes that have ended. */
+  /** Demands that the replicas keep nothing of writes that have ended, and report no overload. */
   checkDrained(): void {
-    for (const { id, pending, proposalBytes } of this.#driver.statuses) {
+    for (const { id, pending, proposalBytes, overload } of this.#driver.statuses) {
+      if (overload !== undefined) this.#fail("slow-after-load", `node ${id} reports an overload`);
       if (pending.proposals + proposalBytes === 0) continue;
       const what = `${pending.proposals} proposals of ${proposalBytes} bytes`;
       this.#fail("queue-not-bounded", `node ${id} still has ${what}`);
@@ -110,10 +117,9 @@ export class LoadChecker {
   }
 
   get #usefulShare(): number {
-    const { length } = this.#writesThat("applied").filter(({ endAt = 0 }) => {
-      const ms = endAt / usPerMs - this.#beganMs;
-      return ms >= callTimeoutMs && ms < overloadMs;
-    });
+    const { length } = this.#writesThat("applied").filter(({ endAt = 0 }) =>
+      isJudged(endAt / usPerMs - this.#beganMs),
+    );
     return length / ((capacityOf(this.#plan) * (overloadMs - callTimeoutMs)) / 1000);
   }
 
@@ -143,6 +149,23 @@ export class LoadChecker {
     this.#fail("outcomes-not-known", "too many outcomes are unknown");
   }
 
+  #checkReports(): void {
+    const { load, factor, at } = this.#episode;
+    const reported = this.#reported;
+    if (load === "light-load" && reported.some(({ names }) => names.length > 0)) {
+      throw new Violation("contract", `a light load is reported as an overload: ${this.#figures}`);
+    }
+    // A host without a copy holds its commands back before any replica sees them.
+    if (load !== "overload" || factor < 2 || at === "outsider") return;
+    const wanted = bottleneckOf(this.#plan);
+    const late = reported.filter(({ ms }) => isJudged(ms));
+    const { length } = late.filter(({ names }) => names.includes(wanted));
+    if (length > late.length / 2) return;
+    const seen = [...new Set(late.flatMap(({ names }) => names))].join(" ");
+    const what = `the ${wanted} is reported in ${length} of ${late.length} steps, of [${seen}]`;
+    this.#fail("not-reported", what);
+  }
+
   #checkOrder(): void {
     const lastIndexes = new Map<NodeId, LogIndex>();
     for (const write of this.#callsOf("write")) {
@@ -167,6 +190,11 @@ export class LoadChecker {
     const episode = `${JSON.stringify(this.#episode)} from ${Math.round(this.#beganMs)} ms on`;
     throw this.#driver.failure(stall, `${what}, with ${episode}: ${this.#figures}`);
   }
+}
+
+/** Whether the moment `ms` after the beginning of an overload counts. */
+function isJudged(ms: number): boolean {
+  return ms >= callTimeoutMs && ms < overloadMs;
 }
 
 function medianMsOf(calls: readonly AnyCall[], kind: "read" | "write"): number {

@@ -84,12 +84,15 @@ export class LoadEpisodes {
   }
 
   async #overload(
-    { factor, disturbance }: LoadEpisode,
+    { factor, disturbance, isLeaderDiskFast }: LoadEpisode,
     writers: Writers,
     voters: readonly NodeId[],
   ): Promise<void> {
     const driver = this.#driver;
     const endMs = driver.nowMs + overloadMs;
+    if (isLeaderDiskFast === true) {
+      this.#throttle.set({ ...this.#plan, diskBytesPerSecond: 0 }, voters.slice(0, 1));
+    }
     driver.clients.offer(writers, factor * capacityOf(this.#plan), overloadMs);
     if (disturbance !== undefined) {
       await driver.run(this.#draw.below(overloadMs / 2));

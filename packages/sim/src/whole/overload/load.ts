@@ -55,7 +55,7 @@ export class Load {
   async openSession(node: NodeId): Promise<void> {
     const { replica, clock } = this.#testbed.calleeOn(node);
     assert(replica !== undefined && clock !== undefined, "a session is opened in a process");
-    this.#sessions.set(replica, await openSession(replica, { clock }));
+    this.#sessions.set(replica, await openSession(replica, { clock: clock.beside }));
   }
 
   /** Makes one write, and calls `onEnd` when the replica has ended it. */

@@ -19,6 +19,8 @@ export interface LoadEpisode {
   readonly factor: number;
   readonly at: (typeof siteNames)[number];
   readonly inSessions?: boolean | undefined;
+  /** Whether the disk of the leader has no limit, so that only those of the followers hold the group up. */
+  readonly isLeaderDiskFast?: boolean | undefined;
   /** For `rising-delay`, the fixed delay that rises. */
   readonly rises?: "roundTripMs" | "syncMs" | "applyCallMs" | undefined;
   /** With a disturbance, only safety and recovery are demanded. */
@@ -81,6 +83,7 @@ export function overloadFormat(): PlanFormat<OverloadPlan> {
           factor: figure,
           at: oneOf(...siteNames),
           inSessions: optional(flag),
+          isLeaderDiskFast: optional(flag),
           rises: optional(oneOf("roundTripMs", "syncMs", "applyCallMs")),
           disturbance: optional(oneOf(...disturbanceNames)),
         }),
@@ -138,6 +141,7 @@ function drawEpisode(draw: Draw, plan: OverloadPlan): LoadEpisode {
     rises:
       load === "rising-delay" ? draw.pick(["roundTripMs", "syncMs", "applyCallMs"]) : undefined,
     disturbance: isOverload && draw.chance(300) ? draw.pick(disturbanceNames) : undefined,
+    isLeaderDiskFast: (isOverload && plan.diskBytesPerSecond > 0 && draw.chance(300)) || undefined,
   };
 }
 
