@@ -93,11 +93,14 @@ test("a burst of costly commands after cheap ones does not enter the log as a wh
   expect(pipeline.run(30_000).latencyMs).toBeLessThan(5000);
 });
 
-test("a rate that was seen under the limit is not taken for the capacity", () => {
-  const pipeline = started({ linkBytes: 2e6 });
-  pipeline.run(20_000, 500, large);
-  // The delay stays at the target, but is now fixed.
-  Object.assign(pipeline.costs, { linkBytes: Infinity, rttMs: leaderTimes.queueMs });
-  pipeline.run(8000, 500, large);
-  expect(pipeline.run(5000, 500, large).refused).toBe(0);
-});
+test.each([280, 300, 320, 340])(
+  "a rate under the limit is not taken for the capacity, at %d ms",
+  (rttMs) => {
+    const pipeline = started({ linkBytes: 2e6 });
+    pipeline.run(20_000, 500, large);
+    // The delay stays near the target, but is now fixed.
+    Object.assign(pipeline.costs, { linkBytes: Infinity, rttMs });
+    pipeline.run(8000, 500, large);
+    expect(pipeline.run(5000, 500, large).refused).toBe(0);
+  },
+);
