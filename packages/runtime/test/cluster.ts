@@ -75,6 +75,8 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
   readonly voters: readonly NodeId[];
   /** The disks of all runs of all members. */
   readonly disks: HoldingDisk[] = [];
+  /** How long the frames take of the members that are started from now on. */
+  latencyMs = 0;
 
   constructor(size: number, options: ClusterOptions = {}) {
     super((process, memory, own) => this.#open(process, memory, { ...options, ...own }), {
@@ -155,8 +157,16 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     const journal = new Journal();
     const disk = new HoldingDisk(memory);
     this.disks.push(disk);
+    const ports = replicaOptionsOf(process);
+    const { latencyMs } = this;
+    const send = (to: NodeId, chunks: readonly Uint8Array[]): boolean => {
+      const copies = chunks.map((chunk) => chunk.slice());
+      ports.clock.setTimer(latencyMs, () => ports.network.send(to, copies));
+      return true;
+    };
     const replica = await openReplica<JournalQuery, readonly string[]>({
-      ...replicaOptionsOf(process),
+      ...ports,
+      network: latencyMs === 0 ? ports.network : { ...ports.network, send },
       voters: this.voters,
       stateMachine: journal,
       disk,

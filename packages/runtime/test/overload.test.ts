@@ -25,6 +25,23 @@ async function slowGroup(options: ClusterOptions = {}): Promise<Cluster> {
   return cluster;
 }
 
+/** Three replicas that are 20 ms apart, and whose state machines take no time. */
+async function distantGroup(options: ClusterOptions = {}): Promise<Cluster> {
+  const stateMachine = {
+    apply: (entries: readonly Entry[]) => entries.map(() => new Uint8Array()),
+    query: (): string[] => [],
+  };
+  const cluster = new Cluster(3, { segmentBytes: 1024 * 1024, stateMachine, ...options });
+  cluster.latencyMs = 10;
+  for (const id of cluster.voters) await cluster.start(id);
+  await cluster.untilLed();
+  await cluster.run(1500);
+  await cluster.write(cluster.leader, "first");
+  return cluster;
+}
+
+const large = "x".repeat(10_000);
+
 function burst(cluster: Cluster, member: Member, count: number, text = "x", timeoutMs?: number) {
   return Array.from({ length: count }, () => cluster.propose(member, text, timeoutMs));
 }
@@ -135,4 +152,37 @@ test("a follower refuses by itself what it cannot get to its leader", async () =
   const calls = burst(cluster, follower, 40, "x".repeat(100_000));
   await endings(cluster, calls);
   expect(calls.filter(({ code }) => code === "busy").length).toBeGreaterThan(25);
+});
+
+test.each([0, 1])(
+  "no held command passes those that are on their way to a former leader (%d)",
+  async (place) => {
+    const cluster = await distantGroup();
+    const { leader, followers } = cluster;
+    const calls = burst(cluster, at(followers, 0), 200, large);
+    await cluster.done(leader.replica.transferLeadership(at(followers, place).id));
+    expect(await endings(cluster, calls)).toEqual(["resolved"]);
+    expectInOrder(calls);
+  },
+);
+
+test("an idle group takes a burst with a short timeout", async () => {
+  const cluster = await distantGroup();
+  expect(await endings(cluster, burst(cluster, cluster.leader, 100, large, 100))).toEqual([
+    "resolved",
+  ]);
+});
+
+test("held commands wait while the disk's backlog is at its limit", async () => {
+  const cluster = await distantGroup({ unpersistedBytesMax: 1024 * 1024 });
+  expect(await endings(cluster, burst(cluster, cluster.leader, 200, large))).toEqual(["resolved"]);
+});
+
+test("frequent bursts that wait only briefly are no overload", async () => {
+  const cluster = await distantGroup();
+  for (let step = 0; step < 80; step++) {
+    burst(cluster, cluster.leader, step % 16 === 0 ? 1000 : 1);
+    await cluster.run(25);
+  }
+  expect(explain(cluster.leader.replica.status())).toEqual([]);
 });

@@ -46,6 +46,8 @@ export interface AdmissionDeps<Command> {
   readonly applyBacklog: { readonly bytes: number };
   readonly takeApplyCalls: () => ApplyCalls;
   isDiskFull(): boolean;
+  /** Whether a leader may yet send back commands, which later ones must not pass. */
+  awaitsReturns(): boolean;
   /** Names what the commands in flight wait for, and says what helps. */
   cause(): string;
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
@@ -76,6 +78,8 @@ export class Admission<Command extends Candidate> {
   #isOverdue = false;
   #waitingMs = 0;
   #calmMs = Infinity;
+  /** Whether commands have been held without a break since the last tick. */
+  #isHeldSinceTick = false;
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #busy: RaftError | undefined;
 
@@ -114,17 +118,13 @@ export class Admission<Command extends Candidate> {
     if (this.#deps.isDiskFull()) {
       return new RaftError("disk_full", "the disk is full; free some space on it");
     }
-    const { unpersistedBytes } = this.#deps.diskQueue;
-    if (unpersistedBytes > this.#options.unpersistedBytesMax) {
-      return new RaftError("busy", `${unpersistedBytes} bytes of entries are waiting for the disk`);
-    }
-    // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#leads ? this.#deps.applyBacklog.bytes : 0;
-    if (unappliedBytes <= this.#options.unappliedBytesMax) return undefined;
-    return new RaftError(
-      "busy",
-      `${unappliedBytes} bytes of entries are waiting for the state machine`,
-    );
+    const backlog = this.#fullBacklog();
+    return backlog === undefined ? undefined : new RaftError("busy", backlog);
+  }
+
+  /** Like `refusal`, for a command that has waited. One that is held waits on while a backlog is full. */
+  refusalOfWaiting(candidate: Command): RaftError | undefined {
+    return this.#held.has(candidate) && !this.#deps.isDiskFull() ? undefined : this.refusal();
   }
 
   /** Why a new command of `length` bytes may not even wait beside the `pending` ones. */
@@ -167,6 +167,7 @@ export class Admission<Command extends Candidate> {
   /** Holds `candidate`. If it is already held, it keeps its place. */
   hold(candidate: Command): void {
     if (this.#held.has(candidate)) return;
+    if (this.#held.count === 0) this.#isHeldSinceTick = false;
     const leftMs = candidate.leftMs(this.#options.clock);
     const frees = this.#lack === "memory" && this.#deps.memory.frees(candidate.command);
     const marginMs = frees ? leftMs / 2 : Math.min(leftMs / 4, marginMsMax);
@@ -181,6 +182,7 @@ export class Admission<Command extends Candidate> {
   /** The error for a command that cannot be held any longer. */
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#deps.memory.delay());
+    this.onWaiting();
     if (this.#busy !== undefined) return this.#busy;
     const earlier = `${this.window?.count ?? 0} earlier commands of node ${this.#deps.node.id}`;
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${this.#deps.cause()}`));
@@ -214,6 +216,10 @@ export class Admission<Command extends Candidate> {
   onTicks(count: Ticks, awaitsAnswer: boolean): void {
     const { tickMs, electionTimeoutTicks } = this.#options;
     const ms = count * tickMs;
+    // A burst that is gone within a tick is no overload, however often it comes.
+    const isHeld = this.#held.count > 0 && this.#lack === "time";
+    if (isHeld && this.#isHeldSinceTick) this.onWaiting();
+    this.#isHeldSinceTick = isHeld;
     this.#waitingMs = this.#calmMs < calmMsMin ? this.#waitingMs + ms : 0;
     this.#calmMs += ms;
     this.#busy = undefined;
@@ -226,7 +232,7 @@ export class Admission<Command extends Candidate> {
 
   /** Hands over as many held commands as there is room for. */
   release(): void {
-    if (this.#held.count === 0 || this.#first !== undefined) return;
+    if (this.#held.count === 0 || this.#first !== undefined || this.#deps.awaitsReturns()) return;
     const isLate = this.#lateness();
     for (let hold = this.#held.next(); hold !== undefined; hold = this.#held.next()) {
       if (isLate(hold) && !hold.frees) this.#deps.refuse(hold.command, this.delay());
@@ -240,10 +246,12 @@ export class Admission<Command extends Candidate> {
     const isLate = this.#lateness();
     for (const holds of this.#held.byOrigin()) {
       // A command that frees memory is not refused: those that keep it waiting are.
-      let urgentCount = 1 + holds.findLastIndex((hold) => hold.frees && isLate(hold));
+      const urgentCount = 1 + holds.findLastIndex((hold) => hold.frees && isLate(hold));
+      for (const hold of holds.slice(0, urgentCount)) {
+        if (!this.#dispatch(hold)) this.#deps.refuse(hold.command, this.delay());
+      }
       for (const hold of holds) {
-        const mustLeave = urgentCount-- > 0 ? !this.#dispatch(hold) : isLate(hold);
-        if (mustLeave && !hold.hasLeft) this.#deps.refuse(hold.command, this.delay());
+        if (!hold.hasLeft && isLate(hold)) this.#deps.refuse(hold.command, this.delay());
       }
     }
   }
@@ -257,7 +265,21 @@ export class Admission<Command extends Candidate> {
     return this.#deps.node.leader === this.#deps.node.id;
   }
 
+  /** Describes the backlog that is beyond its limit in bytes, if one is. */
+  #fullBacklog(): string | undefined {
+    const { unpersistedBytes } = this.#deps.diskQueue;
+    if (unpersistedBytes > this.#options.unpersistedBytesMax) {
+      return `${unpersistedBytes} bytes of entries are waiting for the disk`;
+    }
+    // A follower only forwards commands, so the backlog of its own state machine does not matter.
+    const unappliedBytes = this.#leads ? this.#deps.applyBacklog.bytes : 0;
+    if (unappliedBytes <= this.#options.unappliedBytesMax) return undefined;
+    return `${unappliedBytes} bytes of entries are waiting for the state machine`;
+  }
+
   #hasTimeFor(candidate: Command): boolean {
+    if (this.#deps.awaitsReturns()) return false;
+    if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;
     if (window.hasRoom(candidate.bytes, candidate.leftMs(this.#options.clock))) return true;
@@ -267,7 +289,6 @@ export class Admission<Command extends Candidate> {
   #waitFor(lack: "time" | "memory"): "wait" {
     if (lack !== this.#lack) this.#busy = undefined;
     this.#lack = lack;
-    if (lack === "time") this.onWaiting();
     return "wait";
   }
 

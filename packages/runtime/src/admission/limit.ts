@@ -38,21 +38,28 @@ export interface Round {
  * allowed in addition.
  */
 export class DelayLimit {
-  /** The amount that is expected to take `#targetMs`. */
-  #amount: number;
-  #targetMs: number;
+  #amount = 0;
+  #targetMs = 0;
+  /** The amount that is expected to be done in a millisecond, however far the limit may grow. */
+  #rate: number;
+  /** An amount that is taken to need no time, for lack of a measurement. */
+  #assumed = 0;
   #fixedMs = 0;
   /** The round with which the next one of another amount is compared. */
   #earlier: Round | undefined;
   #alikeCount = 0;
 
-  /** Until the first round, `amount` is assumed to take `targetMs`. */
-  constructor(amount: number, targetMs: number) {
-    this.#amount = amount;
-    this.#targetMs = targetMs;
+  /** `rate` is the amount in a millisecond that is expected until the first round. */
+  constructor(rate: number) {
+    this.#rate = rate;
   }
 
-  /** The limit. */
+  /** The limit, as the rounds have set it. */
+  get usualAmount(): number {
+    return this.#amount;
+  }
+
+  /** The limit for this round. */
   get amount(): number {
     const probes = this.#alikeCount === alikeCountMax && this.#targetMs <= probedMsMax;
     return probes ? probeFactor * this.#amount : this.#amount;
@@ -65,7 +72,7 @@ export class DelayLimit {
 
   /** The amount that is expected to take `ms`. */
   amountWithin(ms: number): number {
-    return (this.#amount * ms) / this.#targetMs;
+    return Math.max(this.#assumed, this.#rate * ms);
   }
 
   /** Sets the limit from `round`, for a queue of `queueMs`, and to at most `growth` times its amount. */
@@ -78,11 +85,19 @@ export class DelayLimit {
     // A small round between large ones does not take back all that they have shown.
     const kept = Math.min(this.#amount / 2, amount * linear);
     this.#amount = Math.max(amount * Math.min(scale, growth), kept);
+    this.#rate = Math.max(amount * scale, kept) / targetMs;
+    this.#assumed = 0;
   }
 
   /** Raises the limit to `amount`, until the next round. */
-  assume(amount: number): void {
+  raise(amount: number): void {
     this.#amount = Math.max(this.#amount, amount);
+  }
+
+  /** Like `raise`, and lets in that much however little time the commands have. */
+  assume(amount: number): void {
+    this.raise(amount);
+    this.#assumed = amount;
   }
 
   /** Draws a line through this round and an earlier one. Its height at no work is the fixed delay. */

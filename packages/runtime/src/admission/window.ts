@@ -83,9 +83,11 @@ export class Window {
     this.#clock = clock;
     this.#times = times;
     this.#takeCalls = takeCalls;
-    this.#bytesLimit = new DelayLimit(assumedBytes, times.patienceMs);
-    const count = takeCalls === undefined ? Infinity : this.#assumedCount(takeCalls());
-    this.#countLimit = new DelayLimit(count, times.patienceMs);
+    this.#bytesLimit = new DelayLimit(assumedBytes / times.patienceMs);
+    this.#bytesLimit.assume(assumedBytes);
+    const calls = takeCalls?.();
+    this.#countLimit = new DelayLimit(calls === undefined ? Infinity : rateOf(calls));
+    this.#countLimit.raise(calls === undefined ? Infinity : this.#assumedCount(calls));
   }
 
   /** How many commands are in flight. */
@@ -205,18 +207,14 @@ export class Window {
   }
 
   #endRound(isOverloaded: boolean): void {
-    const { amount, delayMs } = this.#round;
+    const { delayMs } = this.#round;
     this.#roundEnd = undefined;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
-    // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
-    if (isOverloaded) this.#round.isBurst = false;
-    this.#bytesLimit.onRound(this.#round, queueMs);
-    const hasQueued = amount >= tellingBytes && delayMs - this.#bytesLimit.fixedMs >= tellingMs;
-    if (!isOverloaded && !hasQueued) this.#bytesLimit.assume(assumedBytes);
+    this.#limitBytes(queueMs, isOverloaded);
     const calls = this.#takeCalls?.();
     if (calls !== undefined && calls.count > 0) {
       this.#limitCount(calls, queueMs);
-      if (!isOverloaded) this.#countLimit.assume(this.#assumedCount(calls));
+      if (!isOverloaded) this.#countLimit.raise(this.#assumedCount(calls));
     }
     this.#delays[this.#roundCount++ % this.#delays.length] = delayMs * this.#allowedShare();
   }
@@ -227,6 +225,18 @@ export class Window {
     const ofBytes = Math.max(freeBytes, this.#bytesLimit.amount) / amount;
     const ofCount = Math.max(costlyCountMin, this.#countLimit.amount) / count;
     return Math.min(1, Math.max(ofBytes, largeCountMin / count), ofCount);
+  }
+
+  #limitBytes(queueMs: number, isOverloaded: boolean): void {
+    const round = this.#round;
+    const limit = this.#bytesLimit;
+    const before = limit.usualAmount;
+    // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
+    if (isOverloaded) round.isBurst = false;
+    limit.onRound(round, queueMs);
+    if (isOverloaded) return;
+    if (round.amount < tellingBytes) limit.assume(Math.max(before, assumedBytes));
+    else if (round.delayMs - limit.fixedMs < tellingMs) limit.assume(assumedBytes);
   }
 
   /** Sets the limit on commands from the average of the `calls` of a round. */
@@ -243,10 +253,14 @@ export class Window {
   }
 
   /** How many commands to allow under a light load. */
-  #assumedCount({ commandCount, ms }: ApplyCalls): number {
-    const { patienceMs } = this.#times;
-    return ms === 0 ? assumedCount : Math.min(assumedCount, (commandCount * patienceMs) / ms);
+  #assumedCount(calls: ApplyCalls): number {
+    return Math.min(assumedCount, rateOf(calls) * this.#times.patienceMs);
   }
+}
+
+/** The commands in a millisecond. */
+function rateOf({ commandCount, ms }: ApplyCalls): number {
+  return ms === 0 ? Infinity : commandCount / ms;
 }
 
 function newRound(): { -readonly [Name in keyof Round]: Round[Name] } & { count: number } {

@@ -46,6 +46,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       applyBacklog: { bytes: 0 },
       takeApplyCalls: () => expect.unreachable(),
       isDiskFull: () => false,
+      awaitsReturns: () => proposals.awaitsReturns(),
       cause: () => "the network",
       dispatch: (proposal) => proposals.dispatch(proposal),
       refuse: (proposal, error) => proposals.refuse(proposal, error),

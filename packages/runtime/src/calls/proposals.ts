@@ -27,6 +27,7 @@ import {
   sizeHint,
   waiting,
 } from "./proposal.ts";
+import { Returns } from "./returns.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
@@ -91,8 +92,7 @@ export class Proposals {
   #count = 0;
   #bytes = 0;
   readonly #waiting = new Set<Proposal>();
-  /** Whether the leader has sent commands back, which held ones must not pass. */
-  #hasReturned = false;
+  readonly #returns: Returns;
   #sequence = 0;
   readonly #admission: Admission<Proposal>;
   readonly #proposed = new AppendedProposals();
@@ -119,6 +119,7 @@ export class Proposals {
     this.#writer = new RunWriter(deps.runs, deps.onBufferDone);
     this.#heldWriter = new RunWriter(deps.runs);
     this.#admission = deps.admission;
+    this.#returns = new Returns(deps.clock);
   }
 
   /** The number of pending commands. */
@@ -134,6 +135,14 @@ export class Proposals {
   /** Whether a forwarded command is pending. */
   get awaitsAnswer(): boolean {
     return this.#forwarded.size > 0;
+  }
+
+  /** Whether a leader may yet send back commands, which later ones must not pass. */
+  awaitsReturns(): boolean {
+    if (this.awaitsAnswer && this.#admission.heldCount > 0) {
+      this.#returns.onHeld(this.#deps.node.leader);
+    }
+    return this.#returns.areAwaited;
   }
 
   /** Accepts a command from a user of this replica. Without a leader, it waits for one. */
@@ -171,15 +180,16 @@ export class Proposals {
 
   /** Retries commands that are held, or wait for a leader: one may now be known. */
   retry(): void {
-    this.#hasReturned = false;
-    if (this.#deps.node.leader !== none && this.#waiting.size > 0) {
+    this.#returns.review(this.awaitsAnswer);
+    const awaitsReturns = this.awaitsReturns();
+    if (!awaitsReturns && this.#deps.node.leader !== none && this.#waiting.size > 0) {
       for (const proposal of [...this.#waiting].sort((a, b) => a.sequence - b.sequence)) {
         if (this.#waiting.has(proposal) && !this.dispatch(proposal)) break;
       }
     }
     this.#admission.refuseLate();
     this.#admission.release();
-    if (this.#admission.heldCount > 0) this.#retrySoon();
+    if (awaitsReturns || this.#admission.heldCount > 0) this.#retrySoon();
   }
 
   /** Ends a command that was held. */
@@ -218,7 +228,7 @@ export class Proposals {
   onResult(peer: NodeId, result: ForwardResult): void {
     this.#admission.onAnswered(peer, result.requestId);
     this.#takeResult(peer, result);
-    if (!this.#hasReturned) this.#admission.release();
+    this.#admission.release();
   }
 
   #takeResult(peer: NodeId, result: ForwardResult): void {
@@ -235,7 +245,7 @@ export class Proposals {
       return;
     }
     proposal.lastRefusal = error;
-    this.#hasReturned = true;
+    this.#returns.onReturned();
     this.#leave(proposal);
     this.#wait(proposal);
   }
@@ -337,7 +347,7 @@ export class Proposals {
       this.#onExpired(proposal);
       return true;
     }
-    const refusal = this.#admission.refusal();
+    const refusal = this.#admission.refusalOfWaiting(proposal);
     if (refusal === undefined) return this.#handOver(proposal);
     this.#settle(proposal, refusal);
     return true;
@@ -433,6 +443,7 @@ export class Proposals {
     proposal.place = { kind: "forwarded", leader, requestId };
     this.#forwarded.set(requestId, proposal);
     this.#admission.onPassed(proposal, requestId);
+    this.#returns.onForwarded(leader);
     return true;
   }
 

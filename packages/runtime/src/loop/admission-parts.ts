@@ -34,6 +34,7 @@ export function newAdmission<Query, Answer>({
     applyBacklog: parts.applyBacklog,
     takeApplyCalls: () => parts.state.pace.takeCalls(),
     isDiskFull: () => loop.isDiskFull(),
+    awaitsReturns: () => parts.proposals.awaitsReturns(),
     cause: () => causeOfWaiting(parts.bottlenecks.bottleneck),
     dispatch: (proposal) => parts.proposals.dispatch(proposal),
     refuse: (proposal, error) => parts.proposals.refuse(proposal, error),
