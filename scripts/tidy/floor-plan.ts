@@ -12,6 +12,7 @@ export const floorPlan: FloorPlan = {
     "api/",
     "options/",
     "time/",
+    "queues/",
     "flight/",
     "network/",
     "state/",

@@ -241,6 +241,11 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return this.#link?.replica.background;
   }
 
+  /** @internal */
+  noteOverload(): void {
+    this.#link?.replica.noteOverload?.();
+  }
+
   get #mustWait(): boolean {
     return !this.gate.isOpen && !this.#isOver && !this.#deps.isCutOff();
   }

@@ -84,7 +84,7 @@ export {
   type Revision,
 } from "./model/keys.ts";
 export { isLeaseId, LeaseIds, newLeaseId } from "./model/lease-id.ts";
-export { reservedLeaseId } from "./model/reserve.ts";
+export { isReservedLease, isReservedOperation, reservedLeaseId } from "./model/reserve.ts";
 export {
   historyDefault,
   type HistoryLimits,

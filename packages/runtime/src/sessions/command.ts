@@ -137,6 +137,11 @@ export class Envelope {
     this.#bytes.set(command, roomBytes);
   }
 
+  /** How much memory the envelope takes. */
+  get byteCount(): number {
+    return this.#bytes.length;
+  }
+
   get command(): Uint8Array {
     return this.#bytes.subarray(this.#start);
   }

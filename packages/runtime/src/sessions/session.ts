@@ -5,12 +5,15 @@ import { callTimeoutMsMax } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
+import { CallQueue } from "../queues/call-queue.ts";
+import { Refusals } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { WaitQueue } from "../time/wait-queue.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 import { encodeSessionCommand, Envelope, stampOf } from "./command.ts";
 import { type InstanceLife, lifeOf } from "./life.ts";
+import { sessionResultCountMax } from "./limits.ts";
 import type { SessionResult } from "./result.ts";
 import { type Proposer, submit, type Submitter } from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
@@ -103,6 +106,8 @@ interface InternalOptions {
   readonly isOwn?: boolean;
   /** How many commands may be in flight. Further ones wait. */
   readonly flyingCountMax?: number;
+  /** Called while those commands wait for long, or are refused. */
+  readonly onOverload?: () => void;
 }
 
 /** How the group identifies a session, and the numbers of its commands. */
@@ -132,14 +137,15 @@ export class ReplicaSession implements Submitter {
   readonly #isBrief: boolean;
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
-  readonly #flyingCountMax: number;
-  /** The commands that wait for a session, or for a place among those in flight. */
+  /** The commands that wait for a place among those in flight, if their number has a limit. */
+  readonly #queue: CallQueue | undefined;
+  readonly #refusals: Refusals;
+  /** The commands that wait for a session. */
   readonly #waiters = new WaitQueue();
   /** The commands that have found the session expired. They keep their places, and go before later ones. */
   readonly #returned = new WaitQueue();
   #identity: Identity = { id: none, originCount: 0, window: new SequenceWindow(), isExpired: true };
   #isOpening = false;
-  #flyingCount = 0;
   #usedAt = 0;
   #end: RaftError | undefined;
 
@@ -152,7 +158,7 @@ export class ReplicaSession implements Submitter {
       timeoutMs = retryingTimeoutMsOf(replica),
       retryMs = 20,
     }: SessionOptions,
-    { isOwn = false, flyingCountMax = Infinity }: InternalOptions = {},
+    { isOwn = false, ...queueing }: InternalOptions = {},
   ) {
     this.replica = replica;
     this.clock = clock;
@@ -161,7 +167,8 @@ export class ReplicaSession implements Submitter {
     this.#isBrief = isOwn && life !== undefined;
     this.#ttlMs = this.#isBrief ? instanceTtlMs : ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
-    this.#flyingCountMax = flyingCountMax;
+    if (queueing.flyingCountMax !== undefined) this.#queue = new CallQueue(clock, queueing);
+    this.#refusals = new Refusals(clock, tooManyError);
   }
 
   /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
@@ -176,22 +183,14 @@ export class ReplicaSession implements Submitter {
     return { propose, close: (options) => this.close(options) };
   }
 
-  /** Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. */
-  async propose(envelope: Envelope, scope: Scope): Promise<AppliedOnce> {
-    const what = "a leader: is a majority of the group running?";
-    const enter = (): Identity | undefined => this.#enter(scope);
-    let identity = enter() ?? (await scope.until(what, this.#waiters, enter));
-    try {
-      for (;;) {
-        const applied = await this.#proposeAs(identity, envelope, scope);
-        if (applied !== undefined) return applied;
-        const current = (): Identity | undefined => this.#current(scope);
-        identity = current() ?? (await scope.until(what, this.#returned, current));
-      }
-    } finally {
-      this.#flyingCount -= 1;
-      this.#waiters.notify(1);
-    }
+  /**
+   * Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. `CallQueue`
+   * explains `isEssential`.
+   */
+  propose(envelope: Envelope, scope: Scope, isEssential = false): Promise<AppliedOnce> {
+    const start = (): Promise<AppliedOnce> => this.#proposeInTurn(envelope, scope);
+    if (this.#queue === undefined || this.#end !== undefined) return start();
+    return this.#queue.run(envelope.byteCount, scope, start, isEssential);
   }
 
   async close(options: CallOptions = {}): Promise<void> {
@@ -217,6 +216,16 @@ export class ReplicaSession implements Submitter {
     return this.replica.propose(command.slice(), scope.left);
   }
 
+  async #proposeInTurn(envelope: Envelope, scope: Scope): Promise<AppliedOnce> {
+    const what = "a leader: is a majority of the group running?";
+    const current = (): Identity | undefined => this.#current(scope);
+    for (let waiters = this.#waiters; ; waiters = this.#returned) {
+      const identity = current() ?? (await scope.until(what, waiters, current));
+      const applied = await this.#proposeAs(identity, envelope, scope);
+      if (applied !== undefined) return applied;
+    }
+  }
+
   /** Resolves with undefined if `identity` has expired, and the command is known not to be applied. */
   async #proposeAs(
     identity: Identity,
@@ -225,12 +234,7 @@ export class ReplicaSession implements Submitter {
   ): Promise<AppliedOnce | undefined> {
     scope.checkInTime();
     const sequence = identity.window.begin();
-    if (sequence === undefined) {
-      throw new RaftError(
-        "busy",
-        "too many commands are waiting for the oldest one of the session",
-      );
-    }
+    if (sequence === undefined) return this.#refusals.next();
     const encode = (): Uint8Array =>
       envelope.seal({
         kind: "command",
@@ -252,14 +256,6 @@ export class ReplicaSession implements Submitter {
     } finally {
       identity.window.end(sequence);
     }
-  }
-
-  /** Takes a place among the commands in flight. Returns undefined if the command has to wait. */
-  #enter(scope: Scope): Identity | undefined {
-    const identity = this.#current(scope);
-    if (identity === undefined || this.#flyingCount >= this.#flyingCountMax) return undefined;
-    this.#flyingCount += 1;
-    return identity;
   }
 
   /** Returns the session for the call of `scope`, or undefined while one is being opened. */
@@ -290,12 +286,13 @@ export class ReplicaSession implements Submitter {
     }
     this.#isOpening = false;
     this.#returned.notify();
-    this.#waiters.notify(this.#flyingCountMax);
+    this.#waiters.notify();
   }
 
   #fail(error: RaftError): void {
     this.#returned.fail(error);
     this.#waiters.fail(error);
+    this.#queue?.fail(error);
   }
 
   /** Has the group open a session, which takes the place of the current one. */
@@ -326,6 +323,14 @@ export function appliedOnce(index: LogIndex, result?: SessionResult): AppliedOnc
   if (result?.kind === "applied") return { index, result: result.result, isReplay: false };
   if (result?.kind !== "replayed") return undefined;
   return { index: result.index, result: result.result, isReplay: true };
+}
+
+function tooManyError(): RaftError {
+  return new RaftError(
+    "busy",
+    "too many commands are waiting for the oldest one of the session: try again after a pause, and " +
+      `keep at most ${sessionResultCountMax} commands in progress`,
+  );
 }
 
 function numberReused(): never {

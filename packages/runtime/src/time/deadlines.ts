@@ -34,7 +34,7 @@ const timerMsMax = 2 ** 31 - 1;
  * timeout (at least 1 ms), but never early. The timer keeps the process alive while any is pending.
  */
 export class Deadlines {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, "now" | "setTimer">;
   readonly #resume: (work: () => void) => void;
   readonly #buckets = new Map<number, Bucket>();
   /** The bucket that was last added to. It alone is kept while empty: the next call is likely to need it. */
@@ -48,7 +48,7 @@ export class Deadlines {
   readonly #routine: Routine = { until: () => (this.#count === 0 ? Infinity : this.#timerAt) };
 
   /** `resume` runs what the timer delayed, as a separate event. */
-  constructor(clock: Clock, resume: (work: () => void) => void) {
+  constructor(clock: Pick<Clock, "now" | "setTimer">, resume: (work: () => void) => void) {
     this.#clock = clock;
     this.#resume = resume;
   }

@@ -146,7 +146,9 @@ test("a queue serves its waiters in order, and skips one that has given up", asy
 test("a full queue refuses a waiter, which leaves no timer", async () => {
   const [queue, { clock, scope }] = [new WaitQueue(), newCall()];
   const ignore = vi.fn<() => void>();
-  while (queue.count < 65_536) queue.add("a turn", ignore, ignore, ignore);
-  await expect(scope.until("a turn", queue, ignore)).rejects.toMatchObject({ code: "busy" });
+  while (queue.count < 65_536) queue.add(ignore, ignore, ignore);
+  const refused = scope.until("a turn", queue, ignore);
+  clock.advance(10);
+  await expect(refused).rejects.toMatchObject({ code: "busy" });
   expect(clock.timerCount).toBe(0);
 });

@@ -105,6 +105,11 @@ export class Scope {
     return !this.#isClosed && this.#signal?.aborted !== true;
   }
 
+  /** The whole time of the call, in milliseconds. @internal */
+  get timeoutMs(): number {
+    return this.#timeoutMs;
+  }
+
   /** The time for the next step, which gets a millisecond even after the deadline. @internal */
   get leftMs(): number {
     if (this.#endMs === Infinity) return Infinity;
@@ -151,7 +156,10 @@ export class Scope {
    * @internal
    */
   until<T>(what: string, queue: WaitQueue, find: () => T | undefined): Promise<T> {
-    return this.wait<T>(what, (resolve, reject) => queue.add(what, find, resolve, reject));
+    return (
+      queue.refusal(what, this.#clock) ??
+      this.wait<T>(what, (resolve, reject) => queue.add(find, resolve, reject))
+    );
   }
 
   /** Waits `ms` milliseconds before another attempt at `what`. Rejects as `wait` does. @internal */

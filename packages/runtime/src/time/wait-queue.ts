@@ -1,4 +1,6 @@
 import { RaftError } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import { Refusals } from "./refusals.ts";
 
 /** How many calls may wait in one queue. */
 const waiterCountMax = 65_536;
@@ -11,22 +13,26 @@ interface Waiter {
 /** A condition variable: the calls that wait in `Scope.until`, in the order of their arrival. */
 export class WaitQueue {
   readonly #waiters = new Set<Waiter>();
+  #refusals: Refusals | undefined;
 
   /** How many calls are waiting. */
   get count(): number {
     return this.#waiters.size;
   }
 
-  /** Adds a waiter for `Scope.until`, and returns the function that removes it. Throws `busy`. */
+  /** Returns a promise that rejects with `busy` if the queue is full, and otherwise undefined. */
+  refusal(what: string, clock: Pick<Clock, "setTimer">): Promise<never> | undefined {
+    if (this.count < waiterCountMax) return undefined;
+    const reason = `${waiterCountMax} calls wait for ${what}`;
+    return (this.#refusals ??= new Refusals(clock, () => new RaftError("busy", reason))).next();
+  }
+
+  /** Adds a waiter for `Scope.until`, and returns the function that removes it. */
   add<T>(
-    what: string,
     find: () => T | undefined,
     resolve: (found: T) => void,
     reject: (error: unknown) => void,
   ): () => void {
-    if (this.count >= waiterCountMax) {
-      throw new RaftError("busy", `${this.count} calls wait for ${what}`);
-    }
     const check = (): void => {
       const found = find();
       if (found !== undefined) resolve(found);

@@ -36,7 +36,8 @@ export class MemberSession extends ReplicaSession {
 
   constructor(group: Group, views: Views) {
     const { replica, life, clock, timeoutMs } = group;
-    super(replica, life, { clock, timeoutMs }, { isOwn: true, flyingCountMax });
+    const onOverload = (): void => replica.noteOverload?.();
+    super(replica, life, { clock, timeoutMs }, { isOwn: true, flyingCountMax, onOverload });
     this.#group = group;
     this.#views = views;
     this.#mayBeRestored = group.isHeldBack;

@@ -1,5 +1,5 @@
 import { at, RaftError } from "@quorate/core";
-import { allEnded, checkCallOptions, Envelope, Scope } from "@quorate/runtime";
+import { allEnded, checkCallOptions, Envelope, Refusals, Scope } from "@quorate/runtime";
 import {
   checkStep,
   formatOf,
@@ -102,6 +102,7 @@ export class Writes {
   readonly #views: Views;
   readonly #session: MemberSession;
   readonly #options: CompleteMemberOptions;
+  readonly #refusals: Refusals;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
   /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
@@ -121,6 +122,8 @@ export class Writes {
     this.#views = parts.views;
     this.#session = session;
     this.#options = options;
+    const reason = `${queuedCountMax} writes wait for a leader: try again later`;
+    this.#refusals = new Refusals(options.clock, () => new RaftError("busy", reason));
   }
 
   submit(
@@ -255,7 +258,7 @@ export class Writes {
       isReplay,
       result: bytes,
     } = await (idempotency === undefined
-      ? this.#session.propose(envelope, scope)
+      ? this.#session.propose(envelope, scope, batch.demand === "reserved")
       : this.#session.proposeNamed(envelope, idempotency, scope));
     if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
@@ -287,9 +290,7 @@ export class Writes {
 
   /** Waits for the turn of `batch`, and lets no later batch overtake it meanwhile. */
   #enqueue(batch: Batch): Promise<void> {
-    if (this.#queuedCount >= queuedCountMax) {
-      throw new RaftError("busy", `${queuedCountMax} writes wait for a leader`);
-    }
+    if (this.#queuedCount >= queuedCountMax) return this.#refusals.next();
     this.#queuedCount += 1;
     const turn = this.#untilTurn(batch);
     this.#queue = allEnded([this.#queue, turn]).then(() => {

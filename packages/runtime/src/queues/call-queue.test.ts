@@ -1,0 +1,128 @@
+import { expected, RaftError } from "@quorate/core";
+import { expect, test, vi } from "vitest";
+import { MemoryGroup } from "../../test/memory-group.ts";
+import { Scope } from "../time/scope.ts";
+import { CallQueue, type CallQueueOptions } from "./call-queue.ts";
+
+interface Call {
+  leftMs?: number;
+  tookMs?: number;
+  error?: RaftError;
+}
+
+/** A queue in front of a server that takes `costMs` for each call of 64 KiB, and is `distanceMs` away. */
+function served(costMs: number, distanceMs = 0, options?: CallQueueOptions) {
+  const time = new MemoryGroup(() => {}, { stepMs: 10 });
+  const { clock } = time;
+  const queue = new CallQueue(clock, options);
+  const server = { freeAt: 0 };
+  const calls: Call[] = [];
+  const started: Call[] = [];
+  const call = async (isEssential = false, signal?: AbortSignal): Promise<Call> => {
+    const [made, scope, madeAt] = [{} as Call, new Scope(clock, signal, 5000), clock.now()];
+    const start = (): Promise<void> => {
+      made.leftMs = scope.leftMs;
+      started.push(made);
+      server.freeAt = Math.max(server.freeAt, clock.now()) + costMs;
+      return new Scope(clock).sleep(server.freeAt + distanceMs - clock.now());
+    };
+    calls.push(made);
+    await queue
+      .run(65_536, scope, start, isEssential)
+      .catch((error: unknown) => (made.error = expected(error)));
+    made.tookMs = clock.now() - madeAt;
+    return made;
+  };
+  const burst = (count: number) => Promise.all(Array.from({ length: count }, () => call()));
+  const offer = async (perSecond: number, ms: number): Promise<void> => {
+    for (let passedMs = 0; passedMs < ms; passedMs += 20) {
+      void burst(perSecond / 50);
+      await time.run(20);
+    }
+  };
+  const refused = () => calls.filter(({ error }) => error !== undefined);
+  return { time, queue, server, calls, started, call, burst, offer, refused };
+}
+
+test("an overload is served at the full rate, in order and in time, and the rest is refused", async () => {
+  const onOverload = vi.fn<() => void>();
+  const { time, calls, started, call, offer, refused } = served(20, 0, { onOverload });
+  await offer(250, 12_000);
+  expect(started.length).toBeGreaterThanOrEqual(600);
+  // Without the refusals on arrival, the calls of more than three seconds would be waiting.
+  expect(calls.filter(({ tookMs }) => tookMs === undefined).length).toBeLessThan(300);
+  await time.run(5000);
+  expect(started).toEqual(calls.filter(({ error }) => error === undefined));
+  expect(Math.min(...started.map(({ leftMs = 0 }) => leftMs))).toBeGreaterThan(1250);
+  expect(Math.max(...started.map(({ tookMs = Infinity }) => tookMs))).toBeLessThan(4000);
+  const errors = new Set(refused().map(({ error }) => error));
+  expect(errors.size).toBeLessThan(refused().length / 3);
+  for (const error of errors) {
+    expect([error?.code, error?.outcome]).toEqual(["busy", "not-applied"]);
+  }
+  expect(onOverload).toHaveBeenCalled();
+  expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
+});
+
+test("essential calls outlast an overload, and pass no other call", async () => {
+  const { time, calls, started, call, offer } = served(20);
+  await offer(250, 6000);
+  const essential = Promise.all(Array.from({ length: 10 }, () => call(true)));
+  await offer(250, 5000);
+  expect((await time.done(essential)).filter(({ error }) => error)).toEqual([]);
+  expect(started).toEqual(calls.filter(({ leftMs }) => leftMs !== undefined));
+});
+
+test.each([
+  ["a slow server", 10, 0, 370],
+  ["a distant server", 0.5, 300, 2000],
+])("a burst at %s completes", async (_, costMs, distanceMs, count) => {
+  const { time, burst, refused } = served(costMs, distanceMs);
+  await time.done(burst(count));
+  expect(refused()).toEqual([]);
+});
+
+test("callers that wait for each answer are not refused", async () => {
+  const { time, call, refused } = served(20);
+  const caller = async (): Promise<void> => {
+    for (let count = 0; count < 4; count++) await call();
+  };
+  await time.done(Promise.all(Array.from({ length: 180 }, caller)));
+  expect(refused()).toEqual([]);
+});
+
+test("calls outlast an election, and are unavailable in a longer outage", async () => {
+  const { time, server, offer, refused } = served(2);
+  server.freeAt = time.clock.now() + 3000;
+  await offer(100, 6000);
+  expect(refused()).toEqual([]);
+  server.freeAt = time.clock.now() + 60_000;
+  await offer(100, 5000);
+  expect(new Set(refused().map(({ error }) => error?.code))).toEqual(new Set(["unavailable"]));
+});
+
+test("a call that is aborted, or whose queue fails, never starts", async () => {
+  const { time, queue, call, started } = served(100, 0, { flyingCountMax: 1 });
+  const caller = new AbortController();
+  const calls = Promise.all([call(), call(false, caller.signal), call()]);
+  caller.abort();
+  queue.fail(new RaftError("closed", "it is closed"));
+  expect((await time.done(calls)).slice(1)).toMatchObject([
+    { error: { code: "aborted", outcome: "not-applied" } },
+    { error: { code: "closed" } },
+  ]);
+  expect(started).toHaveLength(1);
+});
+
+test("queues on one path divide what may be in flight before any answer", () => {
+  const path = { userCount: 0 };
+  const queues = Array.from({ length: 8 }, () => served(100, 0, { path }));
+  for (let count = 0; count < 20; count++) for (const { call } of queues) void call();
+  expect(queues.flatMap(({ started }) => started)).toHaveLength(16);
+});
+
+test("the size of all calls has a limit, and a caller that retries at once lets time pass", async () => {
+  const { time, queue, call } = served(1);
+  void queue.runNow(2 ** 31, () => new Promise(() => {}));
+  expect(await time.done(call(true))).toMatchObject({ error: { code: "busy" }, tookMs: 10 });
+});
