@@ -148,6 +148,7 @@ function connect(
     mayEnd: !discovers(options) && countOf(options.cluster) <= 1,
     isStandIn: options.isStandIn,
     commandBytesMax: options.raft?.commandBytesMax,
+    callTimeoutMs: options.callTimeoutMs,
     onCollected: (owner, drop) => abandoned.register(owner, drop),
     async release() {
       unlisten();

@@ -9,6 +9,7 @@ import {
 } from "@quorate/runtime";
 import {
   type Increment,
+  isReservedOperation,
   type KeyRange,
   LeaseIds,
   mayChange,
@@ -18,6 +19,7 @@ import {
   type Revision,
 } from "@quorate/store";
 import { invalid } from "./checks.ts";
+import { EarlierWrites } from "./earlier-writes.ts";
 import { ImplicitLeaseSupport } from "./implicit-leases.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";
@@ -58,6 +60,8 @@ export class Connection {
   readonly implicitLeases: ImplicitLeaseSupport;
   /** The source of ids for the leases of expiring keys, in a group that has no implicit ones. */
   readonly leaseIds: LeaseIds;
+  /** The application's writes in progress, without those of locks and jobs, if `raw` has `mayReorder`. */
+  readonly writes: EarlierWrites = new EarlierWrites();
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
   /** The counts of rate limits with a tolerance, while the store has such calls. */
@@ -141,6 +145,7 @@ export class Connection {
   ): Promise<Written> {
     const writing =
       this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
+    if ("mayReorder" in this.raw && !isReservedOperation(effect)) this.writes.add(writing);
     if (this.mirrors.size === 0) return writing;
     const { clock } = this.platform;
     const startMs = clock.now();

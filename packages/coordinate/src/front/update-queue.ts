@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { type Clock, Refusals } from "@quorate/runtime";
 import type { ByteString } from "@quorate/store";
 import type { Series, SeriesTerms } from "./update-series.ts";
 
@@ -55,6 +56,7 @@ export class UpdateQueue {
   readonly #updates = new Set<QueuedUpdate>();
   readonly #all: Updates;
   readonly #key: ByteString;
+  #refusals: Refusals | undefined;
 
   private constructor(all: Updates, key: ByteString) {
     this.#all = all;
@@ -67,14 +69,20 @@ export class UpdateQueue {
     return queue;
   }
 
-  /** Throws `busy`. */
-  add(update: QueuedUpdate, shownKey: () => string): void {
-    if (this.#updates.size >= updateCountMax) {
-      const message =
-        `${updateCountMax} updates of ${shownKey()} are waiting: await some of them before you start ` +
-        "more";
-      throw new RaftError("busy", message);
-    }
+  /** Returns a promise that rejects with `busy` if the queue is full, and otherwise undefined. */
+  refusal(clock: Clock, shownKey: () => string): Promise<never> | undefined {
+    if (this.#updates.size < updateCountMax) return undefined;
+    this.#refusals ??= new Refusals(clock, () => {
+      const remedy = "await some of them before you start more";
+      return new RaftError(
+        "busy",
+        `${updateCountMax} updates of ${shownKey()} are waiting: ${remedy}`,
+      );
+    });
+    return this.#refusals.next();
+  }
+
+  add(update: QueuedUpdate): void {
     if (this.#updates.add(update).size === 1) update.give("first");
   }
 

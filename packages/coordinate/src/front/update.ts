@@ -88,7 +88,9 @@ class Update {
 
   async run(): Promise<KeyValue> {
     const shownKey = (): string => this.#entries.shown(this.#key);
-    this.#queue.add(this.#queued, shownKey);
+    const refusal = this.#queue.refusal(this.#connection.platform.clock, shownKey);
+    if (refusal !== undefined) return refusal;
+    this.#queue.add(this.#queued);
     try {
       for (;;) {
         await this.#scope.wait(() => `earlier updates of ${shownKey()}`, this.#queued.untilTurn());

@@ -172,6 +172,11 @@ export class Link {
     return this.#servingCount === 0;
   }
 
+  /** How many calls of the other side are not answered yet, except for those that may take any time. */
+  get servingCount(): number {
+    return this.#servingCount;
+  }
+
   /** Whether the next batch answers a call, other than one that may take any time. */
   get isAnswering(): boolean {
     return this.#isAnswering;

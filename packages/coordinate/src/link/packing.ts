@@ -27,7 +27,16 @@ export type Batch = readonly (
  * Every object is written as `null` and one of these tags. The tags from `firstShape` on stand for the
  * `commonShapes`, and then for the lists of keys that the batch has defined with `newShape`, in their order.
  */
-const tags = { null: 0, array: 1, bytes: 2, map: 3, error: 4, newShape: 5, firstShape: 6 } as const;
+const tags = {
+  null: 0,
+  array: 1,
+  bytes: 2,
+  map: 3,
+  error: 4,
+  sameError: 5,
+  newShape: 6,
+  firstShape: 7,
+} as const;
 
 /** How deep values may be nested, which finds circles. Each level of a transaction takes two. */
 const depthMax = 4 * operationCountMax;
@@ -58,6 +67,11 @@ export function isLargerThan(bytes: number, value: unknown): boolean {
   return roomAfter(value, bytes, 0) < 0;
 }
 
+/** Returns about how many bytes the plain data in `value` has. It looks no further than `bytesMax`. */
+export function sizeOf(value: unknown, bytesMax: number): number {
+  return bytesMax - roomAfter(value, bytesMax, 0);
+}
+
 function roomAfter(value: unknown, bytes: number, depth: number): number {
   let room = bytes - itemBytes;
   if (typeof value === "string") return room - value.length;
@@ -69,12 +83,35 @@ function roomAfter(value: unknown, bytes: number, depth: number): number {
   return room;
 }
 
+/** Returns `value` as the other side of a link would get it. Throws as `Packer.add` does. */
+export function copyOf<Value>(value: Value): Value {
+  if (typeof value !== "object" || value === null) return value;
+  const flat = Reflect.getPrototypeOf(value) === Object.prototype && flatCopyOf(value);
+  if (flat) return flat;
+  const packer = new Packer();
+  packer.add([value]);
+  return new Unpacker(packer.finish()).next();
+}
+
+/** Copies an object that has only primitive values and bytes, as a put has. That is faster than packing. */
+function flatCopyOf<Value extends object>(value: Value): Value | undefined {
+  const copy = { ...value };
+  for (const key in copy) {
+    const field = copy[key];
+    if (field instanceof Uint8Array) Reflect.set(copy, key, new Uint8Array(field));
+    else if (!isPrimitive(field)) return undefined;
+  }
+  return copy;
+}
+
 /** Collects values for one batch. */
 export class Packer {
   readonly #items: Batch[number][] = [];
   readonly #shapes: (readonly string[])[] = commonKeys.slice();
   #bytes: Writer | undefined;
   #textLength = 0;
+  /** The error that was added last. Calls that are refused together share theirs, and it crosses once. */
+  #error: Error | undefined;
 
   /** Roughly how much memory the batch takes on its way. */
   get byteCount(): number {
@@ -102,6 +139,7 @@ export class Packer {
       this.#items.length = itemCount;
       this.#shapes.length = shapeCount;
       this.#textLength = textLength;
+      this.#error = undefined;
       if (this.#bytes !== undefined) this.#bytes.length = byteCount;
       throw error;
     }
@@ -146,9 +184,11 @@ export class Packer {
     } else if (value instanceof Map) {
       items.push(null, tags.map);
       this.#add([...value], depth + 1);
-    } else if (isError(value)) {
+    } else if (value === this.#error) items.push(null, tags.sameError);
+    else if (isError(value)) {
       items.push(null, tags.error);
       this.#object(fieldsOf(value), depth);
+      this.#error = value;
     } else if (isSharedMemory(value)) items.push(value);
     else this.#fields(value, keysOf(value), depth);
   }
@@ -186,6 +226,7 @@ export class Unpacker {
   readonly #shapes: Maker[] = commonShapes.slice();
   #at = 0;
   #byteAt = 0;
+  #error: Error | undefined;
 
   constructor(batch: Batch) {
     this.#batch = batch;
@@ -216,7 +257,9 @@ export class Unpacker {
       case tags.map:
         return new Map(this.next<[unknown, unknown][]>());
       case tags.error:
-        return errorOf(this.next());
+        return (this.#error = errorOf(this.next()));
+      case tags.sameError:
+        return this.#error;
       case tags.newShape: {
         const keys = this.#list<string>();
         this.#shapes.push(() => this.#fields(keys));
@@ -306,5 +349,8 @@ function isFields(cause: unknown): cause is ErrorFields {
 }
 
 function isPrimitive(value: unknown): boolean {
-  return value === null || !["object", "function", "symbol"].includes(typeof value);
+  return (
+    value === null ||
+    (typeof value !== "object" && typeof value !== "function" && typeof value !== "symbol")
+  );
 }

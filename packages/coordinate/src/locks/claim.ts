@@ -33,6 +33,12 @@ import type { Subject } from "./warnings.ts";
 const unwatchedMs = 100;
 
 /**
+ * The timeout of a delete that an overloaded group has refused before, in milliseconds. Queues refuse
+ * the writes that run out of time, so this one outlasts the writes before it, without passing them.
+ */
+const patientMs = 30_000;
+
+/**
  * One key on a shared lease: a place in the queue of a lock or an election, or a presence.
  *
  * The lease outlives the claim, so a delayed put that was applied after the delete would leave the
@@ -71,6 +77,8 @@ export class KeyClaim {
   /** The cleanups to run when the signal aborts. */
   readonly #endings: (() => void)[] = [];
   #state: "absent" | "unknown" | "present" = "absent";
+  /** Whether the last delete was refused as `busy`. */
+  #wasRefused = false;
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
@@ -236,8 +244,11 @@ export class KeyClaim {
 
   async #remove(): Promise<void> {
     try {
+      const earlier = this.#connection.writes.ended();
       await this.#putting?.catch(ignoreError);
       if (this.#state === "absent") return;
+      // Each of these writes has a deadline.
+      if (earlier !== undefined) await earlier;
       const lost = this.#shared.lease.signal;
       try {
         if (lost.reason instanceof HeldBackError) throw lost.reason;
@@ -288,8 +299,9 @@ export class KeyClaim {
     const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
     const operation = this.#withGate(remove);
     try {
-      await connection.write(operation, {});
+      await connection.write(operation, this.#wasRefused ? { timeoutMs: patientMs } : {});
     } catch (cause) {
+      this.#wasRefused = hasCode(cause, "busy");
       if (hasCode(cause, "permission_denied")) this.keys.splice(1);
       // A group that is short of memory refuses the put of the gate, but still accepts deletes.
       if (operation !== remove && hasCode(cause, "busy")) {

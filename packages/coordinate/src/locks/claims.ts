@@ -12,6 +12,7 @@ import {
   allEnded,
   type CallOptions,
   checkCallOptions,
+  Refusals,
   type Timer,
 } from "@quorate/runtime";
 import type { Activity, ByteString, LeaseId } from "@quorate/store";
@@ -81,6 +82,7 @@ export class KeyClaims {
   readonly #working = new Roster<Promise<unknown>>();
   /** The signals that end the calls which wait for a claim. */
   readonly #waiting = new Roster<LazySignal>();
+  #refusals: Refusals | undefined;
 
   constructor(connection: Connection) {
     const { clock } = connection.platform;
@@ -159,7 +161,9 @@ export class KeyClaims {
     if (refusal !== undefined) throw refusal;
     checkInteger("ttlMs", request.ttlMs, ttlMsMin);
     if (this.#waiting.size >= waitingCountMax) {
-      throw new RaftError("busy", `${waitingCountMax} calls wait for locks: try again later`);
+      const reason = `${waitingCountMax} calls wait for locks: try again later`;
+      this.#refusals ??= new Refusals(platform.clock, () => new RaftError("busy", reason));
+      return this.#refusals.next();
     }
     const wait = new LazySignal();
     const progress: ClaimProgress = { claim: undefined, failure: undefined };

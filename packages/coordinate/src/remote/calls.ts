@@ -5,6 +5,9 @@ import {
   checkOperation,
   checkRange,
   type GuardedStore,
+  isLeaseId,
+  isReservedLease,
+  isReservedOperation,
   type Operation,
 } from "@quorate/store";
 
@@ -22,18 +25,20 @@ export interface CallRule<Given extends unknown[] = unknown[]> {
   readonly timing: "read" | "shared" | "write";
   /** The member checks every call. This refuses a very large first operand before it is copied there. */
   checkLarge?(operand: Given[0], commandBytesMax: number): void;
+  /** Whether a write belongs to a lock, a leader or a job, which go on under overload. */
+  isEssential?(this: void, operand: Given[0]): boolean;
 }
 
 const calls: { readonly [Name in keyof PlainCalls]: CallRule<Operands<Name>> } = {
   range: { operandCount: 1, timing: "shared", checkLarge: checkRange },
   read: { operandCount: 1, timing: "read", checkLarge: checkOperation },
-  write: { operandCount: 1, timing: "write", checkLarge: checkWrite },
+  write: { operandCount: 1, timing: "write", checkLarge: checkWrite, isEssential: isReservedWrite },
   increment: { operandCount: 1, timing: "write", checkLarge: checkIncrement },
   compact: { operandCount: 1, timing: "write" },
   limitHistory: { operandCount: 1, timing: "write" },
   administer: { operandCount: 1, timing: "write" },
-  grant: { operandCount: 2, timing: "write" },
-  revoke: { operandCount: 1, timing: "write" },
+  grant: { operandCount: 2, timing: "write", isEssential: isReservedId },
+  revoke: { operandCount: 1, timing: "write", isEssential: isReservedId },
   renew: { operandCount: 1, timing: "read" },
   lease: { operandCount: 1, timing: "read" },
   leases: { operandCount: 2, timing: "read" },
@@ -49,6 +54,15 @@ export function mapCalls<Made extends Record<keyof PlainCalls, unknown>>(
   for (name in calls) made[name] = make(name, calls[name]);
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the table has every name
   return made as Made;
+}
+
+function isReservedWrite(operation: Operation): boolean {
+  checkOperation(operation);
+  return isReservedOperation(operation);
+}
+
+function isReservedId(id: string): boolean {
+  return isLeaseId(id) && isReservedLease(id);
 }
 
 function checkWrite(operation: Operation, commandBytesMax: number): void {

@@ -14,10 +14,17 @@ import { silentSeconds } from "../link/watchdog.ts";
 import { RemoteFacts } from "./facts.ts";
 import { RemoteHolds } from "./holds.ts";
 import { RemoteMember } from "./member.ts";
-import type { ApplicationProtocol, LifeProtocol, Outline, StoreProtocol } from "./protocol.ts";
+import type {
+  ApplicationProtocol,
+  LifeProtocol,
+  Outline,
+  ReplicaProtocol,
+  StoreProtocol,
+} from "./protocol.ts";
 import { RemoteReplica } from "./replica.ts";
 import type { RemoteStoreDeps } from "./store.ts";
 import { SharedReads } from "./shared-reads.ts";
+import { WriteQueue } from "./write-queue.ts";
 
 /** How often an exiting process asks how far its member is, in milliseconds. */
 export const exitPollMs = 2;
@@ -41,6 +48,8 @@ export interface ConnectionPorts extends Pick<StorePlatform, "clock" | "newAbort
   readonly release: () => Promise<void>;
   /** The option `raft.commandBytesMax` of the member. */
   readonly commandBytesMax?: number | undefined;
+  /** The option `callTimeoutMs` of the member. */
+  readonly callTimeoutMs?: number | undefined;
   readonly onCollected?: RemoteStoreDeps["onCollected"];
 }
 
@@ -54,6 +63,7 @@ export class MemberConnection<Request> {
   readonly #ports: ConnectionPorts;
   readonly #activities: Activities;
   readonly #holds: RemoteHolds;
+  readonly #writes: WriteQueue;
   readonly #stopping: Aborter;
   readonly #events: Events;
   readonly #life = new InstanceLife();
@@ -76,6 +86,9 @@ export class MemberConnection<Request> {
     this.#activities = new Activities(ports.clock);
     if (ports.isStandIn === true) this.#activities.end();
     this.#holds = new RemoteHolds(link, ports.clock);
+    this.#writes = new WriteQueue(ports.clock, ports.callTimeoutMs, () =>
+      link.remote<ReplicaProtocol>().notify("noteOverload", []),
+    );
     this.#stopping = ports.newAbortController();
     this.#events = new Events(
       ports.clock,
@@ -120,6 +133,7 @@ export class MemberConnection<Request> {
 
   /** Calls a method of the member's instance, even while it is joining. Never rejects. */
   async depart(how: "evict" | "leave" | "finish" | "close"): Promise<void> {
+    if (how === "finish" || how === "close") this.#writes.flush();
     await this.#remote.call("depart", [how]).catch(ignoreError);
   }
 
@@ -152,6 +166,7 @@ export class MemberConnection<Request> {
    * process is exiting, so no promise or timer of this thread may follow: poll `hasExited` instead.
    */
   beginExit(stage: ExitStage): void {
+    this.#writes.flush();
     const { work, leases } = this.#exitCalls;
     // A process that a signal ends has only the last stage.
     for (const calls of stage === "work" ? [work] : [work, leases]) {
@@ -196,6 +211,7 @@ export class MemberConnection<Request> {
       store: {
         remote: link.remote(),
         reads: new SharedReads(link),
+        writes: this.#writes,
         commandBytesMax,
         newHandle: () => ++this.#lastHandle,
         hold: () => {
@@ -268,6 +284,7 @@ export class MemberConnection<Request> {
   }
 
   async #close(what: "member" | "replica"): Promise<void> {
+    this.#writes.flush();
     try {
       await (this.#ending ?? this.#remote.call("close", [what]));
     } catch (error) {

@@ -1,5 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { type AbortSignalLike, StopSignal, whenAborted } from "@quorate/runtime";
+import {
+  type AbortSignalLike,
+  leftShareMin,
+  overloadError,
+  StopSignal,
+  whenAborted,
+} from "@quorate/runtime";
 import {
   type Caller,
   type GuardedStore,
@@ -12,6 +18,7 @@ import {
 import type { Handlers, Link, ServedCall } from "../link/link.ts";
 import { type CallRule, mapCalls } from "./calls.ts";
 import {
+  type AnyOptions,
   type Facts,
   type Handle,
   handingOver,
@@ -22,6 +29,9 @@ import {
   writeOptions,
 } from "./protocol.ts";
 import { Tickets } from "./tickets.ts";
+
+/** With this many calls in progress, a write that arrives late has waited behind other calls. */
+const crowdCount = 1024;
 
 interface OpenWatch {
   /** Undefined while the watch is beginning. */
@@ -44,6 +54,10 @@ export class StoreServer {
   readonly #scans = new Map<Handle, OpenScan>();
   /** The reads of the batch that is being handled, and its `receivedCount`. */
   #reads: { readonly options: SimultaneousReads; readonly askedAt: number } | undefined;
+  /** The error that all writes share which have waited too long behind others. */
+  #overload: RaftError | undefined;
+  /** Whether the last write was refused with that error. */
+  #isShedding = false;
 
   /** `storeOf` returns the store with the permissions of a caller, or with all permissions. */
   constructor(
@@ -55,7 +69,7 @@ export class StoreServer {
     const optionsFor: Record<CallRule["timing"], typeof servedOptions> = {
       read: servedOptions,
       shared: (sent, call) => this.#readOptions(sent, call),
-      write: (sent, call) => writeOptions(sent, call, callTimeoutMs),
+      write: (sent, call) => this.#writeOptions(sent, call, callTimeoutMs),
     };
     const plain = mapCalls<Handlers<PlainProtocol>>((name, { operandCount, timing }) => {
       const optionsOf = optionsFor[timing];
@@ -112,6 +126,14 @@ export class StoreServer {
       revisions.set(handle, [batchCount, watch.revision]);
     }
     return revisions;
+  }
+
+  /** Throws `busy` for a write that the calls before it have left too little time. */
+  #writeOptions(sent: SentOptions, call: ServedCall, defaultMs = 5000): AnyOptions {
+    const isLate = call.ageMs > (sent?.timeoutMs ?? defaultMs) * (1 - leftShareMin);
+    this.#isShedding = isLate && (this.#isShedding || this.#link.servingCount >= crowdCount);
+    if (this.#isShedding) throw (this.#overload ??= overloadError());
+    return writeOptions(sent, call, defaultMs);
   }
 
   /** Returns the options with which to serve a read. Those of a batch that have none share their wait. */

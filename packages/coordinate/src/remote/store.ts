@@ -14,22 +14,25 @@ import {
   type WatchRequest,
 } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
-import { isLargerThan } from "../link/packing.ts";
+import { sizeOf } from "../link/packing.ts";
 import { type CallRule, mapCalls, type PlainCalls } from "./calls.ts";
 import {
   type AnyOptions,
   type Facts,
   type Handle,
   handingOver,
+  type SentOptions,
   sentOptions,
   type StoreProtocol,
 } from "./protocol.ts";
 import type { SharedReads } from "./shared-reads.ts";
+import type { WriteQueue } from "./write-queue.ts";
 
 /** What the calls to a store on the other side of a link need. */
 export interface RemoteStoreDeps {
   readonly remote: Remote<StoreProtocol>;
   readonly reads: SharedReads;
+  readonly writes: WriteQueue;
   readonly commandBytesMax: number;
   newHandle(): Handle;
   /** Keeps the process alive until the returned function is called. */
@@ -43,28 +46,40 @@ export interface RemoteStoreDeps {
 const noOptions = {};
 const ofRange = { checkLarge: checkRange };
 
-/** Returns the calls of a store on the other side of a link, with the permissions of `who`. */
-export function remoteCalls(
-  deps: RemoteStoreDeps,
-  who: Caller | undefined,
-): Required<Omit<GuardedStore, "close">> {
-  const call = <Name extends keyof StoreProtocol>(
+/** Returns the function that makes one call with the permissions of `who`. */
+function callerOf(deps: RemoteStoreDeps, who: Caller | undefined) {
+  return <Name extends keyof StoreProtocol>(
     name: Name,
-    rule: Pick<CallRule, "checkLarge">,
+    rule: Partial<CallRule>,
     first: unknown,
     second: unknown,
     options: AnyOptions = noOptions,
   ): Promise<ReturnType<StoreProtocol[Name]>> => {
     try {
       const sent = sentOptions(options);
-      if (isLargerThan(storedValueBytesMax, first)) rule.checkLarge?.(first, deps.commandBytesMax);
-      const args = second === undefined ? [who, sent, first] : [who, sent, first, second];
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all calls with options have this form
-      return deps.remote.call(name, args as Parameters<StoreProtocol[Name]>, options.signal);
+      const { signal } = options;
+      const bytes = sizeOf(first, storedValueBytesMax);
+      if (bytes > storedValueBytesMax) rule.checkLarge?.(first, deps.commandBytesMax);
+      const send = (operand: unknown, left: SentOptions) => {
+        const args = second === undefined ? [who, left, operand] : [who, left, operand, second];
+        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all these calls have this form
+        return deps.remote.call(name, args as Parameters<StoreProtocol[Name]>, signal);
+      };
+      if (rule.timing !== "write") return send(first, sent);
+      const { isEssential } = rule;
+      return deps.writes.add({ operand: first, bytes, sent, signal, isEssential, send });
     } catch (error) {
       return Promise.reject(asError(error));
     }
   };
+}
+
+/** Returns the calls of a store on the other side of a link, with the permissions of `who`. */
+export function remoteCalls(
+  deps: RemoteStoreDeps,
+  who: Caller | undefined,
+): Required<Omit<GuardedStore, "close">> {
+  const call = callerOf(deps, who);
   const plain = mapCalls<PlainCalls>((name, rule) =>
     rule.operandCount === 1
       ? (first, options) => call(name, rule, first, undefined, options)

@@ -1,5 +1,6 @@
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import type { Batch } from "@quorate/coordinate";
+import type { Clock } from "@quorate/runtime";
 import { isDeno } from "../system/host.ts";
 
 /** One end of the way for replies, which a thread can read while it blocks. */
@@ -26,6 +27,43 @@ export function awaitReply({ port, count }: ReplyWay, timeoutMs: number): Batch 
       return undefined;
     }
   }
+}
+
+/** For how long batches are handled before the event loop gets a turn, in milliseconds. */
+const sliceMs = 20;
+
+/**
+ * Returns a function that passes batches on to `receive`, in their order, but only for a limited time
+ * in each turn of the event loop. A port delivers a thousand messages in a row, so a large burst of calls
+ * would otherwise keep a member from its sockets and timers for many seconds.
+ */
+export function inSlices(
+  clock: Pick<Clock, "now" | "defer">,
+  receive: (batch: Batch) => void,
+): (batch: Batch) => void {
+  /** The link limits the calls and the bytes that can be in here. */
+  const waiting: Batch[] = [];
+  let endsAt: number | undefined;
+  const hasTime = (): boolean => {
+    if (endsAt === undefined) {
+      endsAt = clock.now() + sliceMs;
+      clock.defer(onTurn);
+    }
+    return clock.now() < endsAt;
+  };
+  const step = (): void => {
+    const batch = hasTime() ? waiting.shift() : undefined;
+    if (batch !== undefined) receive(batch);
+  };
+  const onTurn = (): void => {
+    endsAt = undefined;
+    // Each batch is an event of its own, since a link counts on promise jobs to run between two batches.
+    for (let count = waiting.length; count > 0; count--) clock.defer(step);
+  };
+  return (batch) => {
+    waiting.push(batch);
+    step();
+  };
 }
 
 /** Passes each batch that arrives at `port` to `receive`. */

@@ -3,7 +3,7 @@ import { type Batch, Link } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import { GuestClock } from "../system/clock.ts";
 import { countOwnThread } from "../system/process-memory.ts";
-import { onBatches, type ReplyWay, sendReply } from "./batches.ts";
+import { inSlices, onBatches, type ReplyWay, sendReply } from "./batches.ts";
 import { shareMountCalls } from "./mount-watch.ts";
 
 /** What a `LinkedThread` gives its thread. */
@@ -26,8 +26,12 @@ export function linkToParent(): Link {
   const { port, replies, mount } = workerData as ThreadPorts;
   shareMountCalls(mount);
   const send = (batch: Batch): void => port.postMessage(batch);
-  const link = new Link({ send, reply: (batch) => sendReply(replies, batch) }, new GuestClock());
-  onBatches(port, (batch) => link.receive(batch));
+  const clock = new GuestClock();
+  const link = new Link({ send, reply: (batch) => sendReply(replies, batch) }, clock);
+  onBatches(
+    port,
+    inSlices(clock, (batch) => link.receive(batch)),
+  );
   setImmediate(() => send([]));
   return link;
 }
