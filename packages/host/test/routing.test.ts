@@ -13,7 +13,7 @@ function counter(host: NodeId): StateMachine<unknown, unknown> {
     apply: (entries) =>
       entries.map(({ data }) => {
         if (host === 3 && data[0] === 9) throw new Error("a bug");
-        return Uint8Array.of(++count, ...data);
+        return Uint8Array.of(++count, ...data.subarray(0, 100));
       }),
     query(query) {
       if (query === "throw") throw Object.assign(new RangeError("too far"), { by: 3, f() {} });
@@ -277,4 +277,24 @@ describe("typed state", () => {
     await group.run(100);
     expect(heard).toEqual(["restored ", "applied a", "restored a,b", "applied a,b,c"]);
   });
+});
+
+test("a host without a copy holds commands back while many are unanswered", async () => {
+  const group = await begin();
+  const handle = group.handle(4);
+  await group.done(handle.propose("a"));
+  await group.run(100);
+  const command = new Uint8Array(1024 * 1024);
+  group.fate = "silent";
+  const calls = Promise.allSettled([
+    handle.propose(command),
+    handle.propose("b", { timeoutMs: 1000 }),
+    handle.propose("c"),
+  ]);
+  await group.run(1000);
+  await handle.close();
+  expect(await calls).toMatchObject(
+    ["stopped", "busy", "closed"].map((code) => ({ reason: { code } })),
+  );
+  expect(group.asked).toHaveLength(2);
 });

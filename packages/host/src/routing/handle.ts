@@ -5,16 +5,20 @@ import {
   backUpTo,
   bytesOf,
   type CallOptions,
+  CallQueue,
   checkCallOptions,
   type Disk,
   Events,
   MembersCalls,
   type ReadOptions,
+  Refusals,
   type Replica,
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
+  Scope,
   setCallTimeout,
+  type SharedPath,
   type SnapshotTaken,
 } from "@quorate/runtime";
 import { withLocalCopy } from "@quorate/typed";
@@ -31,6 +35,8 @@ const mebi = 1024 * 1024;
 export interface HandleDeps extends SearchDeps {
   readonly values: ValueBytes;
   readonly limits: GroupLimits;
+  /** The links to the other hosts, which the proposals to all groups share. */
+  readonly path: SharedPath;
   /** The handle has ended. */
   onEnd(): void;
 }
@@ -50,6 +56,9 @@ export class Handle implements Replica<unknown, unknown> {
   readonly #searches = new Set<Pick<Search<unknown>, "isElsewhere" | "stop">>();
   readonly #pending: Record<CallKind, number> = { proposals: 0, reads: 0, calls: 0 };
   #proposalBytes = 0;
+  /** The proposals that wait to go to another host, which cannot see how long they have travelled. */
+  #queue: CallQueue | undefined;
+  #refusals: Refusals | undefined;
   /** Whether subscribers were told that the copy here leads. */
   #isLeading = false;
   #end: "closed" | "removed" | undefined;
@@ -90,7 +99,8 @@ export class Handle implements Replica<unknown, unknown> {
 
   propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
     const { copy, isFull, place } = this.#route;
-    if (copy === undefined || isFull || place.isProvisional === true || this.#end !== undefined) {
+    const mustQueue = isFull || place.isProvisional === true || this.#queue?.hasWaiters === true;
+    if (copy === undefined || mustQueue || this.#end !== undefined) {
       return this.#proposeAnywhere(command, options);
     }
     // The command is not kept for another attempt, which would cost every call a copy of it.
@@ -146,6 +156,7 @@ export class Handle implements Replica<unknown, unknown> {
 
   /** See `Proposer.waitsForLeader`. Without a copy, a command may be with a leader that is not known here. */
   waitsForLeader(): boolean {
+    if (this.#queue?.isCongested === true) return true;
     for (const search of this.#searches) if (search.isElsewhere) return false;
     return this.#route.leader === none;
   }
@@ -174,9 +185,11 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   async #proposeAnywhere(given: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
-    const { proposalBytesMax = 64 * mebi, raft: { commandBytesMax = 4 * mebi } = {} } =
-      this.#deps.limits;
-    this.#check("proposals", options);
+    const { clock, limits, path } = this.#deps;
+    const { proposalCountMax = 65_536, proposalBytesMax = 64 * mebi } = limits;
+    const { raft: { commandBytesMax = 4 * mebi } = {} } = limits;
+    if (this.#end !== undefined) throw this.#refusal();
+    const scope = Scope.ofCall(clock, options, limits.callTimeoutMs);
     const command = bytesOf("a command", given);
     if (command instanceof RaftError) throw command;
     const { length } = command;
@@ -184,14 +197,19 @@ export class Handle implements Replica<unknown, unknown> {
       const reason = `a command must have at most ${commandBytesMax} bytes: got ${length}`;
       throw new RaftError("too_large", reason);
     }
-    if (this.#proposalBytes > 0 && this.#proposalBytes + length > proposalBytesMax) {
-      throw new RaftError("busy", `${this.#proposalBytes} bytes of proposals are pending`);
+    const isTooMuch = this.#proposalBytes > 0 && this.#proposalBytes + length > proposalBytesMax;
+    if (isTooMuch || this.#pending.proposals >= proposalCountMax) {
+      return (this.#refusals ??= new Refusals(clock)).next();
     }
+    const call = proposing(this.#route.place.id, command);
+    this.#queue ??= new CallQueue(clock, { path });
     this.#proposalBytes += length;
+    this.#pending.proposals += 1;
     try {
-      return await this.#search("proposals", proposing(this.#route.place.id, command), options);
+      return await this.#queue.run(length, scope, () => this.#search(undefined, call, scope.left));
     } finally {
       this.#proposalBytes -= length;
+      this.#pending.proposals -= 1;
     }
   }
 
@@ -205,8 +223,9 @@ export class Handle implements Replica<unknown, unknown> {
     throw new RaftError("busy", `${count} ${kind} are pending`);
   }
 
+  /** Counts the call as one of `kind` meanwhile, unless the caller does that. */
   async #search<Result>(
-    kind: CallKind,
+    kind: CallKind | undefined,
     call: GroupCall<Result>,
     options: CallOptions,
     spentMs = 0,
@@ -214,12 +233,12 @@ export class Handle implements Replica<unknown, unknown> {
     const timeoutMs = options.timeoutMs ?? this.#deps.limits.callTimeoutMs ?? 5000;
     const search = new Search(this.#deps, call, Math.max(0, timeoutMs - spentMs), options);
     this.#searches.add(search);
-    this.#pending[kind] += 1;
+    if (kind !== undefined) this.#pending[kind] += 1;
     try {
       return await search.result;
     } finally {
       this.#searches.delete(search);
-      this.#pending[kind] -= 1;
+      if (kind !== undefined) this.#pending[kind] -= 1;
     }
   }
 
@@ -244,6 +263,7 @@ export class Handle implements Replica<unknown, unknown> {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#unfollow();
+    this.#queue?.fail(this.#refusal());
     for (const search of this.#searches) search.stop(this.#refusal());
     for (const watcher of [...this.#watchers]) watcher();
     this.#deps.onEnd();

@@ -1,5 +1,5 @@
 import { asError, type NodeId, none, RaftError, unreachable } from "@quorate/core";
-import { Deadlines, type Replica } from "@quorate/runtime";
+import { Deadlines, type Replica, type SharedPath } from "@quorate/runtime";
 import type { GroupPlace } from "../api/groups.ts";
 import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
@@ -22,6 +22,7 @@ export class Router {
   readonly #deadlines: Deadlines;
   readonly #routes = new WeakMap<GroupPlace, Route>();
   readonly #handles = new Set<Handle>();
+  readonly #path: SharedPath = { userCount: 0 };
 
   constructor(requests: Requests, ports: Pick<HostPorts, "clock" | "random" | "values">) {
     this.#requests = requests;
@@ -49,6 +50,7 @@ export class Router {
       values,
       deadlines: this.#deadlines,
       limits: options,
+      path: this.#path,
       retryMs: options.retryMs ?? 20,
       offset: random.uint32(),
       onEnd: () => this.#handles.delete(handle),
