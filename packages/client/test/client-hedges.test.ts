@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import { setTimeout as delay } from "node:timers/promises";
 import type { RaftError } from "@quorate/core";
 import { afterEach, expect, test } from "vitest";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
@@ -129,4 +130,40 @@ test("a client says once in each outage that the group serves nothing", async ()
     }
   });
   expect(warnings[0]?.message).toMatch(/^unavailable: .*no majority.*check the endpoints/);
+});
+
+test("a write is not hedged while its node answers other writes slowly", async () => {
+  const held: ServerResponse[] = [];
+  const requests = requestsTo([await stranger((_, response) => held.push(response))]);
+  await withStoppedClock(async (advance) => {
+    let isOverdue = false;
+    const first = requests.call(write, {});
+    await until("the node has one write", () => held.length === 1);
+    const second = requests.call(write, { onFailure: () => (isOverdue = true) });
+    await until("the node has both", () => held.length === 2);
+    advance(2900);
+    held[0]?.end();
+    await first;
+    advance(100);
+    await until("the second is overdue", () => isOverdue);
+    // A hedge would follow after a pause of at most 25 ms, which the stopped clock does not affect.
+    await delay(200);
+    expect(held).toHaveLength(2);
+    advance(1000);
+    await until("the silent node is asked again", () => held.length === 3);
+    held[2]?.end();
+    await second;
+  });
+});
+
+test("a write that is refused as busy late in its time is not sent again", async () => {
+  const held: ServerResponse[] = [];
+  const requests = requestsTo([await stranger((_, response) => held.push(response))]);
+  await withStoppedClock(async (advance) => {
+    const call = failure(requests.call(write, { timeoutMs: 2000 }));
+    await until("the node has the write", () => held.length === 1);
+    advance(1600);
+    refuse(held[0], 429, "busy");
+    expect(await call).toMatchObject({ code: "busy", outcome: "not-applied" });
+  });
 });

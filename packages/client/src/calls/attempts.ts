@@ -3,6 +3,8 @@ import {
   type Backoff,
   backoffMs,
   type CallOptions,
+  leftShareMin,
+  noMemory,
   type Scope,
   whenAborted,
 } from "@quorate/runtime";
@@ -10,16 +12,20 @@ import { ApiError } from "../api/error.ts";
 import { RequestSignal } from "../api/request-signal.ts";
 import type { Choice, EndpointChoice } from "./endpoint-choice.ts";
 import type { Exchange, Reply } from "./exchange.ts";
+import type { EndpointLoad } from "./load.ts";
 import { type ClientRequest, isRead, isRepeatable, type Served } from "./request.ts";
 
 /** The pauses between attempts, of which jitter takes away up to half. */
 const backoff: Backoff = { firstMs: 25, longestMs: 500 };
 /** How many overdue attempts of a call are still awaited. Further ones are given up when they are overdue. */
 const overdueCountMax = 2;
+/** How often a write that is not hedged checks that its node still answers others, in milliseconds. */
+const lookMs = 250;
 
 /** What attempts need of their client. */
 export interface AttemptDeps {
   readonly choice: EndpointChoice;
+  readonly load: EndpointLoad;
   /** Makes one attempt, which is overdue after `attemptMs`. Resolves with the answer or the error. */
   send(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError>;
   isClosed(): boolean;
@@ -51,6 +57,8 @@ export class RequestAttempts {
   #failed: Failure | undefined;
   /** The error of the last attempt that may have had an effect. */
   #unknown: ApiError | undefined;
+  /** Whether this is a write whose last attempt was refused for an overload. */
+  #isBusy = false;
   #isSettled = false;
   #resolve: (served: Served) => void = () => {};
   #reject: (error: unknown) => void = () => {};
@@ -87,11 +95,16 @@ export class RequestAttempts {
       const isNews = !isTold && (choice.endpoint === undefined || this.#failed !== undefined);
       if (choice.endpoint === undefined) this.#note(undefined, choice.reason);
       else await this.#attempt(choice.endpoint);
+      while (this.#isQueued()) await this.#scope.within(lookMs, Promise.race(this.#pending.keys()));
       if (this.#isSettled) return;
       const pauseMs = backoffMs(attemptCount, backoff);
       if (this.#reasonToEnd(pauseMs) !== undefined) {
         await Promise.all(this.#pending.keys());
-        throw this.#unknown ?? new ApiError("unavailable", this.#reasonToEnd(Infinity) ?? "");
+        const isBusy = this.#isBusy && !this.#ending.aborted && !this.#deps.isClosed();
+        throw (
+          this.#unknown ??
+          new ApiError(isBusy ? "busy" : "unavailable", this.#reasonToEnd(Infinity) ?? "")
+        );
       }
       if (isNews) {
         this.#deps.onRetry(this.#failed?.reason ?? "", Math.ceil(this.#scope.leftMs));
@@ -105,7 +118,16 @@ export class RequestAttempts {
   #reasonToEnd(pauseMs: number): string | undefined {
     if (this.#ending.aborted) return "aborted by the caller";
     if (this.#deps.isClosed()) return "the client was closed";
-    return this.#scope.isOverdue(pauseMs) ? this.#failed?.reason : undefined;
+    // A write that an overloaded group took at the last moment would end with an unknown outcome.
+    const marginMs = this.#isBusy ? this.#scope.timeoutMs * leftShareMin : 0;
+    return this.#scope.isOverdue(pauseMs + marginMs) ? this.#failed?.reason : undefined;
+  }
+
+  /** Whether an overdue write probably waits behind others, and so is not to be hedged for now. */
+  #isQueued(): boolean {
+    if (this.#isSettled || isRead(this.#request) || this.#request.lane === "urgent") return false;
+    if (!this.#scope.isRunning || this.#scope.isOverdue()) return false;
+    return [...this.#pending.values()].some((endpoint) => this.#deps.load.isLoaded(endpoint));
   }
 
   #choose(): Promise<Choice> {
@@ -148,6 +170,9 @@ export class RequestAttempts {
         .then((reply) => {
           this.#pending.delete(attempt);
           lengthen();
+          const isSlow = performance.now() - beganAt > attemptMs / 2;
+          const isLoaded = reply instanceof ApiError ? reply.code === "busy" : isSlow;
+          if (isLoaded && !isRead(request)) this.#deps.load.note(endpoint);
           if (this.#isSettled) this.#discard(reply);
           else if (reply instanceof ApiError) this.#refused(endpoint, reply);
           else this.#served({ ...reply, endpoint }, isHedge);
@@ -185,6 +210,8 @@ export class RequestAttempts {
     // The last attempt may have had hardly any time, so the failure before it says more.
     const isCutShort = error.code === "no_answer" && this.#scope.isOverdue(1);
     if (isCutShort && this.#failed !== undefined) return;
+    const isWrite = request.isRepeatable === true && !isRead(request) && request.lane !== "urgent";
+    this.#isBusy = isWrite && error.code === "busy" && !error.message.startsWith(noMemory);
     // A request to a stopping node may be cut off, and then its outcome is unknown.
     const isLeaving = error.code === "closed" || error.code === "removed";
     const isNamed = error.message.startsWith(endpoint.origin);

@@ -20,6 +20,8 @@ export interface ClientRequest extends Pick<
   readonly isRead?: boolean;
   /** Whether it may be one of the requests of a batch. @default false */
   readonly isBatchable?: boolean;
+  /** Whether it is a write of a lock, a leader or a job, which go on under overload. @default false */
+  readonly isEssential?: boolean;
 }
 
 /** Whether `request` changes nothing. */

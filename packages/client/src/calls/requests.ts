@@ -1,6 +1,6 @@
-import { withNumbers, type RaftError } from "@quorate/core";
+import { withNumbers, RaftError } from "@quorate/core";
 import { captureContext } from "@quorate/node";
-import { inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
+import { CallQueue, inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { RequestAttempts } from "./attempts.ts";
@@ -17,6 +17,7 @@ import {
   ExchangeError,
   type Reply,
 } from "./exchange.ts";
+import { EndpointLoad } from "./load.ts";
 import { Outage } from "./outage.ts";
 import {
   type AttemptOptions,
@@ -25,7 +26,7 @@ import {
   isRepeatable,
   type Served,
 } from "./request.ts";
-import { networkScope } from "./scope.ts";
+import { networkClock, networkScope, withTimeLeft } from "./scope.ts";
 import { ClientSession } from "./session.ts";
 
 /** The options of a client that concern its requests. */
@@ -67,6 +68,9 @@ export class ClientRequests {
   readonly #batches: Batches;
   readonly #connections: ClientConnections;
   readonly #choice: EndpointChoice;
+  readonly #load = new EndpointLoad();
+  /** A write keeps its place in the window while it is retried, so retries do not add to an overload. */
+  readonly #writes = new CallQueue(networkClock, { faultOf });
   readonly #session = new ClientSession((request, options) => this.call(request, options));
 
   /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
@@ -174,6 +178,7 @@ export class ClientRequests {
 
   /** Closes all connections. Calls in progress fail. */
   close(): void {
+    this.#writes.fail(unavailable("the client was closed"));
     this.#connections.close();
     this.#outage.end();
   }
@@ -188,9 +193,19 @@ export class ClientRequests {
     name: ClientRequest["headers"],
   ): Promise<Reply> {
     const request = { ...write, need: "ready", isRepeatable: true } as const;
-    return name === undefined
-      ? this.#session.write(request, options, this.scopeOf(options))
-      : this.call({ ...request, headers: { ...write.headers, ...name } }, options);
+    const scope = this.scopeOf(options);
+    const start = (): Promise<Reply> =>
+      name === undefined
+        ? this.#session.write(request, options, scope)
+        : this.call(
+            { ...request, headers: { ...write.headers, ...name } },
+            withTimeLeft(scope, options),
+          );
+    try {
+      return await this.#writes.run(write.body?.length ?? 0, scope, start, write.isEssential);
+    } catch (error) {
+      throw error instanceof RaftError ? refusalOf(error) : error;
+    }
   }
 
   /** Tries until there is an answer, an error for which trying again is no use, or no time is left. */
@@ -198,6 +213,7 @@ export class ClientRequests {
     const needsGroup = request.need === "ready";
     const host = {
       choice: this.#choice,
+      load: this.#load,
       send: (call: ClientRequest & Exchange, attemptMs: number) => this.#attempt(call, attemptMs),
       isClosed: () => this.isClosed,
       onFailure: (reason: string) => {
@@ -252,6 +268,21 @@ export class ClientRequests {
       return new ApiError("no_answer", message, { outcome });
     }
   }
+}
+
+/** The writes that a queue refuses together share one error. */
+const refusals = new WeakMap<RaftError, ApiError>();
+
+function refusalOf(error: RaftError): ApiError {
+  const code = error.code === "aborted" ? "unavailable" : error.code;
+  const refusal = refusals.get(error) ?? new ApiError(code, error.reason);
+  refusals.set(error, refusal);
+  return refusal;
+}
+
+function faultOf(error: unknown): "busy" | "unanswered" | undefined {
+  if (!(error instanceof ApiError) || error.status > 429) return "unanswered";
+  return error.status === 429 ? "busy" : undefined;
 }
 
 /** Slightly less than the client waits, so that the server's own verdict still arrives. */

@@ -19,9 +19,18 @@ const verdicts = new Set([
   "malformed",
 ]);
 
+/** Calls that are refused together share one error, and so its translation too. */
+const translated = new WeakMap<ApiError, RaftError>();
+
 /** The error that a member would have for an `ApiError`; anything else unchanged. */
 export function storeErrorOf(cause: unknown): unknown {
   if (!(cause instanceof ApiError)) return cause;
+  const error = translated.get(cause) ?? translate(cause);
+  translated.set(cause, error);
+  return error;
+}
+
+function translate(cause: ApiError): RaftError {
   const { code, message, compactedRevision, wasRestored } = cause;
   if (compactedRevision !== undefined) return new CompactedError(compactedRevision, wasRestored);
   const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;

@@ -15,6 +15,8 @@ import {
   type GrantOptions,
   type HistoryLimits,
   type Increment,
+  isReservedLease,
+  isReservedOperation,
   type KeyValue,
   type LeaseId,
   type LeaseState,
@@ -75,6 +77,8 @@ export function httpStore(options: ConnectStoreOptions): QuorateStore {
 class HttpRawStore implements HookedRawStore {
   readonly closeHooks = new CloseHooks(() => this.#disconnect());
   readonly close = this.closeHooks.close;
+  /** Tells the `Store` over this one that a write may overtake an earlier one. */
+  readonly mayReorder = true;
   readonly #requests: ClientRequests;
   readonly #watches: ClientWatches;
   readonly #pages: Pages;
@@ -122,8 +126,9 @@ class HttpRawStore implements HookedRawStore {
           `the write has more than ${jsonBytesMax} bytes as JSON: divide it`,
         );
       }
+      const isEssential = isReservedOperation(operation);
       return decodeTransacted(
-        await this.#once({ method: "POST", path: "/v1/transaction", body }, options),
+        await this.#once({ method: "POST", path: "/v1/transaction", body, isEssential }, options),
       );
     });
   }
@@ -169,7 +174,11 @@ class HttpRawStore implements HookedRawStore {
     const body = jsonBody({ id, ttlMs });
     // Not a field of the body, which a server of 0.2.0 would refuse.
     const headers = options.isHeld === false ? { "x-quorate-lease": "unheld" } : {};
-    return this.#change({ method: "POST", path: "/v1/leases", body, headers }, options);
+    const isEssential = isReservedLease(id);
+    return this.#change(
+      { method: "POST", path: "/v1/leases", body, headers, isEssential },
+      options,
+    );
   }
 
   renew(id: LeaseId, options: Parameters<RawStore["renew"]>[1] = {}): Promise<number> {
@@ -195,7 +204,8 @@ class HttpRawStore implements HookedRawStore {
   }
 
   async revoke(id: LeaseId, options: RawWriteOptions = {}): Promise<RawWritten> {
-    return this.#change({ method: "DELETE", path: `/v1/leases/${checked(id)}` }, options);
+    const path = `/v1/leases/${checked(id)}`;
+    return this.#change({ method: "DELETE", path, isEssential: isReservedLease(id) }, options);
   }
 
   lease(
