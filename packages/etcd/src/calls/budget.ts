@@ -31,7 +31,7 @@ export class Account {
 
   /**
    * Whether twice the budget is spent, and this connection has at least its share of that. Only
-   * answers to calls that were let in earlier can take an account so far.
+   * renewals of leases, and answers to calls that were let in earlier, can take an account so far.
    */
   get isFarOverdrawn(): boolean {
     return this.#exceeds(2 * this.#budget.bytesMax);

@@ -124,12 +124,19 @@ export class Exchange implements Call, Sink<Answer> {
     return this.#end === undefined && (this.#inbox !== undefined || this.#phase === "receiving");
   }
 
+  /** Writes that wait on the same connection must not cost its client a lease. */
+  get #isOverdrawn(): boolean {
+    const { account, method } = this;
+    if (!account.isOverdrawn) return false;
+    return method.description.name !== "LeaseKeepAlive" || account.isFarOverdrawn;
+  }
+
   /** Starts the handler, if it does not have to wait for a request. */
   begin(): void {
     this.#sink.setBusy(true);
     this.#requestBytes = this.token?.length ?? 0;
     this.account.add(this.#requestBytes);
-    const isRefused = this.#deps.isFullFor(this) || this.account.isOverdrawn;
+    const isRefused = this.#deps.isFullFor(this) || this.#isOverdrawn;
     if (isRefused) this.end(etcdError("tooManyRequests"));
     else if (this.#inbox !== undefined) this.#run(this.#inbox, undefined);
   }
@@ -140,7 +147,7 @@ export class Exchange implements Call, Sink<Answer> {
     this.waitsSince = undefined;
     this.#requestBytes += bytes + requestOverheadBytes;
     this.account.add(bytes + requestOverheadBytes);
-    if (this.account.isOverdrawn) return this.end(etcdError("tooManyRequests"));
+    if (this.#isOverdrawn) return this.end(etcdError("tooManyRequests"));
     if (this.#inbox === undefined) return this.#run(request, request);
     this.#inbox.add(request, bytes + requestOverheadBytes);
     if (this.#inbox.count >= waitingCountMax) this.#sink.hold(true);
@@ -151,7 +158,7 @@ export class Exchange implements Call, Sink<Answer> {
     if (bytes === this.#partBytes || this.#end !== undefined) return;
     this.account.add(bytes - this.#partBytes);
     this.#partBytes = bytes;
-    if (bytes > 0 && this.account.isOverdrawn) this.end(etcdError("tooManyRequests"));
+    if (bytes > 0 && this.#isOverdrawn) this.end(etcdError("tooManyRequests"));
   }
 
   /** The client has sent all its requests. */

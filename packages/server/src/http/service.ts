@@ -81,7 +81,7 @@ export class Service {
       users,
       watches,
       lists,
-      admitBatched: (batch, method) => admission.enterBatched(batch, method, this.streamCount),
+      admitBatched: (batch, request) => admission.enterBatched(batch, request, this.streamCount),
       groupStreams,
     });
   }

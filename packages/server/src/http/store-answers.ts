@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "@quorate/client";
 import {
+  type BatchedRequest,
   decodeBatch,
   decodeKey,
   freshnessIn,
@@ -80,7 +81,7 @@ export interface StoreParts {
   readonly lists: ListStreams;
   readonly users: HttpUsers;
   /** Lets in a request of `batch`, or throws. Returns what to call when it is over. */
-  readonly admitBatched: (batch: IncomingMessage, method: string) => () => void;
+  readonly admitBatched: (batch: IncomingMessage, request: BatchedRequest) => () => void;
 }
 
 type AskedResource = StoreResource | { readonly kind: "batch" };
@@ -150,7 +151,7 @@ function refuseRepetition(users: HttpUsers, asked: Asked): void {
 
 function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchDeps {
   return {
-    admit: ({ method }) => parts.admitBatched(batch.request, method),
+    admit: (request) => parts.admitBatched(batch.request, request),
     explain: (error) => parts.users.explain(batch.request, error),
     answer(resource, request, timeoutMs = batch.options.timeoutMs) {
       const options = { signal: batch.options.signal, timeoutMs };

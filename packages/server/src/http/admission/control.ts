@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
+import { type BatchedRequest, resourceOf, splitTarget } from "@quorate/client/internal";
 import { type HttpAccess, readingOnly } from "./access.ts";
 import { clientAddressOf } from "./client-address.ts";
 import type { ConnectionLimits } from "./connections.ts";
@@ -10,7 +11,8 @@ import { RateLimiter } from "./rate-limiter.ts";
 export interface DoorLimits extends ConnectionLimits {
   /**
    * How many requests per second one client address may make; 0 for no limit. More are refused as
-   * `rate_limited`. The 2^64 addresses of an IPv6 network count as one.
+   * `rate_limited`. The 2^64 addresses of an IPv6 network count as one. Renewals of leases may exceed
+   * the limit by a quarter.
    *
    * @default 5000
    */
@@ -31,19 +33,28 @@ export interface DoorLimits extends ConnectionLimits {
   /**
    * How many requests may be in progress, over all clients; further ones are refused as `busy`.
    * Requests for the dashboard's files, which anybody may send, are counted separately.
+   * Reads may exceed the limit by an eighth, and renewals of leases by a quarter.
    *
    * @default 4096
    */
   readonly requestCountMax?: number;
 }
 
+/** By what share these requests may exceed a limit, so that waiting writes do not shut them out. */
+const reserves = { read: 1 / 8, renewal: 1 / 4 };
+
 /** Guards the HTTP interface: decides who may use it, and how much at a time. */
 export class AdmissionControl {
   readonly #access: HttpAccess;
   readonly #limiter: RateLimiter;
+  /** Serves the renewals of an address that has used up its rate. */
+  readonly #renewalLimiter: RateLimiter | undefined;
   readonly #requestCountMax: number;
   /** The requests that were let in and are not answered yet. Strangers take no room from known clients. */
   readonly #counts = { page: 0, checked: 0 };
+  /** All refusals share these errors, since a stack trace would cost more than the rest of a refusal. */
+  #tooFast: ApiError | undefined;
+  #tooMany: ApiError | undefined;
 
   constructor(access: HttpAccess, limits: DoorLimits) {
     const { requestsPerSecondMax: perSecond = 5000 } = limits;
@@ -52,6 +63,9 @@ export class AdmissionControl {
     const burst = Math.max(1, limits.requestBurstMax ?? 2 * perSecond);
     const clientCountMax = limits.clientCountMax ?? 8192;
     this.#limiter = new RateLimiter({ perSecond, burst, clientCountMax }, () => performance.now());
+    const spare = Math.floor(perSecond * reserves.renewal);
+    const spareRate = { perSecond: spare, burst: spare, clientCountMax };
+    if (spare > 0) this.#renewalLimiter = new RateLimiter(spareRate, () => performance.now());
   }
 
   /**
@@ -61,33 +75,50 @@ export class AdmissionControl {
    * over, if it was counted.
    */
   enter({ request, resource }: Exchange, streamCount: number): (() => void) | undefined {
-    this.#checkRate(request);
     const kind = resource?.kind;
+    this.#checkRate(request, kind === "renewal");
     if (kind === "health" || kind === "readiness") return undefined;
     if (kind === "page") return this.#count("page", 0);
     this.#access.check(request);
-    return this.#count("checked", streamCount);
+    // A batch may hold renewals, and each of its requests is counted again.
+    const reserve = this.#reserveFor(request.method, kind === "renewal" || kind === "batch");
+    return this.#count("checked", streamCount + reserve);
   }
 
   /**
-   * Lets in a request with `method` that is part of `batch`, or throws as `enter` does. Returns the
+   * Lets in a request that is part of `batch`, or throws as `enter` does. Returns the
    * function to call when the request is over.
    */
-  enterBatched(batch: IncomingMessage, method: string, streamCount: number): () => void {
-    this.#checkRate(batch);
+  enterBatched(
+    batch: IncomingMessage,
+    { method, path }: BatchedRequest,
+    streamCount: number,
+  ): () => void {
+    const isRenewal = method === "PUT" && resourceOf(splitTarget(path).path)?.kind === "renewal";
+    this.#checkRate(batch, isRenewal);
     if (method !== "GET" && !this.#access.mayWrite(batch)) throw readingOnly();
     // The batch itself takes no room from its requests.
-    return this.#count("checked", streamCount + 1);
+    return this.#count("checked", streamCount + 1 + this.#reserveFor(method, isRenewal));
   }
 
-  #checkRate({ socket }: IncomingMessage): void {
-    if (this.#limiter.take(clientAddressOf(socket.remoteAddress))) return;
-    throw new ApiError("rate_limited", "too many requests from this address");
+  #reserveFor(method: string | undefined, isRenewal: boolean): number {
+    if (!isRenewal && method !== "GET") return 0;
+    return Math.floor(this.#requestCountMax * (isRenewal ? reserves.renewal : reserves.read));
+  }
+
+  #checkRate({ socket }: IncomingMessage, isRenewal: boolean): void {
+    const address = clientAddressOf(socket.remoteAddress);
+    if (this.#limiter.take(address)) return;
+    if (isRenewal && this.#renewalLimiter?.take(address) === true) return;
+    throw (this.#tooFast ??= new ApiError("rate_limited", "too many requests from this address"));
   }
 
   #count(room: "page" | "checked", exemptCount: number): () => void {
     if (this.#counts[room] - exemptCount >= this.#requestCountMax) {
-      throw new ApiError("busy", `${this.#requestCountMax} requests are in progress`);
+      throw (this.#tooMany ??= new ApiError(
+        "busy",
+        `${this.#requestCountMax} requests are in progress: try again after a pause`,
+      ));
     }
     this.#counts[room] += 1;
     return () => void (this.#counts[room] -= 1);
