@@ -38,6 +38,9 @@ export class Linked extends MemoryGroup<Run> {
   /** After how many milliseconds each copy of a frame arrives: none to lose it. */
   delaysOf: (from: NodeId, to: NodeId, bytes: number) => readonly number[] = () => [0];
 
+  /** What `Network.answers` finds out about any machine. */
+  answers: (timeoutMs: number) => Promise<boolean> = async () => true;
+
   private constructor() {
     super((process) => this.#openLinks(process));
   }
@@ -135,6 +138,7 @@ export class Linked extends MemoryGroup<Run> {
   #tapped({ id: from, network }: MemoryProcess): Network {
     return {
       ...network,
+      answers: (_, withinMs) => this.answers(withinMs),
       send: (to, chunks) => {
         const { payload } = decodeFrame(chunks);
         this.sent.push({ from, to, bundle: decodeBundle(payload) });

@@ -70,6 +70,25 @@ test.for([1, 2])(
   },
 );
 
+test("a leader whose heartbeats are late is not taken for gone while its host's bundles arrive", async () => {
+  const world = await Linked.of(3);
+  await world.found(1, 1);
+  const { replica } = world.copy(1, 1);
+  const { term } = replica.status();
+  await world.done(replica.propose("awake"));
+  let inquiryCount = 0;
+  world.answers = (ms) => {
+    inquiryCount++;
+    return new Promise((resolve) => world.clock.setTimer(ms, () => resolve(false)));
+  };
+  world.delaysOf = (from) => [
+    from === 1 && world.sent.at(-1)?.bundle.parcels.length !== 0 ? 800 : 0,
+  ];
+  await world.run(2000);
+  expect(inquiryCount).toBeGreaterThan(0);
+  expect(replica.status()).toMatchObject({ term, role: "leader" });
+});
+
 test("a copy that is not open elsewhere sends nothing, and says why it is alone", async () => {
   const world = await Linked.of(3);
   const { replica } = await world.open(1, 1);

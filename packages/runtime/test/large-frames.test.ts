@@ -10,7 +10,7 @@ async function limited(way: "refuses" | "drops" | "disconnects at") {
   const cluster = new Cluster(3);
   const limit = way === "disconnects at" ? cluster.hub : { frameBytesMax: 0 };
   // Not even a piece of a large frame fits.
-  limit.frameBytesMax = 10_000;
+  limit.frameBytesMax = 5000;
   for (const id of cluster.voters) {
     const inner = cluster.hub.network(id);
     const send: Network["send"] = (to, chunks) =>

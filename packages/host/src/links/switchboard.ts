@@ -44,6 +44,8 @@ export class Switchboard implements Tap, CopyDeps {
   readonly #links = new Map<NodeId, Link>();
   readonly #outages = new Map<NodeId, Outage>();
   readonly #copies = new Map<GroupId, CopyNetwork>();
+  /** The hosts from which no bundle has come since the inquiry about them began. */
+  readonly #unheard = new Set<NodeId>();
   readonly #inquiries = new Map<NodeId, Promise<boolean>>();
   /** The sessions that may have something to send at the end of this turn. */
   #unflushed: Session[] = [];
@@ -101,6 +103,7 @@ export class Switchboard implements Tap, CopyDeps {
   }
 
   onBundle(from: NodeId, payload: Uint8Array): void {
+    this.#unheard.delete(from);
     this.#links.get(from)?.onFrame(payload);
   }
 
@@ -159,11 +162,17 @@ export class Switchboard implements Tap, CopyDeps {
 
   /** All groups that a silent host led ask at about the same time, and share one inquiry. */
   answers(host: NodeId, timeoutMs: number): Promise<boolean> {
-    const inquiry =
-      this.#inquiries.get(host) ??
-      this.#options.network.answers?.(host, timeoutMs).finally(() => this.#inquiries.delete(host));
-    if (inquiry !== undefined) this.#inquiries.set(host, inquiry);
-    return inquiry ?? Promise.resolve(true);
+    const pending = this.#inquiries.get(host);
+    if (pending !== undefined) return pending;
+    const inquiry = this.#options.network.answers?.(host, timeoutMs).then((hasAnswered) => {
+      this.#inquiries.delete(host);
+      // A full link can delay or lose the question, but a machine whose bundles arrive meanwhile is there.
+      return !this.#unheard.delete(host) || hasAnswered;
+    });
+    if (inquiry === undefined) return Promise.resolve(true);
+    this.#inquiries.set(host, inquiry);
+    this.#unheard.add(host);
+    return inquiry;
   }
 
   isNarrow(host: NodeId): boolean {

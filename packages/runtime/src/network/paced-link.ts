@@ -132,7 +132,7 @@ export class PacedLink {
     if (this.#writer.mayReorder) return false;
     if (bytes <= smallFrameBytesMax) return true;
     // A network may hold back the chunks of snapshots, so that the pieces behind them would arrive first.
-    return bytes <= this.#writer.stepBytes && frameTypeOf(chunks) !== "snapshot-chunk";
+    return bytes <= 2 * this.#writer.stepBytes && frameTypeOf(chunks) !== "snapshot-chunk";
   }
 
   #flush(): void {

@@ -65,6 +65,7 @@ class Pair {
         for (const ms of delays) clock.setTimer(ms, () => receiver?.onFrame(id, frame));
         return true;
       },
+      answers: async () => false,
       setPeers: nothing,
       setRemoved: nothing,
       close: async () => {},
@@ -219,7 +220,7 @@ test("bytes are in use while they wait, may be repeated, or are with the network
   const port = pair.sender.guard(new OverwritingBuffers());
   const [onSent, waiting] = [vi.fn<() => void>(), new Uint8Array(2000)];
   const inUse = () => [block, waiting].map(({ buffer }) => port.unsent().has(buffer));
-  pair.sender.send(2, frameOf(65_520, "snapshot-chunk"), onSent);
+  pair.sender.send(2, frameOf(32_752, "snapshot-chunk"), onSent);
   pair.sender.send(2, encodeFrame("forward", [waiting]));
   for (const callback of pair.callbacks.splice(0)) callback();
   expect([inUse(), onSent.mock.calls.length]).toEqual([[true, true], 0]);
@@ -236,4 +237,13 @@ test("a piece that holds no frame is left for the replica to refuse, and later s
   pair.sender.send(2, frameOf(400_000));
   pair.run(100);
   expect(pair.arrived.map(({ type }) => type)).toEqual(["piece", "forward"]);
+});
+
+test("a machine counts as answering only while its pieces arrive", async () => {
+  const pair = new Pair();
+  const receiver = pair.start(2);
+  pair.sender.send(2, frameOf(400_000));
+  const meanwhile = receiver.answers(1, 300);
+  pair.run(300);
+  expect([await meanwhile, await receiver.answers(1, 300)]).toEqual([true, false]);
 });

@@ -79,6 +79,13 @@ export class PacedNetwork extends WrappedNetwork {
     return link === undefined ? this.#network.send(to, chunks, onSent) : link.send(chunks, onSent);
   }
 
+  /** A full link can delay or lose the question, but a machine whose pieces arrive meanwhile is there. */
+  override async answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
+    const receivedCount = (): number => this.#readers.get(peer)?.[0]?.received ?? 0;
+    const before = receivedCount();
+    return (await super.answers(peer, timeoutMs)) || receivedCount() > before;
+  }
+
   override queuedBytes(peer: NodeId): number {
     return super.queuedBytes(peer) + (this.#links.get(peer)?.waitingBytes ?? 0);
   }

@@ -28,7 +28,7 @@ interface Unconfirmed {
   repeatCount: number;
 }
 
-const bytesMin = 4 * smallFrameBytesMax;
+const bytesMin = 2 * smallFrameBytesMax;
 const bytesMax = 64 * 1024 * 1024;
 
 /** A piece that is lost more often than this, while others arrive, is too large for the network. */
@@ -64,9 +64,9 @@ export class PieceWriter {
     return this.#window.roomBytes > 0;
   }
 
-  /** How many bytes one receipt should confirm at most, so that the window can follow the link. */
+  /** How many bytes one receipt should confirm, so that the window can follow the link. */
   get stepBytes(): number {
-    return Math.max(smallFrameBytesMax, Math.floor(this.#window.bytes / 8));
+    return Math.max(bytesMin / 4, Math.floor(this.#window.bytes / 8));
   }
 
   /** Whether a receipt is due. */
@@ -93,7 +93,7 @@ export class PieceWriter {
       this.#wholeSinceMs = nowMs;
     }
     this.#wholeBytes += bytes;
-    if (this.#wholeBytes >= this.stepBytes) this.write([]);
+    if (this.#wholeBytes >= Math.max(smallFrameBytesMax, this.stepBytes)) this.write([]);
   }
 
   /** Sends the next piece. Returns false if the network has not taken it. */
