@@ -9,8 +9,8 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "distance-is-a-queue",
     `${room}/limit.ts`,
-    "= this.#estimateFixed(round)",
-    "= 0",
+    "queueMs + fixedFactor * fixedMs",
+    "queueMs",
     inModel,
     "A distant group refuses a load that it could carry.",
   ],
@@ -33,7 +33,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "late-commands-enter",
     `${room}/admission.ts`,
-    "<= delayMs + marginMs",
+    "<= delayMs + factor * marginMs",
     "<= 0",
     inGroups,
     "Commands enter the log without the time to be applied.",

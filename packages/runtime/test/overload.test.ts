@@ -62,7 +62,7 @@ test("the excess of a burst is refused, and stays out of the log", async () => {
   const { replica } = cluster.leader;
   const before = replica.status().last.index;
   const calls = burst(cluster, cluster.leader, 1000);
-  await cluster.run(2500);
+  await cluster.run(3400);
   const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
   expect(finding?.message).toContain("the bottleneck is the state machine");
   expect(await endings(cluster, calls)).toEqual(["resolved", "busy"]);
@@ -180,7 +180,7 @@ test("held commands wait while the disk's backlog is at its limit", async () => 
 
 test("frequent bursts that wait only briefly are no overload", async () => {
   const cluster = await distantGroup();
-  for (let step = 0; step < 80; step++) {
+  for (let step = 0; step < 140; step++) {
     burst(cluster, cluster.leader, step % 16 === 0 ? 1000 : 1);
     await cluster.run(25);
   }

@@ -1,4 +1,12 @@
-import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
+import {
+  type LogIndex,
+  type NodeId,
+  none,
+  RaftError,
+  type RaftNode,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyCalls } from "../state/pace.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
@@ -40,7 +48,7 @@ export interface AdmissionOptions {
 
 /** What the rule measures, and where commands go. */
 export interface AdmissionDeps<Command> {
-  readonly node: Pick<RaftNode, "id" | "term" | "leader" | "appliedIndex">;
+  readonly node: Pick<RaftNode, "id" | "term" | "leader" | "lastIndex" | "appliedIndex">;
   readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
   readonly diskQueue: { readonly unpersistedBytes: number };
   readonly applyBacklog: { readonly bytes: number };
@@ -78,6 +86,8 @@ export class Admission<Command extends Candidate> {
   #isOverdue = false;
   #waitingMs = 0;
   #calmMs = Infinity;
+  /** The time since a command was last refused for lack of time. */
+  #unrefusedMs = Infinity;
   /** Whether commands have been held without a break since the last tick. */
   #isHeldSinceTick = false;
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
@@ -183,6 +193,7 @@ export class Admission<Command extends Candidate> {
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#deps.memory.delay());
     this.onWaiting();
+    this.#unrefusedMs = 0;
     if (this.#busy !== undefined) return this.#busy;
     const earlier = `${this.window?.count ?? 0} earlier commands of node ${this.#deps.node.id}`;
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${this.#deps.cause()}`));
@@ -197,14 +208,14 @@ export class Admission<Command extends Candidate> {
   onApplied(): void {
     const { window } = this;
     if (window === undefined || !this.#leads) return;
-    window.onDone(this.#deps.node.appliedIndex, this.#waitingMs >= burstMsMax);
+    window.onDone(this.#deps.node.appliedIndex, this.#isOverloaded);
     this.#isOverdue &&= window.isOverdue;
     if (this.#lack === "time") this.release();
   }
 
   /** `peer` has answered the request `id`. So the earlier ones have arrived too, or never will. */
   onAnswered(peer: NodeId, id: number): void {
-    if (peer === this.#deps.node.leader) this.window?.onDone(id, this.#waitingMs >= burstMsMax);
+    if (peer === this.#deps.node.leader) this.window?.onDone(id, this.#isOverloaded);
   }
 
   /** What was forwarded to `peer` will not be answered. */
@@ -222,6 +233,7 @@ export class Admission<Command extends Candidate> {
     this.#isHeldSinceTick = isHeld;
     this.#waitingMs = this.#calmMs < calmMsMin ? this.#waitingMs + ms : 0;
     this.#calmMs += ms;
+    this.#unrefusedMs += ms;
     this.#busy = undefined;
     const { window } = this;
     const isOverdue = window?.isOverdue === true && window.oldestMs > tickMs * electionTimeoutTicks;
@@ -234,9 +246,10 @@ export class Admission<Command extends Candidate> {
   release(): void {
     if (this.#held.count === 0 || this.#first !== undefined || this.#deps.awaitsReturns()) return;
     const isLate = this.#lateness();
+    const { lastIndex } = this.#deps.node;
     for (let hold = this.#held.next(); hold !== undefined; hold = this.#held.next()) {
       if (isLate(hold) && !hold.frees) this.#deps.refuse(hold.command, this.delay());
-      else if (!this.#dispatch(hold)) return;
+      else if (!this.#dispatch(hold) || this.#hasFilledBatch(lastIndex)) return;
     }
   }
 
@@ -261,8 +274,22 @@ export class Admission<Command extends Candidate> {
     for (const { command } of this.#held.byOrigin().flat()) this.#deps.refuse(command, error);
   }
 
+  get #isOverloaded(): boolean {
+    return this.#waitingMs >= burstMsMax;
+  }
+
   get #leads(): boolean {
     return this.#deps.node.leader === this.#deps.node.id;
+  }
+
+  /**
+   * Whether an overloaded leader has appended enough after `index` for one pump. A whole window in a single
+   * append would be acknowledged at once, and the link would then be idle for a round trip.
+   */
+  #hasFilledBatch(index: LogIndex): boolean {
+    return (
+      this.#isOverloaded && this.#deps.node.lastIndex > index && this.window?.hasOpenBatch === false
+    );
   }
 
   /** Describes the backlog that is beyond its limit in bytes, if one is. */
@@ -282,7 +309,10 @@ export class Admission<Command extends Candidate> {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;
-    if (window.hasRoom(candidate.bytes, candidate.leftMs(this.#options.clock))) return true;
+    const leftMs = candidate.leftMs(this.#options.clock);
+    // A forwarded command and its answer spend about a round trip on their way.
+    const travelMs = candidate.origin === none ? 0 : Math.min(window.fixedMs, leftMs / 4);
+    if (window.hasRoom(candidate.bytes, leftMs - travelMs)) return true;
     return !this.#leads && window.mayProbe(candidate.bytes);
   }
 
@@ -298,8 +328,12 @@ export class Admission<Command extends Candidate> {
     if (this.#deps.node.leader === none) return () => false;
     const now = this.#options.clock.now();
     const clock = { now: () => now };
-    const delayMs = this.window?.delayMs ?? 0;
-    return ({ command, marginMs }) => command.leftMs(clock) <= delayMs + marginMs;
+    const { delayMs: usualMs = 0, longestDelayMs = 0 } = this.window ?? {};
+    // If some commands must be refused anyway, it costs nothing to let in only those with more time.
+    const isRefusing = this.#unrefusedMs < calmMsMin;
+    const delayMs = isRefusing ? Math.min(longestDelayMs, usualMs + marginMsMax) : usualMs;
+    const factor = isRefusing ? 1.5 : 1;
+    return ({ command, marginMs }) => command.leftMs(clock) <= delayMs + factor * marginMs;
   }
 
   /** Returns whether the command has left. */

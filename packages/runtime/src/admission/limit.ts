@@ -3,6 +3,10 @@ export const growthMax = 16;
 
 /** Two rounds tell the fixed delay from a queue only if one had this many times the amount of the other. */
 const contrastMin = 1.5;
+const clearContrast = 2.5;
+
+/** The shortest delay is forgotten by this factor in each round. */
+const leastGrowth = 1.2;
 
 /** The fixed delay is allowed this many times, so that it takes less than a third of a full round. */
 export const fixedFactor = 3;
@@ -26,8 +30,12 @@ export interface Round {
   readonly peak: number;
   /** The longest time that a command of the round took. */
   readonly delayMs: number;
+  /** The part of the delay that the amount cannot explain, if the amount was small. */
+  readonly fixedMsMin: number | undefined;
   /** Whether the work came at once. Work that trickles in shows no cost until it fills a link. */
   readonly isBurst: boolean;
+  /** Whether the round was part of a lasting overload, in which an error costs commands their time. */
+  readonly isOverloaded: boolean;
 }
 
 /**
@@ -48,6 +56,12 @@ export class DelayLimit {
   /** The round with which the next one of another amount is compared. */
   #earlier: Round | undefined;
   #alikeCount = 0;
+  /** About the shortest of the recent delays. Unlike the fixed delay, it has no wait for an earlier batch. */
+  #leastMs = Infinity;
+  /** The fixed delay under the last light load. A full link hides its round trip from later estimates. */
+  #lightMs = 0;
+  /** The fixed delay according to the last two rounds that were compared. */
+  #heightMs = 0;
 
   /** `rate` is the amount in a millisecond that is expected until the first round. */
   constructor(rate: number) {
@@ -78,9 +92,15 @@ export class DelayLimit {
   /** Sets the limit from `round`, for a queue of `queueMs`, and to at most `growth` times its amount. */
   onRound(round: Round, queueMs: number, growth: number = growthMax): void {
     const { amount, delayMs } = round;
-    const fixedMs = (this.#fixedMs = this.#estimateFixed(round));
+    this.#leastMs = Math.min(leastGrowth * this.#leastMs + 1, delayMs);
+    this.#lightMs = Math.min(round.fixedMsMin ?? this.#lightMs, this.#leastMs);
+    const fixedMs = (this.#fixedMs = Math.max(
+      this.#estimateFixed(round),
+      round.fixedMsMin ?? this.#lightMs,
+    ));
     const targetMs = (this.#targetMs = queueMs + fixedFactor * fixedMs);
-    const linear = (targetMs - fixedMs) / (delayMs - fixedMs);
+    const baseMs = Math.min(fixedMs, this.#leastMs);
+    const linear = (targetMs - baseMs) / (delayMs - baseMs);
     const scale = Math.max(targetMs / delayMs, round.isBurst ? Math.min(linear, growthMax) : 0);
     // A small round between large ones does not take back all that they have shown.
     const kept = Math.min(this.#amount / 2, amount * linear);
@@ -98,6 +118,16 @@ export class DelayLimit {
   assume(amount: number): void {
     this.raise(amount);
     this.#assumed = amount;
+  }
+
+  /** Replaces an assumed amount by what the beginning of a round has shown, for a queue of `queueMs`. */
+  onQueueSeen({ amount, delayMs }: Round, queueMs: number): void {
+    if (this.#assumed === 0) return;
+    const queuedMs = delayMs - this.#fixedMs;
+    this.#assumed = this.#amount = Math.min(
+      this.#amount,
+      (amount * (queueMs + this.#fixedMs)) / queuedMs,
+    );
   }
 
   /** Draws a line through this round and an earlier one. Its height at no work is the fixed delay. */
@@ -118,7 +148,11 @@ export class DelayLimit {
     const slope = Math.max(0, large.delayMs - small.delayMs) / (large.amount - small.peak);
     const height = Math.min(small.delayMs - slope * small.peak, large.delayMs);
     // Work waits for the batch before it in some rounds and not in others, so two rounds prove little.
-    return Math.min(round.delayMs, Math.max(this.#fixedMs / 2, height));
+    // A change of the rate looks like a fixed delay too, so under overload a rise must be seen twice.
+    const isDoubtful = round.isOverloaded && large.amount < clearContrast * small.peak;
+    const heightMax = isDoubtful ? Math.max(this.#fixedMs, this.#heightMs) : Infinity;
+    this.#heightMs = height;
+    return Math.min(round.delayMs, heightMax, Math.max(this.#fixedMs / 2, height));
   }
 }
 

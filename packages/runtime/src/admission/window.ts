@@ -13,6 +13,9 @@ const assumedCount = 512;
 const tellingBytes = 8 * 1024;
 const tellingMs = 100;
 
+/** No link or disk is taken to be slower than this. So the delay of a few bytes is fixed. */
+const bytesPerMsMin = 100;
+
 /** Less than this in flight is no queue, however long it takes. */
 const freeBytes = 64 * 1024;
 const freeCount = 2;
@@ -44,7 +47,8 @@ interface Batch {
   position: number;
   bytes: number;
   count: number;
-  /** The bytes in flight before them. */
+  /** What was in flight before them. */
+  readonly countAhead: number;
   readonly bytesAhead: number;
   readonly enteredAt: number;
   next: Batch | undefined;
@@ -73,9 +77,11 @@ export class Window {
   #roundEnd: Batch | undefined;
   /** What the batches of this round have shown so far. */
   #round = newRound();
-  /** The delays that the last three rounds would have had within the limits that they led to. */
+  /** The delays of the last three rounds. */
   readonly #delays = [0, 0, 0];
   #roundCount = 0;
+  /** How many rounds have ended in this overload. */
+  #overloadedCount = 0;
   #doneAt = -Infinity;
 
   /** A follower cannot see the leader's state machine, and gives no `takeCalls`. */
@@ -98,6 +104,21 @@ export class Window {
   /** How long a command takes from here on. A single pause makes two rounds slow, and does not count. */
   get delayMs(): number {
     return Math.min(...this.#delays);
+  }
+
+  /** The part of the delay that does not depend on the load. */
+  get fixedMs(): number {
+    return this.#bytesLimit.fixedMs;
+  }
+
+  /** The longest delay of the last rounds. */
+  get longestDelayMs(): number {
+    return Math.max(...this.#delays);
+  }
+
+  /** Whether the next command would join the batch of the last one. */
+  get hasOpenBatch(): boolean {
+    return this.#open !== undefined;
   }
 
   /** For how long the oldest command has been in flight. */
@@ -144,7 +165,7 @@ export class Window {
     this.#bytes += length + overheadBytes;
     this.#count++;
     const isFull =
-      batch.bytes * batchesPerWindow >= this.#bytesLimit.amount ||
+      batch.bytes * batchesPerWindow >= Math.max(freeBytes, this.#bytesLimit.amount) ||
       batch.count * batchesPerWindow >= this.#countLimit.amount;
     if (isFull) this.endBatch();
   }
@@ -170,6 +191,13 @@ export class Window {
       if (batch === this.#roundEnd) this.#endRound(isOverloaded);
     }
     if (this.#first === undefined) this.#last = undefined;
+    // On a very narrow link, the assumed amount would have entered by the end of the round.
+    if (this.#hasQueued) this.#bytesLimit.onQueueSeen(this.#round, this.#times.patienceMs);
+  }
+
+  get #hasQueued(): boolean {
+    const { amount, delayMs } = this.#round;
+    return amount >= tellingBytes && delayMs - this.#bytesLimit.fixedMs >= tellingMs;
   }
 
   #openBatch(): Batch {
@@ -177,6 +205,7 @@ export class Window {
       position: 0,
       bytes: 0,
       count: 0,
+      countAhead: this.#count,
       bytesAhead: this.#bytes,
       enteredAt: this.#clock.now(),
       next: undefined,
@@ -202,21 +231,25 @@ export class Window {
     const round = this.#round;
     round.amount = Math.max(round.amount, batch.bytesAhead + batch.bytes);
     round.peak = Math.max(round.peak, round.amount, this.#bytes);
-    round.count = Math.max(round.count, this.#count);
+    round.count = Math.max(round.count, batch.countAhead + batch.count);
     round.delayMs = Math.max(round.delayMs, now - batch.enteredAt);
   }
 
   #endRound(isOverloaded: boolean): void {
     const { delayMs } = this.#round;
     this.#roundEnd = undefined;
+    this.#round.isOverloaded = isOverloaded;
+    this.#overloadedCount = isOverloaded ? this.#overloadedCount + 1 : 0;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
-    this.#limitBytes(queueMs, isOverloaded);
     const calls = this.#takeCalls?.();
+    this.#limitBytes(calls, queueMs);
     if (calls !== undefined && calls.count > 0) {
       this.#limitCount(calls, queueMs);
       if (!isOverloaded) this.#countLimit.raise(this.#assumedCount(calls));
     }
-    this.#delays[this.#roundCount++ % this.#delays.length] = delayMs * this.#allowedShare();
+    // The first two rounds of an overload have entered under the former limits.
+    const share = this.#overloadedCount <= 2 ? this.#allowedShare() : 1;
+    this.#delays[this.#roundCount++ % this.#delays.length] = share * delayMs;
   }
 
   /** The share of the last round that the new limits would have let in. */
@@ -227,28 +260,40 @@ export class Window {
     return Math.min(1, Math.max(ofBytes, largeCountMin / count), ofCount);
   }
 
-  #limitBytes(queueMs: number, isOverloaded: boolean): void {
+  #limitBytes(calls: ApplyCalls | undefined, queueMs: number): void {
     const round = this.#round;
+    const { isOverloaded } = round;
     const limit = this.#bytesLimit;
     const before = limit.usualAmount;
     // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
     if (isOverloaded) round.isBurst = false;
+    if (round.peak < 2 * freeBytes) {
+      const applyMs = calls === undefined ? 0 : round.count / rateOf(calls);
+      round.fixedMsMin = round.delayMs - applyMs - round.peak / bytesPerMsMin;
+    }
     limit.onRound(round, queueMs);
     if (isOverloaded) return;
     if (round.amount < tellingBytes) limit.assume(Math.max(before, assumedBytes));
-    else if (round.delayMs - limit.fixedMs < tellingMs) limit.assume(assumedBytes);
+    else if (!this.#hasQueued) limit.assume(assumedBytes);
   }
 
   /** Sets the limit on commands from the average of the `calls` of a round. */
   #limitCount({ count, commandCount, ms }: ApplyCalls, queueMs: number): void {
-    const { delayMs } = this.#round;
+    const { delayMs, isOverloaded } = this.#round;
     // The state machine needs work for the time in which the next commands are on their way to it.
-    const idleMs = Math.max(0, Math.min(delayMs - ms, this.#bytesLimit.fixedMs));
+    const idleMs = Math.max(0, this.#bytesLimit.fixedMs - this.#countLimit.fixedMs);
     // The next commands may cost more than these. So the limit grows in steps, unless rounds are slow for
     // another reason, and each step would cost a burst much time.
     const growth = count * growthMax * Math.max(1, delayMs / Math.max(ms, 1));
     const amount = commandCount / count;
-    const call = { amount, peak: amount, delayMs: ms / count, isBurst: true };
+    const call = {
+      amount,
+      peak: amount,
+      delayMs: ms / count,
+      fixedMsMin: undefined,
+      isBurst: true,
+      isOverloaded,
+    };
     this.#countLimit.onRound(call, queueMs + fixedFactor * idleMs, growth);
   }
 
@@ -264,5 +309,13 @@ function rateOf({ commandCount, ms }: ApplyCalls): number {
 }
 
 function newRound(): { -readonly [Name in keyof Round]: Round[Name] } & { count: number } {
-  return { count: 0, amount: 0, peak: 0, delayMs: 0, isBurst: false };
+  return {
+    count: 0,
+    amount: 0,
+    peak: 0,
+    delayMs: 0,
+    fixedMsMin: undefined,
+    isBurst: false,
+    isOverloaded: false,
+  };
 }

@@ -5,7 +5,8 @@ import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
-const reportedMsMin = 1000;
+const askedMsMin = 500;
+const reportedMsMin = 3000;
 
 /** An answer of another member counts for this long, in milliseconds. */
 const answerMsMax = 3000;
@@ -118,7 +119,7 @@ export class BottleneckMonitor {
   #reportOf(id: NodeId): ApplyReport | undefined {
     const { node, clock, survey, admission } = this.#deps;
     if (id === node.id) return this.#deps.ownReport();
-    if (2 * admission.waitingMs <= reportedMsMin) return undefined;
+    if (admission.waitingMs <= askedMsMin) return undefined;
     return survey.poll(id, clock.now() - answerMsMax)?.report;
   }
 }
