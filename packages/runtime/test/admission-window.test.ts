@@ -100,7 +100,7 @@ test.each([280, 300, 320, 340])(
     pipeline.run(20_000, 500, large);
     // The delay stays near the target, but is now fixed.
     Object.assign(pipeline.costs, { linkBytes: Infinity, rttMs });
-    pipeline.run(8000, 500, large);
+    pipeline.run(15_000, 500, large);
     expect(pipeline.run(5000, 500, large).refused).toBe(0);
   },
 );

@@ -7,6 +7,7 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
+import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyCalls } from "../state/pace.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
@@ -22,6 +23,9 @@ const followerTimes: WindowTimes = { patienceMs: 1500, queueMs: 700 };
 const burstMsMax = 1500;
 /** An overload is over when no command has had to wait for this long. */
 const calmMsMin = 500;
+
+/** How much a follower lets wait for a slow link to its leader. */
+const linkBytesMax = 64 * 1024;
 
 /** A held command keeps a quarter of its time, but at most this much, in case it takes longer than others. */
 const marginMsMax = 1000;
@@ -54,6 +58,8 @@ export interface AdmissionDeps<Command> {
   readonly applyBacklog: { readonly bytes: number };
   readonly takeApplyCalls: () => ApplyCalls;
   isDiskFull(): boolean;
+  /** See `Network.queuedBytes`. */
+  queuedBytes(peer: NodeId): number;
   /** Whether a leader may yet send back commands, which later ones must not pass. */
   awaitsReturns(): boolean;
   /** Names what the commands in flight wait for, and says what helps. */
@@ -86,7 +92,7 @@ export class Admission<Command extends Candidate> {
   #isOverdue = false;
   #waitingMs = 0;
   #calmMs = Infinity;
-  /** The time since a command was last refused for lack of time. */
+  /** The time since a command was last refused as `busy`, here or by the leader. */
   #unrefusedMs = Infinity;
   /** Whether commands have been held without a break since the last tick. */
   #isHeldSinceTick = false;
@@ -117,7 +123,7 @@ export class Admission<Command extends Candidate> {
 
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
   get isCongested(): boolean {
-    if (this.#waitingMs > 0) return true;
+    if (this.#waitingMs > 0 || this.#unrefusedMs < calmMsMin) return true;
     const { window } = this;
     if (window === undefined || window.oldestMs <= leaderTimes.patienceMs) return false;
     return this.#leads || window.isMoving;
@@ -213,9 +219,11 @@ export class Admission<Command extends Candidate> {
     if (this.#lack === "time") this.release();
   }
 
-  /** `peer` has answered the request `id`. So the earlier ones have arrived too, or never will. */
-  onAnswered(peer: NodeId, id: number): void {
-    if (peer === this.#deps.node.leader) this.window?.onDone(id, this.#isOverloaded);
+  /** `peer` has answered a request. So the earlier ones have arrived too, or never will. */
+  onAnswered(peer: NodeId, result: ForwardResult): void {
+    if (peer !== this.#deps.node.leader) return;
+    if (!result.ok && result.code === "busy") this.#unrefusedMs = 0;
+    this.window?.onDone(result.requestId, this.#isOverloaded);
   }
 
   /** What was forwarded to `peer` will not be answered. */
@@ -309,11 +317,18 @@ export class Admission<Command extends Candidate> {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;
+    if (!this.#leads && this.#isLinkFull(window)) return false;
     const leftMs = candidate.leftMs(this.#options.clock);
     // A forwarded command and its answer spend about a round trip on their way.
     const travelMs = candidate.origin === none ? 0 : Math.min(window.fixedMs, leftMs / 4);
     if (window.hasRoom(candidate.bytes, leftMs - travelMs)) return true;
     return !this.#leads && window.mayProbe(candidate.bytes);
+  }
+
+  /** Whether a command would wait for the link to the leader, where it can no longer be refused. */
+  #isLinkFull(window: Window): boolean {
+    if (this.#deps.queuedBytes(this.#deps.node.leader) < linkBytesMax) return false;
+    return window.oldestMs > window.fixedMs + leaderTimes.queueMs;
   }
 
   #waitFor(lack: "time" | "memory"): "wait" {

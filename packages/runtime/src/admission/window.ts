@@ -268,7 +268,7 @@ export class Window {
     // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
     if (isOverloaded) round.isBurst = false;
     if (round.peak < 2 * freeBytes) {
-      const applyMs = calls === undefined ? 0 : round.count / rateOf(calls);
+      const applyMs = calls === undefined ? 0 : Math.max(calls.ms, round.count / rateOf(calls));
       round.fixedMsMin = round.delayMs - applyMs - round.peak / bytesPerMsMin;
     }
     limit.onRound(round, queueMs);

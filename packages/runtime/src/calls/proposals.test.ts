@@ -47,6 +47,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       takeApplyCalls: () => expect.unreachable(),
       isDiskFull: () => false,
       awaitsReturns: () => proposals.awaitsReturns(),
+      queuedBytes: () => 0,
       cause: () => "the network",
       dispatch: (proposal) => proposals.dispatch(proposal),
       refuse: (proposal, error) => proposals.refuse(proposal, error),

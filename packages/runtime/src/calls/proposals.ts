@@ -226,7 +226,7 @@ export class Proposals {
 
   /** `peer` reports the outcome of a command that was forwarded to it. */
   onResult(peer: NodeId, result: ForwardResult): void {
-    this.#admission.onAnswered(peer, result.requestId);
+    this.#admission.onAnswered(peer, result);
     this.#takeResult(peer, result);
     this.#admission.release();
   }

@@ -35,6 +35,7 @@ export function newAdmission<Query, Answer>({
     takeApplyCalls: () => parts.state.pace.takeCalls(),
     isDiskFull: () => loop.isDiskFull(),
     awaitsReturns: () => parts.proposals.awaitsReturns(),
+    queuedBytes: (peer) => options.network.queuedBytes?.(peer) ?? 0,
     cause: () => causeOfWaiting(parts.bottlenecks.bottleneck),
     dispatch: (proposal) => parts.proposals.dispatch(proposal),
     refuse: (proposal, error) => parts.proposals.refuse(proposal, error),

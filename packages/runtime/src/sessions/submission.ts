@@ -1,4 +1,4 @@
-import { type ErrorCode, type NodeId, none, RaftError } from "@quorate/core";
+import { type ErrorCode, hasCode, type NodeId, none, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
@@ -119,7 +119,9 @@ class Submission {
     this.#pendingCount -= 1;
     this.#next?.cancel();
     if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;
-    if (this.#mayPass(error)) void this.#repeatAfterPause();
+    // A busy group is likely to have the earlier attempt in its queue.
+    if (this.#pendingCount > 0 && hasCode(error, "busy")) this.#repeatIfSilent(this.#scope.leftMs);
+    else if (this.#mayPass(error)) void this.#repeatAfterPause();
     else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
 
