@@ -298,3 +298,23 @@ test("a host without a copy holds commands back while many are unanswered", asyn
   );
   expect(group.asked).toHaveLength(2);
 });
+
+test("commands do not pass those that went to a follower before the leader was known", async () => {
+  const group = await begin();
+  await group.done(group.handle(5).read("count"));
+  const [first = 0] = group.asked.slice(-1);
+  // A new group makes the same choices, so its host 5 begins with a follower.
+  const other = await begin();
+  await other.done(other.copy(1).transferLeadership((first % 3) + 1));
+  await other.run(100);
+  const handle = other.handle(5);
+  const answered = handle.propose("a");
+  other.fate = "silent";
+  void Promise.allSettled([handle.propose("b")]);
+  await other.done(answered);
+  const later = handle.propose("c");
+  await other.run(500);
+  expect(other.asked).toEqual([first, first]);
+  await other.done(later);
+  expect(other.asked).toEqual([first, first, (first % 3) + 1]);
+});

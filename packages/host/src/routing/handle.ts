@@ -1,5 +1,6 @@
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import {
+  allEnded,
   type Answered,
   type Applied,
   backUpTo,
@@ -30,6 +31,8 @@ import { type Route, withoutEnd } from "./route.ts";
 import { type GroupCall, Search, type SearchDeps } from "./search.ts";
 
 const mebi = 1024 * 1024;
+/** How long commands wait for earlier ones that take a longer way to the leader, in milliseconds. */
+const detourMsMax = 2000;
 
 /** What a handle works with. */
 export interface HandleDeps extends SearchDeps {
@@ -53,7 +56,9 @@ export class Handle implements Replica<unknown, unknown> {
   /** The listeners of typed state, which need a copy of the group on this host. */
   readonly #watchers = new Set<() => void>();
   /** The calls that the copy here did not take at once. */
-  readonly #searches = new Set<Pick<Search<unknown>, "isElsewhere" | "stop">>();
+  readonly #searches = new Set<
+    Pick<Search<unknown>, "isElsewhere" | "isOnDetour" | "result" | "stop">
+  >();
   readonly #pending: Record<CallKind, number> = { proposals: 0, reads: 0, calls: 0 };
   #proposalBytes = 0;
   /** The proposals that wait to go to another host, which cannot see how long they have travelled. */
@@ -61,12 +66,15 @@ export class Handle implements Replica<unknown, unknown> {
   #refusals: Refusals | undefined;
   /** Whether subscribers were told that the copy here leads. */
   #isLeading = false;
+  /** The term of the last leader that was known. */
+  #term: Term;
   #end: "closed" | "removed" | undefined;
 
   constructor(deps: HandleDeps) {
     const { route } = deps;
     this.#deps = deps;
     this.#route = route;
+    this.#term = route.term;
     this.#events = new Events(deps.clock, () => false, deps.limits.onFunctionError);
     this.members = new MembersCalls({
       list: () => route.copy?.members.list() ?? absentMembers(route),
@@ -244,7 +252,20 @@ export class Handle implements Replica<unknown, unknown> {
 
   #onEvent(event: ReplicaEvent): void {
     if (event.kind === "role-changed") this.#isLeading = event.role === "leader";
+    if (event.kind === "leader-changed" && event.leader !== none) this.#onLeader(event.term);
     this.#events.emit(event);
+  }
+
+  /** Commands now go straight to the leader, and must not pass those that have gone to a follower. */
+  #onLeader(term: Term): void {
+    // After an election, the commands that are under way may be lost.
+    const isElection = this.#term !== 0 && term !== this.#term;
+    this.#term = term;
+    if (isElection || this.#queue === undefined) return;
+    const earlier = [...this.#searches].filter(({ isOnDetour }) => isOnDetour);
+    if (earlier.length === 0) return;
+    const ended = allEnded(earlier.map(({ result }) => result));
+    void this.#queue.pause(new Scope(this.#deps.clock).within(detourMsMax, ended));
   }
 
   #onChange(): void {

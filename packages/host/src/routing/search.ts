@@ -1,4 +1,4 @@
-import { messageOf, type NodeId, RaftError } from "@quorate/core";
+import { messageOf, type NodeId, none, RaftError } from "@quorate/core";
 import {
   backoffMs,
   type CallOptions,
@@ -52,6 +52,8 @@ export class Search<Result> {
   readonly #refusals = new Map<NodeId, RaftError>();
   /** Who has the call now: the copy here, which keeps the deadline and the signal itself, or another. */
   #holder: "none" | "here" | "there" = "none";
+  /** The host that was asked last. */
+  #asked: NodeId = none;
   /** Stopped once the call is given up. The deadline is in `Deadlines`, since every call comes here. */
   readonly #scope: Scope;
   #resolve: (result: Result) => void = () => {};
@@ -84,6 +86,13 @@ export class Search<Result> {
   /** Whether another host has the call now. */
   get isElsewhere(): boolean {
     return this.#holder === "there";
+  }
+
+  /** Whether the call has an effect, and is with a living host that must pass it on to the leader. */
+  get isOnDetour(): boolean {
+    const { route, requests } = this.#deps;
+    const isAside = this.isElsewhere && this.#asked !== route.leader;
+    return isAside && this.#call.hasEffect && requests.isAlive(this.#asked);
   }
 
   onDeadline(): void {
@@ -202,6 +211,7 @@ export class Search<Result> {
     const { route, requests } = this.#deps;
     const request = this.#call.request();
     this.#holder = "there";
+    this.#asked = host;
     let bytes: Uint8Array;
     try {
       bytes = await requests.ask(host, "route", request, timeoutMs);

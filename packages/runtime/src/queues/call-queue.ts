@@ -61,6 +61,7 @@ export class CallQueue {
   #flightMs = 0;
   /** When a call was last served, or refused as `busy` further on. */
   #answeredAt = -Infinity;
+  #pauseCount = 0;
   #notedAt = -Infinity;
   /** The error of the calls that run out of time. They share it until the queue is empty. */
   #expiry: RaftError | undefined;
@@ -85,7 +86,7 @@ export class CallQueue {
 
   /** Whether a call would start at once. */
   get isOpen(): boolean {
-    return this.#first === undefined && this.#window.isOpen;
+    return this.#first === undefined && this.#hasRoom;
   }
 
   /**
@@ -137,6 +138,14 @@ export class CallQueue {
     while (this.#first !== undefined) this.#pass(this.#first, this.#clock.now());
   }
 
+  /** Starts no call until `end` has resolved. It must not reject. */
+  async pause(end: Promise<unknown>): Promise<void> {
+    this.#pauseCount += 1;
+    await end;
+    this.#pauseCount -= 1;
+    this.#advance(this.#clock.now());
+  }
+
   /** Rejects every call that waits with `error`. */
   fail(error: unknown): void {
     while (this.#first !== undefined) this.#refuse(this.#first, error);
@@ -183,7 +192,15 @@ export class CallQueue {
       this.#flightMs = now - flight.startedAt;
       this.#backlog.complete(flight.weight, addedAt, now);
     } else this.#backlog.drop(flight.weight);
-    while (this.#first !== undefined && this.#window.isOpen) this.#pass(this.#first, now);
+    this.#advance(now);
+  }
+
+  get #hasRoom(): boolean {
+    return this.#pauseCount === 0 && this.#window.isOpen;
+  }
+
+  #advance(now: number): void {
+    while (this.#first !== undefined && this.#hasRoom) this.#pass(this.#first, now);
   }
 
   /** Starts the call of `waiter`, or refuses it if it has too little time left. */
