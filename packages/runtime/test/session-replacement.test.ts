@@ -39,6 +39,14 @@ test.each([1, Infinity])("commands keep their order, with up to %d in flight", a
   expect(applied.join("")).toBe("abc");
 });
 
+test("commands that wait for a place are refused while they have time left", async () => {
+  const { time, applied, session } = await forgotten(undefined, 1);
+  const calls = Array.from({ length: 30 }, () => session.propose("a", { timeoutMs: 1000 }));
+  const ends = await time.done(Promise.allSettled(calls));
+  expect(applied).toHaveLength(13);
+  for (const end of ends.slice(13)) expect(end).toMatchObject({ reason: { code: "busy" } });
+});
+
 test("an opening that is lost is repeated in time for the call that waits", async () => {
   let count = 0;
   const { time, applied, session } = await forgotten(() => count++ === 0 && new Promise(() => {}));
