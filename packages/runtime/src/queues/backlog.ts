@@ -8,6 +8,10 @@ const saturated = { weight: 4 * mebi, ms: 1000 };
 const measuredMs = { min: 500, max: 4000 };
 /** A longer pause between two answers counts only as this many milliseconds, since it may be an election. */
 const gapMsMax = 250;
+/** While calls are being refused, a backlog holds at most this many milliseconds, so that it is soon gone. */
+const overloadedMsMax = 3750;
+/** An overload is over when no call has been refused for this many milliseconds. */
+const calmMs = 1000;
 
 /** Returns the weight of a call with `bytes` of data, which is roughly the memory that the call takes. */
 export function weightOf(bytes: number): number {
@@ -27,19 +31,30 @@ export class Backlog {
   #servedWeight = 0;
   #servedMs = 0;
   #servedAt = 0;
+  /** When the most patient of the calls that were refused lately was refused, and its timeout. */
+  #refusedAt = -Infinity;
+  #refusedMs = 0;
 
   /** Whether calls have been queueing for long enough to know the rate at which they are served. */
   get isSaturated(): boolean {
     return this.#servedMs >= measuredMs.min;
   }
 
-  /** Whether the pending calls would leave a new call any of its `timeoutMs`, which may be `Infinity`. */
-  hasTimeFor(timeoutMs: number): boolean {
+  /** Whether a new call with `timeoutMs`, which may be `Infinity`, should wait behind the pending ones. */
+  hasTimeFor(timeoutMs: number, now: number): boolean {
     if (this.#weight >= weightMax) return false;
     if (!this.isSaturated) return true;
     // The bottleneck may be the number of calls or their size, so the more hopeful prediction counts.
     const ratio = Math.min(this.#count / this.#servedCount, this.#weight / this.#servedWeight);
-    return ratio * this.#servedMs < timeoutMs;
+    const isOverloaded = now - this.#refusedAt < calmMs && timeoutMs <= this.#refusedMs;
+    return ratio * this.#servedMs < Math.min(timeoutMs, isOverloaded ? overloadedMsMax : Infinity);
+  }
+
+  /** Notes that there was no time for a call with `timeoutMs`. Calls with more time may still wait. */
+  onRefused(timeoutMs: number, now: number): void {
+    if (now - this.#refusedAt < calmMs && timeoutMs < this.#refusedMs) return;
+    this.#refusedAt = now;
+    this.#refusedMs = timeoutMs;
   }
 
   add(weight: number): void {

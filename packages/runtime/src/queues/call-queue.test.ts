@@ -16,10 +16,11 @@ function served(costMs: number, distanceMs = 0, options?: CallQueueOptions) {
   const { clock } = time;
   const queue = new CallQueue(clock, options);
   const server = { freeAt: 0 };
+  const caller = { timeoutMs: 5000 };
   const calls: Call[] = [];
   const started: Call[] = [];
   const call = async (isEssential = false, signal?: AbortSignal): Promise<Call> => {
-    const [made, scope, madeAt] = [{} as Call, new Scope(clock, signal, 5000), clock.now()];
+    const [made, scope, madeAt] = [{} as Call, new Scope(clock, signal, caller.timeoutMs), clock.now()];
     const start = (): Promise<void> => {
       made.leftMs = scope.leftMs;
       started.push(made);
@@ -41,7 +42,7 @@ function served(costMs: number, distanceMs = 0, options?: CallQueueOptions) {
     }
   };
   const refused = () => calls.filter(({ error }) => error !== undefined);
-  return { time, queue, server, calls, started, call, burst, offer, refused };
+  return { time, queue, server, caller, calls, started, call, burst, offer, refused };
 }
 
 test("an overload is served at the full rate, in order and in time, and the rest is refused", async () => {
@@ -61,6 +62,14 @@ test("an overload is served at the full rate, in order and in time, and the rest
     expect([error?.code, error?.outcome]).toEqual(["busy", "not-applied"]);
   }
   expect(onOverload).toHaveBeenCalled();
+  expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
+});
+
+test("an overload of calls with a long timeout is over within five seconds too", async () => {
+  const { time, caller, call, offer } = served(20);
+  caller.timeoutMs = 10_000;
+  await offer(150, 16_000);
+  await time.run(5000);
   expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
 });
 

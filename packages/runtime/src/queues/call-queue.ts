@@ -96,7 +96,7 @@ export class CallQueue {
    */
   run<T>(bytes: number, scope: Scope, start: () => Promise<T>, isEssential = false): Promise<T> {
     if (this.isOpen) return this.runNow(bytes, start);
-    const refusal = this.refusal(scope.leftMs, isEssential);
+    const refusal = this.refusal(scope.timeoutMs, isEssential);
     if (refusal !== undefined) return refusal;
     const weight = weightOf(bytes);
     const addedAt = this.#clock.now();
@@ -120,8 +120,10 @@ export class CallQueue {
 
   /** Returns what `run` would, if it refused on arrival a call that has to wait. */
   refusal(timeoutMs: number, isEssential: boolean): Promise<never> | undefined {
-    if (this.#backlog.hasTimeFor(isEssential ? Infinity : timeoutMs)) return undefined;
-    this.#noteOverload();
+    const now = this.#clock.now();
+    if (this.#backlog.hasTimeFor(isEssential ? Infinity : timeoutMs, now)) return undefined;
+    this.#backlog.onRefused(timeoutMs, now);
+    this.#noteOverload(now);
     return this.#refusals.next();
   }
 
@@ -170,8 +172,7 @@ export class CallQueue {
     return result;
   }
 
-  #noteOverload(): void {
-    const now = this.#clock.now();
+  #noteOverload(now: number): void {
     if (now - this.#notedAt < noteMs) return;
     this.#notedAt = now;
     this.#options.onOverload?.();
@@ -211,7 +212,7 @@ export class CallQueue {
     const isTight = this.#backlog.isSaturated && !isEssential;
     const flightMs = isTight ? Math.min(this.#flightMs, marginMs) : 0;
     if (scope.isOverdue(marginMs + flightMs)) return this.#expire(waiter);
-    if (isTight && now - addedAt >= longWaitMs) this.#noteOverload();
+    if (isTight && now - addedAt >= longWaitMs) this.#noteOverload(now);
     this.#remove(waiter);
     waiter.start();
   }
@@ -237,8 +238,12 @@ export class CallQueue {
   }
 
   #expire(waiter: Waiter): void {
-    const isSilent = this.#clock.now() - this.#answeredAt > silentMs;
-    if (!isSilent) this.#noteOverload();
+    const now = this.#clock.now();
+    const isSilent = now - this.#answeredAt > silentMs;
+    if (!isSilent) {
+      this.#backlog.onRefused(waiter.scope.timeoutMs, now);
+      this.#noteOverload(now);
+    }
     if (this.#expiry?.code !== (isSilent ? "unavailable" : "busy")) {
       this.#expiry = isSilent ? silenceError() : overloadError();
     }
