@@ -17,6 +17,7 @@ export const floorPlan: FloorPlan = {
     "network/",
     "state/",
     "snapshots/",
+    "admission/",
     "calls/",
     "members/",
     "disk/",

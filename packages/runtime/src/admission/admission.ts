@@ -44,6 +44,7 @@ export interface AdmissionOptions {
   readonly clock: Clock;
   readonly tickMs: number;
   readonly electionTimeoutTicks: Ticks;
+  readonly commandBytesMax: number;
   readonly proposalCountMax: number;
   readonly proposalBytesMax: number;
   readonly unpersistedBytesMax: number;
@@ -149,6 +150,13 @@ export class Admission<Command extends Candidate> {
     overtakes: boolean,
     pending: { readonly count: number; readonly bytes: number },
   ): RaftError | undefined {
+    const { commandBytesMax } = this.#options;
+    if (length > commandBytesMax) {
+      return new RaftError(
+        "too_large",
+        `a command must have at most ${commandBytesMax} bytes: got ${length}`,
+      );
+    }
     const count = pending.count - (overtakes ? this.#held.count : 0);
     const bytes = pending.bytes - (overtakes ? this.#held.bytes : 0);
     const isTooMany = count >= this.#options.proposalCountMax;

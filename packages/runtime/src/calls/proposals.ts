@@ -1,17 +1,10 @@
-import {
-  at,
-  type Entry,
-  type LogIndex,
-  type NodeId,
-  none,
-  RaftError,
-  type RaftNode,
-} from "@quorate/core";
-import { type ForwardResult, type Runs, RunWriter } from "@quorate/wire";
+import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import type { ForwardResult } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
+import { apartFrom, CommandCopies, type CommandCopiesDeps } from "./copies.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import type { RequestId } from "./forwarding.ts";
 import type { Admission } from "../admission/admission.ts";
@@ -33,22 +26,16 @@ import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 
-/** How long a command may be, and how long refused commands wait. */
+/** How long refused commands wait. */
 export interface ProposalLimits {
-  readonly commandBytesMax: number;
   readonly retryMs: number;
 }
 
 /** What the table of proposals works with. */
-export interface ProposalsDeps {
+export interface ProposalsDeps extends CommandCopiesDeps {
   readonly admission: Admission<Proposal>;
-  readonly node: RaftNode;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
-  /** Gets the records of the commands that are appended. */
-  readonly runs: Runs;
-  /** Gets each full buffer of copies that have all been appended, and their number. */
-  readonly onBufferDone?: ((buffer: ArrayBufferLike, count: number) => void) | undefined;
   /** Why this replica never accepts `command`; undefined if it may. */
   refusalOf(command: Uint8Array): RaftError | undefined;
   /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
@@ -99,9 +86,7 @@ export class Proposals {
   /** The place that the commands of the latest term share. */
   #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
   readonly #forwarded = new Map<RequestId, Proposal>();
-  readonly #writer: RunWriter;
-  /** Copies commands that will be held. The log would keep refused ones in memory if they shared buffers. */
-  readonly #heldWriter: RunWriter;
+  readonly #copies: CommandCopies;
   /** The deadline of the latest command. */
   #deadline: SharedDeadline<Proposal> | undefined;
   #retry: Timer | undefined;
@@ -116,8 +101,7 @@ export class Proposals {
   constructor(limits: ProposalLimits, deps: ProposalsDeps) {
     this.#deps = deps;
     this.#limits = limits;
-    this.#writer = new RunWriter(deps.runs, deps.onBufferDone);
-    this.#heldWriter = new RunWriter(deps.runs);
+    this.#copies = new CommandCopies(deps);
     this.#admission = deps.admission;
     this.#returns = new Returns(deps.clock);
   }
@@ -154,10 +138,7 @@ export class Proposals {
     reject: Proposal["reject"],
   ): void {
     const bytes = bytesOf("a command", command);
-    const own =
-      bytes instanceof RaftError
-        ? bytes
-        : (this.#refusal(bytes, overtakes) ?? this.#copy(bytes, isInternal));
+    const own = bytes instanceof RaftError ? bytes : this.#keep(bytes, overtakes, isInternal);
     const proposal = this.#accept(own, timeoutMs, resolve, reject, none);
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
@@ -166,7 +147,7 @@ export class Proposals {
 
   /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
   submitRemote(from: NodeId, command: Uint8Array, timeoutMs: number, reply: Reply): void {
-    const own = this.#refusal(command, false) ?? this.#copy(command, false);
+    const own = this.#keep(command, false, false);
     const proposal = this.#accept(own, timeoutMs, reply, reply, from);
     if (proposal !== undefined) this.#handOver(proposal);
   }
@@ -301,19 +282,6 @@ export class Proposals {
     return proposal;
   }
 
-  /** Returns the bytes to keep for `command`, or the reason why it cannot be read. */
-  #copy(command: Uint8Array, isImmutable: boolean): Uint8Array | RaftError {
-    const { role, term, lastIndex } = this.#deps.node;
-    const willWait = this.#admission.heldCount > 0;
-    // A leader copies even those, because that also encodes its next entry.
-    if (isImmutable && (willWait || role !== "leader")) return command;
-    try {
-      return (willWait ? this.#heldWriter : this.#writer).copy(command, term, lastIndex + 1);
-    } catch (cause) {
-      return new RaftError("invalid_argument", "the command cannot be copied", { cause });
-    }
-  }
-
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
   #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
     const unlisten = listen(signal, () =>
@@ -327,17 +295,13 @@ export class Proposals {
     return true;
   }
 
-  #refusal(command: Uint8Array, overtakes: boolean): RaftError | undefined {
-    const { commandBytesMax } = this.#limits;
-    const problem = this.#deps.refusalOf(command);
-    if (problem !== undefined) return problem;
-    if (command.length > commandBytesMax) {
-      return new RaftError(
-        "too_large",
-        `a command must have at most ${commandBytesMax} bytes: got ${command.length}`,
-      );
-    }
-    return this.#admission.refusalOfNew(command.length, overtakes, this);
+  /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
+  #keep(command: Uint8Array, overtakes: boolean, isImmutable: boolean): Uint8Array | RaftError {
+    return (
+      this.#deps.refusalOf(command) ??
+      this.#admission.refusalOfNew(command.length, overtakes, this) ??
+      this.#copies.keep(command, isImmutable, this.#admission.heldCount > 0)
+    );
   }
 
   /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
@@ -384,7 +348,7 @@ export class Proposals {
     if (!this.#deps.isTransferring()) {
       if (!this.#mayPass(proposal)) return true;
       if (this.#admission.heldCount > 0) {
-        proposal.command = this.#writer.copy(proposal.command, node.term, node.lastIndex + 1);
+        proposal.command = this.#copies.forNextEntry(proposal.command);
       }
     }
     let index: LogIndex;
@@ -410,7 +374,7 @@ export class Proposals {
     // Before the first command of a term, the log may have lost some of earlier terms.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
     if (lost !== undefined) this.#inLog = { kind: "proposed", term };
-    this.#writer.onAppended(proposal.command, term, index);
+    this.#copies.onAppended(proposal.command, index);
     this.#leave(proposal);
     proposal.place = this.#inLog;
     proposal.index = index;
@@ -512,14 +476,4 @@ export class Proposals {
         break;
     }
   }
-}
-
-/**
- * `result`, for a caller who may change it. If it shares memory with the command, it is copied: otherwise the
- * caller would change the log, and other nodes could be sent something else than what was applied here.
- */
-function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
-  // To ask a short array for its buffer is slow. The data of a record never begin with their buffer.
-  const mayShare = result.length > 0 && (result.byteOffset > 0 || data.byteOffset === 0);
-  return mayShare && result.buffer === data.buffer ? new Uint8Array(result) : result;
 }

@@ -1,6 +1,7 @@
-/** The least, the first and the most that is filled and synced at once. */
+/** The least that is filled and synced at once, and the size of the first chunk. */
 const chunkBytesMin = 64 * 1024;
 const firstChunkBytes = 256 * 1024;
+/** The most that is filled and synced at once. */
 export const chunkBytesMax: number = 4 * 1024 * 1024;
 
 /** For how long a chunk may keep appends from the disk, unless three syncs take longer. */

@@ -1,0 +1,57 @@
+import { type Entry, type LogIndex, RaftError, type RaftNode } from "@quorate/core";
+import { type Runs, RunWriter } from "@quorate/wire";
+
+/** Where the copies of commands go. */
+export interface CommandCopiesDeps {
+  readonly node: RaftNode;
+  /** Gets the records of the commands that are appended. */
+  readonly runs: Runs;
+  /** Gets each full buffer of copies that have all been appended, and their number. */
+  readonly onBufferDone?: ((buffer: ArrayBufferLike, count: number) => void) | undefined;
+}
+
+/** Copies commands, since the originals belong to their callers. */
+export class CommandCopies {
+  readonly #node: RaftNode;
+  readonly #writer: RunWriter;
+  /** For commands that will be held. The log would keep refused ones in memory if they shared its buffers. */
+  readonly #heldWriter: RunWriter;
+
+  constructor({ node, runs, onBufferDone }: CommandCopiesDeps) {
+    this.#node = node;
+    this.#writer = new RunWriter(runs, onBufferDone);
+    this.#heldWriter = new RunWriter(runs);
+  }
+
+  /** Returns the bytes to keep for a new `command`, or the reason why it cannot be read. */
+  keep(command: Uint8Array, isImmutable: boolean, isHeld: boolean): Uint8Array | RaftError {
+    const { role, term, lastIndex } = this.#node;
+    // A leader copies even immutable bytes, because that also encodes its next entry.
+    if (isImmutable && (isHeld || role !== "leader")) return command;
+    try {
+      return (isHeld ? this.#heldWriter : this.#writer).copy(command, term, lastIndex + 1);
+    } catch (cause) {
+      return new RaftError("invalid_argument", "the command cannot be copied", { cause });
+    }
+  }
+
+  /** Copies a command that was held into the record of the next entry. */
+  forNextEntry(command: Uint8Array): Uint8Array {
+    return this.#writer.copy(command, this.#node.term, this.#node.lastIndex + 1);
+  }
+
+  /** `copy` has become the entry at `index`. */
+  onAppended(copy: Uint8Array, index: LogIndex): void {
+    this.#writer.onAppended(copy, this.#node.term, index);
+  }
+}
+
+/**
+ * `result`, for a caller who may change it. If it shares memory with the command, it is copied: otherwise the
+ * caller would change the log, and other nodes could be sent something else than what was applied here.
+ */
+export function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
+  // To ask a short array for its buffer is slow. The data of a record never begin with their buffer.
+  const mayShare = result.length > 0 && (result.byteOffset > 0 || data.byteOffset === 0);
+  return mayShare && result.buffer === data.buffer ? new Uint8Array(result) : result;
+}
