@@ -68,3 +68,11 @@ test.each([1, 100])("%i calls that skip their sync do not keep later calls small
   size.onCall(1, 300);
   expect(burst(size, 600, () => 300).length).toBeLessThanOrEqual(count === 1 ? 1 : 4);
 });
+
+test("a costly call that does not block spends most of its time on commands", () => {
+  const size = new BatchSize(12.5);
+  for (let call = 0, count = 1; call < 10; call++, count = size.countMax) {
+    size.onCall(count, 100 + 20 * count, false);
+  }
+  expect(20 * size.countMax).toBeGreaterThan(3 * 100);
+});

@@ -7,6 +7,10 @@ const growthMax = 8;
 /** A call during which the event loop goes on may take this many times the target. */
 const unblockedFactor = 8;
 
+/** Its commands may also take this many times the cost of the call, up to a time in milliseconds. */
+const workPerCall = 5;
+const workMsMax = 600;
+
 /** Below this cost of a call, in milliseconds, a few more calls for a burst do no harm. */
 const cheapCallMs = 0.1;
 
@@ -58,7 +62,8 @@ export class BatchSize {
     const targetMs = hasBlocked ? this.#targetMs : unblockedFactor * this.#targetMs;
     const commandsMs = Math.max(0, ms - callMs);
     const commandMs = commandsMs / count;
-    const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs) / commandMs));
+    const workMs = hasBlocked ? 0 : Math.min(workPerCall * callMs, workMsMax);
+    const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs, workMs) / commandMs));
     const isCostly = commandsMs > Math.max(2 * callMs, noiseShare * targetMs);
     if (isCostly) this.#countMax = Math.min(this.#countMax, fitting);
     this.#fallBackTo(Math.ceil(this.#countMax / 2));
