@@ -52,3 +52,15 @@ test("what waits is limited, and a flow that sends little passes all the same", 
   for (let count = 0; count < 10; count++) expect(queue.push(light, parcelOf(2, kibi))).toBe(true);
   expect(queue.take().map(({ route }) => route.group)).toEqual([2, 2, 2, 2, 2, 2, 2]);
 });
+
+test("a frame that is withdrawn does not leave", () => {
+  const { queue, window } = fullQueue();
+  const flow = new Flow();
+  const [kept, expired] = [parcelOf(1, 10 * kibi), parcelOf(2, 10 * kibi)];
+  for (const parcel of [expired, kept]) queue.push(flow, parcel);
+  queue.withdraw(flow, expired);
+  window.onEcho(1, 10);
+  expect(queue.take().map(({ route }) => route.group)).toEqual([1]);
+  queue.withdraw(flow, kept);
+  expect(flow.bytes).toBe(0);
+});

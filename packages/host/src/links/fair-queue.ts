@@ -11,6 +11,9 @@ const totalBytesMax = 64 * 1024 * 1024;
 const turnBytes = 32 * 1024;
 const lightBytes = 8 * 1024;
 
+/** How far a flow is searched for a frame that has expired. Such frames are among the oldest. */
+const searchCountMax = 256;
+
 /** Frames that keep their order: those of one connection, or its snapshots, or requests of one kind. */
 export class Flow {
   /** What waits, from `next` on. */
@@ -65,6 +68,15 @@ export class FairQueue {
     this.#count(flow, bytes);
     this.#turns.add(flow);
     return true;
+  }
+
+  /** Drops `parcel` if it still waits whole, near the front of `flow`. */
+  withdraw(flow: Flow, parcel: Parcel): void {
+    const place = flow.parcels.slice(flow.next, flow.next + searchCountMax).indexOf(parcel);
+    if (place < 0) return;
+    flow.parcels.splice(flow.next + place, 1);
+    this.#count(flow, -sizeOf(parcel));
+    if (flow.bytes === 0) this.#retire(flow);
   }
 
   /** Drops all that waits in `flow`. */

@@ -62,15 +62,18 @@ export class HostRequests {
       const timeoutMs = Math.min(wantedMs, forwardTimeoutMsMax);
       const requestId = ++this.#lastRequestId;
       const call = { requestId, method: kinds.indexOf(kind) + 1, payload, timeoutMs };
-      const asked = to === this.#id ? this.#askedHere : this.#send(to, call).asked;
+      const sent = to === this.#id ? undefined : this.#send(to, call);
+      const asked = sent?.asked ?? this.#askedHere;
       const settle: Settle = (result) => {
         asked.delete(requestId);
         this.#deadlines.remove(key);
         if (result instanceof RaftError) reject(result);
         else resolve(result);
       };
-      const onDeadline = (): void =>
+      const onDeadline = (): void => {
+        sent?.withdraw();
         settle(new RaftError("deadline_exceeded", `host ${to} did not answer in time`));
+      };
       const key: DeadlineKey = this.#deadlines.add({ onDeadline }, timeoutMs);
       asked.set(requestId, settle);
       if (to === this.#id) void this.#handle(to, call).then(settle);
@@ -108,12 +111,13 @@ export class HostRequests {
   }
 
   /** Throws `unavailable`. */
-  #send(to: NodeId, call: Call): Pending {
+  #send(to: NodeId, call: Call): Pick<Pending, "asked"> & { withdraw(): void } {
     const session = this.#sessionOf(to);
     if (session === undefined) throw new RaftError("unavailable", `host ${to} cannot be reached`);
     const pending = this.#pendingOf(session);
     const hasRoom = pending.asked.size < requestCountMax;
-    if (hasRoom && this.#post(session, "call", call.method, encodeCall(call), 0)) return pending;
+    const withdraw = hasRoom && this.#post(session, "call", call.method, encodeCall(call), 0);
+    if (withdraw) return { asked: pending.asked, withdraw };
     throw new RaftError("unavailable", `too much waits for host ${to}: try again later`);
   }
 
@@ -155,20 +159,22 @@ export class HostRequests {
     }
   }
 
+  /** Returns a function that drops the frame if it has not left, or undefined if it was dropped at once. */
   #post(
     session: Session,
     type: FrameType,
     method: number,
     chunks: readonly Uint8Array[],
     mark: number,
-  ): boolean {
+  ): (() => void) | undefined {
     const { flows } = this.#pendingOf(session);
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
     const key = bytes < largeBytesMin ? method : -method;
     const flow = flows.get(key) ?? new Flow();
     flows.set(key, flow);
     const route = { group: 0, from: mark, to: 0 };
-    return session.send(flow, { route, type, chunks, skippedBytes: 0, bytes });
+    const parcel = { route, type, chunks, skippedBytes: 0, bytes };
+    return session.send(flow, parcel) ? () => session.withdraw(flow, parcel) : undefined;
   }
 
   #pendingOf(session: Session): Pending {

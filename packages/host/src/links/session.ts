@@ -95,6 +95,11 @@ export class Session {
     return true;
   }
 
+  /** Drops `parcel`, which has expired, if it has not left yet. */
+  withdraw(flow: Flow, parcel: Parcel): void {
+    this.#queue.withdraw(flow, parcel);
+  }
+
   /** Drops what waits in `flow`. */
   clear(flow: Flow): void {
     this.#queue.clear(flow);
