@@ -46,8 +46,13 @@ export class Backlog {
     if (!this.isSaturated) return true;
     // The bottleneck may be the number of calls or their size, so the more hopeful prediction counts.
     const ratio = Math.min(this.#count / this.#servedCount, this.#weight / this.#servedWeight);
-    const isOverloaded = now - this.#refusedAt < calmMs && timeoutMs <= this.#refusedMs;
+    const isOverloaded = this.isOverloadedFor(timeoutMs, now);
     return ratio * this.#servedMs < Math.min(timeoutMs, isOverloaded ? overloadedMsMax : Infinity);
+  }
+
+  /** Whether a call with at least `timeoutMs` was refused a moment ago. */
+  isOverloadedFor(timeoutMs: number, now: number): boolean {
+    return now - this.#refusedAt < calmMs && timeoutMs <= this.#refusedMs;
   }
 
   /** Notes that there was no time for a call with `timeoutMs`. Calls with more time may still wait. */

@@ -20,7 +20,11 @@ function served(costMs: number, distanceMs = 0, options?: CallQueueOptions) {
   const calls: Call[] = [];
   const started: Call[] = [];
   const call = async (isEssential = false, signal?: AbortSignal): Promise<Call> => {
-    const [made, scope, madeAt] = [{} as Call, new Scope(clock, signal, caller.timeoutMs), clock.now()];
+    const [made, scope, madeAt] = [
+      {} as Call,
+      new Scope(clock, signal, caller.timeoutMs),
+      clock.now(),
+    ];
     const start = (): Promise<void> => {
       made.leftMs = scope.leftMs;
       started.push(made);
@@ -71,6 +75,16 @@ test("an overload of calls with a long timeout is over within five seconds too",
   await offer(150, 16_000);
   await time.run(5000);
   expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
+});
+
+test("on a narrow path, less stays in flight than at first", async () => {
+  const { time, started, offer } = served(300);
+  await offer(50, 15_000);
+  await time.run(10_000);
+  // Sixteen calls start at once, and five more before an answer has shown the queue.
+  const later = started.slice(21).map(({ tookMs = Infinity }) => tookMs);
+  expect(later.length).toBeGreaterThan(30);
+  expect(Math.max(...later)).toBeLessThan(5000);
 });
 
 test("essential calls outlast an overload, and pass no other call", async () => {

@@ -80,8 +80,11 @@ export class CallQueue {
 
   /** Whether a call that takes long is likely to wait behind others, rather than to be lost. */
   get isCongested(): boolean {
-    const isMoving = this.#clock.now() - this.#answeredAt < longWaitMs;
-    return this.hasWaiters || (isMoving && this.#flightMs > longWaitMs);
+    const now = this.#clock.now();
+    const isMoving = now - this.#answeredAt < longWaitMs;
+    return (
+      this.hasWaiters || (isMoving && (this.#flightMs > longWaitMs || this.#window.wasFull(now)))
+    );
   }
 
   /** Whether a call would start at once. */
@@ -209,7 +212,9 @@ export class CallQueue {
     const { scope, addedAt, isEssential } = waiter;
     const marginMs = scope.timeoutMs * leftShareMin;
     // Under a lasting overload every call starts at the last moment, so its flight must not use the margin.
-    const isTight = this.#backlog.isSaturated && !isEssential;
+    const backlog = this.#backlog;
+    const isTight =
+      (backlog.isSaturated || backlog.isOverloadedFor(scope.timeoutMs, now)) && !isEssential;
     const flightMs = isTight ? Math.min(this.#flightMs, marginMs) : 0;
     if (scope.isOverdue(marginMs + flightMs)) return this.#expire(waiter);
     if (isTight && now - addedAt >= longWaitMs) this.#noteOverload(now);
