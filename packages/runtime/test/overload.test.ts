@@ -189,3 +189,12 @@ test("frequent bursts that wait only briefly are no overload", async () => {
   }
   expect(explain(cluster.leader.replica.status())).toEqual([]);
 });
+
+test("commands that were held while their process was blocked still get their turn", async () => {
+  const cluster = await Cluster.ready(1, { segmentBytes: 1024 * 1024 });
+  const { leader } = cluster;
+  // Each other timeout starts the time of the commands before it.
+  const calls = [5000, 5001].flatMap((ms) => burst(cluster, leader, 600, "x", ms));
+  cluster.clockOf(leader.id).block(4200);
+  expect(await endings(cluster, calls)).toEqual(["resolved"]);
+});

@@ -97,6 +97,9 @@ export class Admission<Command extends Candidate> {
   #unrefusedMs = Infinity;
   /** Whether commands have been held without a break since the last tick. */
   #isHeldSinceTick = false;
+  /** When the held commands were last looked at, and when the process last came back from a pause. */
+  #lookedAt = 0;
+  #resumedAt = -Infinity;
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #busy: RaftError | undefined;
 
@@ -191,7 +194,10 @@ export class Admission<Command extends Candidate> {
   /** Holds `candidate`. If it is already held, it keeps its place. */
   hold(candidate: Command): void {
     if (this.#held.has(candidate)) return;
-    if (this.#held.count === 0) this.#isHeldSinceTick = false;
+    if (this.#held.count === 0) {
+      this.#isHeldSinceTick = false;
+      this.#lookedAt = this.#options.clock.now();
+    }
     const leftMs = candidate.leftMs(this.#options.clock);
     const frees = this.#lack === "memory" && this.#deps.memory.frees(candidate.command);
     const marginMs = frees ? leftMs / 2 : Math.min(leftMs / 4, marginMsMax);
@@ -351,6 +357,10 @@ export class Admission<Command extends Candidate> {
     if (this.#deps.node.leader === none) return () => false;
     const now = this.#options.clock.now();
     const clock = { now: () => now };
+    if (now - this.#lookedAt > marginMsMax && !this.#isOverloaded) this.#resumedAt = now;
+    this.#lookedAt = now;
+    // The commands have waited for their own process, and the group may have nothing to do.
+    if (now - this.#resumedAt < calmMsMin) return ({ command }) => command.leftMs(clock) <= 0;
     const { delayMs: usualMs = 0, longestDelayMs = 0 } = this.window ?? {};
     // If some commands must be refused anyway, it costs nothing to let in only those with more time.
     const isRefusing = this.#unrefusedMs < calmMsMin;

@@ -267,7 +267,8 @@ export class Window {
     const before = limit.usualAmount;
     // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
     if (isOverloaded) round.isBurst = false;
-    if (round.peak < 2 * freeBytes) {
+    // If one call of `apply` has ended two rounds, the first has taken its time.
+    if (round.peak < 2 * freeBytes && calls?.count !== 0) {
       const applyMs = calls === undefined ? 0 : Math.max(calls.ms, round.count / rateOf(calls));
       round.fixedMsMin = round.delayMs - applyMs - round.peak / bytesPerMsMin;
     }
