@@ -211,9 +211,11 @@ export class Group implements CallTargets<KvQuery, number> {
       this.hasChosenLeader = true;
     }
     if (event.reason === "transferred") {
-      const { strain, electionTimeoutMs } = copy.status();
+      const { strain, electionTimeoutMs, appliedIndex, commitIndex } = copy.status();
       const isBehind =
-        strain.applyStalledMs > electionTimeoutMs || (strain.applyOverloadedMs ?? 0) > 0;
+        strain.applyStalledMs > electionTimeoutMs ||
+        (appliedIndex < commitIndex &&
+          (strain.isCongested === true || strain.readStalledMs > electionTimeoutMs));
       this.hasChosenLeader ||= isBehind;
     }
     const isIdle = this.callers.records.length === 0;
