@@ -17,8 +17,14 @@ export const overloadMs = 15_000;
 /** The share of the capacity that must succeed under overload. */
 const usefulShareMin = 0.75;
 
-/** How many writes must succeed under overload for each one whose outcome is unknown. */
-const appliedPerUnknownMin = 50;
+/**
+ * How many of the writes from some time on must succeed for each one whose outcome is unknown. The first
+ * writes of an overload are let in before the capacity can have been measured.
+ */
+const appliedPerUnknown = [
+  { fromMs: 0, countMin: 10 },
+  { fromMs: callTimeoutMs, countMin: 50 },
+] as const;
 
 /** Checks what a group achieves under the load of one episode, which begins when the checker is made. */
 export class LoadChecker {
@@ -144,9 +150,14 @@ export class LoadChecker {
 
   #checkUsefulWork(): void {
     if (this.#usefulShare < usefulShareMin) this.#fail("capacity-not-used", "too little succeeds");
-    const { length } = this.#writesThat("unknown");
-    if (length * appliedPerUnknownMin <= this.#writesThat("applied").length) return;
-    this.#fail("outcomes-not-known", "too many outcomes are unknown");
+    for (const { fromMs, countMin } of appliedPerUnknown) {
+      const countOf = (kind: "applied" | "unknown"): number =>
+        this.#writesThat(kind).filter(({ at }) => at / usPerMs - this.#beganMs >= fromMs).length;
+      const [applied, unknown] = [countOf("applied"), countOf("unknown")];
+      if (unknown * countMin <= applied) continue;
+      const what = `${unknown} outcomes are unknown for ${applied} successes after ${fromMs} ms`;
+      this.#fail("outcomes-not-known", what);
+    }
   }
 
   #checkReports(): void {
