@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { testProcesses } from "../../scripts/processes/of-test.ts";
+import { NetworkGroup } from "../src/network/group.ts";
+import { type Overload, runOverload } from "../src/network/overload.ts";
+import type { System } from "../src/network/service.ts";
+import { figuresOf, isMissed } from "../src/network/targets.ts";
+
+// The rates are so low that the links and disks stay the bottleneck on a busy machine.
+const link = { kind: "link", megabitsPerSecond: 5 } as const;
+const disk = { kind: "disk", megabytesPerSecond: 4 } as const;
+/** A busy machine may add this to a call. A queue that is left from the overload adds seconds. */
+const noiseMs = 500;
+
+const cases: Record<string, Omit<Overload, "bytes" | "ms"> & { readonly system: System }> = {
+  "a store whose follower overloads a link": {
+    system: "store",
+    bottleneck: link,
+    place: "follower",
+    factor: 5,
+  },
+  "a leader that overloads its links": {
+    system: "replica",
+    bottleneck: link,
+    place: "leader",
+    factor: 2,
+  },
+  "a leader that overloads the disks": {
+    system: "replica",
+    bottleneck: disk,
+    place: "leader",
+    factor: 2,
+  },
+};
+
+test.for(Object.entries(cases))(
+  "%s keeps its rate, and refuses the rest",
+  async ([, { system, ...overload }]) => {
+    const group = await NetworkGroup.start(testProcesses(), { system });
+    const outcome = await runOverload(group, { bytes: 16_384, ms: 30_000, ...overload });
+    expect(figuresOf(outcome, noiseMs).filter(isMissed), JSON.stringify(outcome)).toEqual([]);
+    expect(outcome.writes.codes["busy"]).toBeGreaterThan(0);
+  },
+);
