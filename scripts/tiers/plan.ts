@@ -23,7 +23,7 @@ export type Tiers = Readonly<Record<"first" | "second", readonly TierStage[]>>;
 
 const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const installation = /^scripts\/install\//;
-/** These tests demand rates of slow links and disks, so no other stage runs beside them. */
+/** These tests demand rates of slow links and disks, so nothing runs beside any of them. */
 const onSlowMachines = /^scripts\/machines\/|\/slow-network[^/]*\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
@@ -79,10 +79,13 @@ function longTests(files: readonly string[]): readonly TierStage[] {
       env: { RELEASES: "older" },
     },
     ...real,
-    stage("slow-network", "alone", 30, long(matching(files, onSlowMachines)), [
-      "namespaces",
-      "gcc",
-    ]),
+    {
+      ...stage("slow-network", "alone", 30, long(matching(files, onSlowMachines)), [
+        "namespaces",
+        "gcc",
+      ]),
+      env: { VITEST_MAX_WORKERS: "1" },
+    },
     stage("long-sim", "computes", 90, long(sim)),
     stage("long-pure", "computes", 90, long(pure.filter((path) => !sim.includes(path)))),
   ];

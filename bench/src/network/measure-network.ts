@@ -48,7 +48,7 @@ export async function measureNetwork(dir: string, plan: NetworkPlan): Promise<Pe
 /** Divides `rows` into turns, whose rows run side by side and still leave two cores partly idle. */
 function turnsOf(rows: readonly Row[]): readonly (readonly Row[])[] {
   const sizeMaxOf = ({ bottleneck, system }: Row): number =>
-    bottleneck === "processor" ? 1 : { replica: 6, store: 3, etcd: 2 }[system];
+    system === "etcd" ? 2 : { link: 3, disk: 2, processor: 1 }[bottleneck];
   const turns: Row[][] = [];
   for (const row of rows) {
     const last = turns.at(-1);
