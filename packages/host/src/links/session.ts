@@ -125,7 +125,9 @@ export class Session {
     this.#echo = Math.max(this.#echo, number);
     this.#unconfirmedBytes += bytes + parcels.length * parcelHeadBytesMax;
     if (cards !== undefined || this.#unconfirmedBytes >= confirmBytes) this.#isOwing = true;
-    if (this.#window.onEcho(echo, this.#deps.clock.now())) {
+    const nowMs = this.#deps.clock.now();
+    this.#window.onHeard(bytes, nowMs);
+    if (this.#window.onEcho(echo, nowMs)) {
       this.#isAnswered = true;
       this.#queue.onEcho();
     }

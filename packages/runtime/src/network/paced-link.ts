@@ -90,6 +90,11 @@ export class PacedLink {
     return false;
   }
 
+  /** Notes that a frame of `bytes` has come from the peer. */
+  onHeard(bytes: number): void {
+    this.#writer.onHeard(bytes);
+  }
+
   /** Takes a receipt, and sends what fits into the window now. */
   onReceipt(receipt: PieceReceipt): void {
     const outcome = this.#writer.onReceipt(receipt);

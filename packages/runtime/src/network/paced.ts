@@ -51,6 +51,7 @@ export class PacedNetwork extends WrappedNetwork {
     const pacing: Receiver = {
       ...passingOn(receiver),
       onFrame: (from, frame) => {
+        this.#links.get(from)?.onHeard(frame.payload.length);
         if (frame.type === "piece" || frame.type === "piece-receipt") {
           for (const whole of this.#take(from, frame)) receiver.onFrame(from, whole);
           return;

@@ -96,6 +96,11 @@ export class PieceWriter {
     if (this.#wholeBytes >= Math.max(smallFrameBytesMax, this.stepBytes)) this.write([]);
   }
 
+  /** Notes that a frame of `bytes` has come from the peer. */
+  onHeard(bytes: number): void {
+    if (this.isAwaiting) this.#window.onHeard(bytes, this.#deps.clock.now());
+  }
+
   /** Sends the next piece. Returns false if the network has not taken it. */
   write(data: readonly Uint8Array[], borrow?: Borrow): boolean {
     const { clock, random } = this.#deps;

@@ -1,3 +1,4 @@
+import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { SendWindow } from "./window.ts";
 
@@ -18,7 +19,10 @@ function flood(...paths: Path[]): { share: number; waitMs: number } {
   for (const { bytesPerMs, roundTripMs, turnMs = 1 } of paths) {
     [share, waitMs] = [0, 0];
     for (const endMs = nowMs + 20_000; nowMs < endMs; nowMs += turnMs) {
-      while ((echoesAt[echo] ?? Infinity) <= nowMs) window.onEcho(++echo, nowMs);
+      while ((echoesAt[echo] ?? Infinity) <= nowMs) {
+        window.onHeard(0, nowMs);
+        window.onEcho(++echo, nowMs);
+      }
       while (window.roomBytes > 0) {
         const bytes = Math.max(16 * kibi, Math.floor(window.bytes / 8));
         freeAt = Math.max(freeAt, nowMs) + bytes / bytesPerMs;
@@ -48,3 +52,50 @@ test.for<[string, Path[]]>([
 test("a busy event loop is not taken for a narrow link", () => {
   expect(flood(near, { ...near, turnMs: 250 }).share).toBeGreaterThan(0.95);
 });
+
+test.for([1000, 2500, 12_500])(
+  "two senders share a link of %i bytes a millisecond in each direction",
+  (rate) => {
+    const sides = [0, 3000].map((startMs) => ({
+      startMs,
+      window: new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 }),
+      inbox: new Array<{ atMs: number; number: number; bytes: number }>(),
+      freeAt: 0,
+      share: 0,
+      waitMs: 0,
+    }));
+    // Both have measured the round trip of the empty link.
+    for (const { window } of sides) {
+      window.onSent(0, 0, -20);
+      window.onEcho(0, 0);
+    }
+    let count = 0;
+    const turn = (place: number, nowMs: number): void => {
+      const side = at(sides, place);
+      const { window, inbox } = side;
+      /** A frame without bytes is a confirmation. */
+      const send = (number: number, bytes: number): void => {
+        side.freeAt = Math.max(side.freeAt, nowMs) + bytes / rate;
+        at(sides, 1 - place).inbox.push({ atMs: side.freeAt + 10, number, bytes });
+        side.waitMs = Math.max(side.waitMs, side.freeAt - nowMs);
+        if (nowMs >= 10_000) side.share += bytes / rate / 10_000;
+      };
+      for (const { number, bytes } of inbox.splice(
+        0,
+        inbox.findLastIndex(({ atMs }) => atMs <= nowMs) + 1,
+      )) {
+        window.onHeard(bytes, nowMs);
+        if (bytes > 0) send(number, 0);
+        else window.onEcho(number, nowMs);
+      }
+      if (nowMs < side.startMs) return;
+      while (window.roomBytes > 0) {
+        window.onSent(++count, 16 * kibi, nowMs);
+        send(count, 16 * kibi);
+      }
+    };
+    for (let nowMs = 0; nowMs < 20_000; nowMs += 2) for (const place of [0, 1]) turn(place, nowMs);
+    expect(Math.min(...sides.map(({ share }) => share))).toBeGreaterThan(0.85);
+    expect(Math.max(...sides.map(({ waitMs }) => waitMs))).toBeLessThan(600);
+  },
+);

@@ -4,6 +4,8 @@ export interface WindowLimits {
   readonly bytesMax: number;
   /** The time over which the link's rate is measured. A frame waits about twice as long behind others. */
   readonly spanMs: number;
+  /** How much longer a round trip may take if the peer sends nearly all the data. By default, three spans. */
+  readonly opposedMs?: number;
 }
 
 /** Some bytes, and when they were sent or confirmed. */
@@ -11,6 +13,19 @@ interface Portion {
   bytes: number;
   readonly atMs: number;
 }
+
+/** Bytes that are on their way. */
+interface Sent extends Portion {
+  readonly number: number;
+  /** How much was on its way when they had left, and how much had come from the peer by then. */
+  readonly flightBytes: number;
+  readonly heardBytes: number;
+  /** The longest time since then in which nothing came from the peer. */
+  silentMs: number;
+}
+
+/** A silence of up to so many spans is put down to a pause of either process, and not to the link. */
+const pauseSpansMax = 3;
 
 /**
  * How many bytes may be on their way to a peer. Whatever the network has taken waits in one line, in the
@@ -20,13 +35,19 @@ interface Portion {
  * The latest span is counted twice for that. So a window that is confirmed all at once doubles, however late
  * that happens: distance and a busy event loop delay confirmations, but only a narrow link spreads them out.
  * A light load says nothing about the link, so the window shrinks only when confirmations are late.
+ *
+ * While the peer sends much data too, confirmations wait behind that data and arrive in bunches, which would
+ * pass for a wide link. The window is then steered towards a target for the round trip. Both sides see the
+ * same round trip, so the side that sends less has the higher target, or the other would starve it.
  */
 export class SendWindow {
   readonly #limits: WindowLimits;
-  readonly #sent: (Portion & { readonly number: number })[] = [];
+  readonly #sent: Sent[] = [];
   /** What was confirmed within the last round trip and span. */
   readonly #confirmed: Portion[] = [];
   #sentBytes = 0;
+  #heardBytes = 0;
+  #heardAtMs = Number.NEGATIVE_INFINITY;
   #bytes: number;
   #roundTripMsMin = Number.POSITIVE_INFINITY;
 
@@ -47,8 +68,26 @@ export class SendWindow {
 
   /** Notes that `bytes` have left, which the peer will confirm by `number`. Numbers ascend. */
   onSent(number: number, bytes: number, atMs: number): void {
-    this.#sent.push({ number, bytes, atMs });
-    this.#sentBytes += bytes;
+    const flightBytes = (this.#sentBytes += bytes);
+    this.#sent.push({
+      number,
+      bytes,
+      atMs,
+      flightBytes,
+      heardBytes: this.#heardBytes,
+      silentMs: 0,
+    });
+  }
+
+  /** Notes that a frame of any kind has come from the peer. Call this before `onEcho` for the same frame. */
+  onHeard(bytes: number, nowMs: number): void {
+    const silentMs = nowMs - this.#heardAtMs;
+    this.#heardBytes += bytes;
+    this.#heardAtMs = nowMs;
+    if (silentMs < this.#limits.spanMs / 4) return;
+    for (const sent of this.#sent) {
+      sent.silentMs = Math.max(sent.silentMs, Math.min(silentMs, nowMs - sent.atMs));
+    }
   }
 
   /** Notes that everything up to the number `echo` has arrived or is lost. Returns whether that is news. */
@@ -63,15 +102,34 @@ export class SendWindow {
     const last = this.#sent[count - 1];
     if (last === undefined) return false;
     this.#sent.splice(0, count);
-    const { bytesMin, spanMs } = this.#limits;
+    const { bytesMin, spanMs, opposedMs = 3 * spanMs } = this.#limits;
     // A host confirms a few bytes whenever it suits it, which says nothing about the link.
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
     const roundTripMs = nowMs - last.atMs;
     this.#roundTripMsMin = Math.min(this.#roundTripMsMin, roundTripMs);
-    const isLate = wasLoaded && roundTripMs > this.#roundTripMsMin + spanMs;
-    this.#bytes = Math.max(this.#measure(bytes, nowMs), isLate ? 0 : this.#bytes);
+    const measuredBytes = this.#measure(bytes, nowMs);
+    const pauseMs = Math.max(0, last.silentMs - this.#roundTripMsMin);
+    const opposingBytes = this.#heardBytes - last.heardBytes;
+    if (wasLoaded && 2 * opposingBytes >= bytesMin) {
+      const share = opposingBytes / (opposingBytes + last.flightBytes);
+      const targetMs = this.#roundTripMsMin + 1.5 * spanMs + share * opposedMs + 2 * pauseMs;
+      this.#steer(bytes, last.flightBytes, targetMs / roundTripMs);
+      return true;
+    }
+    const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
+    const isLate = wasLoaded && roundTripMs > this.#roundTripMsMin + excusedMs;
+    this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
+  }
+
+  /** Changes the window for `bytes` that were confirmed, so that a round trip scales it by up to `factor`. */
+  #steer(bytes: number, flightBytes: number, factor: number): void {
+    const { bytesMin, bytesMax } = this.#limits;
+    // A short burst proves little, but frames travel whole only in a window of several times their size.
+    const usefulBytes = Math.max(this.#bytes, flightBytes * Math.min(factor, 6));
+    const wanted = Math.min(this.#bytes + bytes * Math.min(factor - 1, 1), usefulBytes, bytesMax);
+    this.#bytes = Math.max(bytesMin, Math.floor(wanted));
   }
 
   /** Records that `bytes` were confirmed, and returns the window that the recent confirmations justify. */
