@@ -9,7 +9,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "distance-is-a-queue",
     `${room}/limit.ts`,
-    "queueMs + fixedFactor * fixedMs",
+    "queueMs + fixedFactor * this.#fixed.ms",
     "queueMs",
     inModel,
     "A distant group refuses a load that it could carry.",

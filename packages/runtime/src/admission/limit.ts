@@ -1,12 +1,7 @@
+import { FixedDelay, type Round } from "./fixed-delay.ts";
+
 /** A limit is at most this many times an amount that was measured, unless the caller knows better. */
 export const growthMax = 16;
-
-/** Two rounds tell the fixed delay from a queue only if one had this many times the amount of the other. */
-const contrastMin = 1.5;
-const clearContrast = 2.5;
-
-/** The shortest delay is forgotten by this factor in each round. */
-const leastGrowth = 1.2;
 
 /** The fixed delay is allowed this many times, so that it takes less than a third of a full round. */
 export const fixedFactor = 3;
@@ -16,34 +11,16 @@ const alikeCountMax = 6;
 const probeFactor = 1.7;
 
 /**
- * Beyond this target, such a round would take too much of the time that its commands have left. Each round
- * with a queue then keeps only a share of the fixed delay, until a smaller round has measured it again.
+ * Beyond this target, such a round would take too much of the time that its commands have left. The fixed
+ * delay then fades instead, until a smaller round has measured it again.
  */
 const probedMsMax = 1000;
-const keptShare = 0.85;
-
-/** What was measured in one round. */
-export interface Round {
-  /** The most work that a command of the round had before it, with its own. */
-  readonly amount: number;
-  /** The most work in flight until the round ended. Later work delays a round if they share a batch. */
-  readonly peak: number;
-  /** The longest time that a command of the round took. */
-  readonly delayMs: number;
-  /** The part of the delay that the amount cannot explain, if the amount was small. */
-  readonly fixedMsMin: number | undefined;
-  /** Whether the work came at once. Work that trickles in shows no cost until it fills a link. */
-  readonly isBurst: boolean;
-  /** Whether the round was part of a lasting overload, in which an error costs commands their time. */
-  readonly isOverloaded: boolean;
-}
 
 /**
  * Finds the amount of work, in bytes or in commands, that is done within a given time.
  *
  * A delay has a part that grows with the amount, and a fixed part, such as a round trip or a sync. A lower
- * limit shortens only the first. So the fixed part is estimated from rounds with different amounts, and is
- * allowed in addition.
+ * limit shortens only the first. So the fixed part is allowed in addition.
  */
 export class DelayLimit {
   #amount = 0;
@@ -52,16 +29,7 @@ export class DelayLimit {
   #rate: number;
   /** An amount that is taken to need no time, for lack of a measurement. */
   #assumed = 0;
-  #fixedMs = 0;
-  /** The round with which the next one of another amount is compared. */
-  #earlier: Round | undefined;
-  #alikeCount = 0;
-  /** About the shortest of the recent delays. Unlike the fixed delay, it has no wait for an earlier batch. */
-  #leastMs = Infinity;
-  /** The fixed delay under the last light load. A full link hides its round trip from later estimates. */
-  #lightMs = 0;
-  /** The fixed delay according to the last two rounds that were compared. */
-  #heightMs = 0;
+  readonly #fixed = new FixedDelay();
 
   /** `rate` is the amount in a millisecond that is expected until the first round. */
   constructor(rate: number) {
@@ -75,13 +43,15 @@ export class DelayLimit {
 
   /** The limit for this round. */
   get amount(): number {
-    const probes = this.#alikeCount === alikeCountMax && this.#targetMs <= probedMsMax;
+    const { alikeCount } = this.#fixed;
+    const probes =
+      alikeCount > 0 && alikeCount % alikeCountMax === 0 && this.#targetMs <= probedMsMax;
     return probes ? probeFactor * this.#amount : this.#amount;
   }
 
   /** The part of the delay that does not depend on the amount. */
   get fixedMs(): number {
-    return this.#fixedMs;
+    return this.#fixed.ms;
   }
 
   /** The amount that is expected to take `ms`. */
@@ -92,14 +62,9 @@ export class DelayLimit {
   /** Sets the limit from `round`, for a queue of `queueMs`, and to at most `growth` times its amount. */
   onRound(round: Round, queueMs: number, growth: number = growthMax): void {
     const { amount, delayMs } = round;
-    this.#leastMs = Math.min(leastGrowth * this.#leastMs + 1, delayMs);
-    this.#lightMs = Math.min(round.fixedMsMin ?? this.#lightMs, this.#leastMs);
-    const fixedMs = (this.#fixedMs = Math.max(
-      this.#estimateFixed(round),
-      round.fixedMsMin ?? this.#lightMs,
-    ));
-    const targetMs = (this.#targetMs = queueMs + fixedFactor * fixedMs);
-    const baseMs = Math.min(fixedMs, this.#leastMs);
+    this.#fixed.onRound(round, this.#targetMs > probedMsMax);
+    const targetMs = (this.#targetMs = queueMs + fixedFactor * this.#fixed.ms);
+    const { baseMs } = this.#fixed;
     const linear = (targetMs - baseMs) / (delayMs - baseMs);
     const scale = Math.max(targetMs / delayMs, round.isBurst ? Math.min(linear, growthMax) : 0);
     // A small round between large ones does not take back all that they have shown.
@@ -123,39 +88,10 @@ export class DelayLimit {
   /** Replaces an assumed amount by what the beginning of a round has shown, for a queue of `queueMs`. */
   onQueueSeen({ amount, delayMs }: Round, queueMs: number): void {
     if (this.#assumed === 0) return;
-    const queuedMs = delayMs - this.#fixedMs;
+    const queuedMs = delayMs - this.#fixed.ms;
     this.#assumed = this.#amount = Math.min(
       this.#amount,
-      (amount * (queueMs + this.#fixedMs)) / queuedMs,
+      (amount * (queueMs + this.#fixed.ms)) / queuedMs,
     );
   }
-
-  /** Draws a line through this round and an earlier one. Its height at no work is the fixed delay. */
-  #estimateFixed(round: Round): number {
-    const earlier = (this.#earlier ??= round);
-    const small = round.amount < earlier.amount ? round : earlier;
-    const large = small === round ? earlier : round;
-    if (large.amount < contrastMin * small.peak) {
-      this.#alikeCount = (this.#alikeCount % alikeCountMax) + 1;
-      const hasChanged =
-        isAlike(round.amount, earlier.amount) && !isAlike(round.delayMs, earlier.delayMs);
-      if (hasChanged || !isAlike(earlier.amount, earlier.peak)) this.#earlier = round;
-      const fades = this.#targetMs > probedMsMax && round.delayMs > contrastMin * this.#fixedMs;
-      return Math.min((fades ? keptShare : 1) * this.#fixedMs, round.delayMs);
-    }
-    this.#earlier = round;
-    this.#alikeCount = 0;
-    const slope = Math.max(0, large.delayMs - small.delayMs) / (large.amount - small.peak);
-    const height = Math.min(small.delayMs - slope * small.peak, large.delayMs);
-    // Work waits for the batch before it in some rounds and not in others, so two rounds prove little.
-    // A change of the rate looks like a fixed delay too, so under overload a rise must be seen twice.
-    const isDoubtful = round.isOverloaded && large.amount < clearContrast * small.peak;
-    const heightMax = isDoubtful ? Math.max(this.#fixedMs, this.#heightMs) : Infinity;
-    this.#heightMs = height;
-    return Math.min(round.delayMs, heightMax, Math.max(this.#fixedMs / 2, height));
-  }
-}
-
-function isAlike(one: number, other: number): boolean {
-  return one < contrastMin * other && other < contrastMin * one;
 }

@@ -1,6 +1,7 @@
 import type { Clock } from "../api/ports.ts";
 import type { ApplyCalls } from "../state/pace.ts";
-import { DelayLimit, fixedFactor, growthMax, type Round } from "./limit.ts";
+import { DelayLimit, fixedFactor, growthMax } from "./limit.ts";
+import type { Round } from "./fixed-delay.ts";
 
 /** What a command takes on links and disks besides its own bytes. */
 export const overheadBytes = 32;
