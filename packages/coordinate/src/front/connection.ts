@@ -61,7 +61,7 @@ export class Connection {
   /** The source of ids for the leases of expiring keys, in a group that has no implicit ones. */
   readonly leaseIds: LeaseIds;
   /** The application's writes in progress, without those of locks and jobs, if `raw` has `mayReorder`. */
-  readonly writes: EarlierWrites = new EarlierWrites();
+  readonly writes: EarlierWrites;
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
   /** The counts of rate limits with a tolerance, while the store has such calls. */
@@ -72,7 +72,8 @@ export class Connection {
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(raw: RawStore, platform: StorePlatform) {
+  constructor(raw: RawStore, platform: StorePlatform, writes: EarlierWrites = new EarlierWrites()) {
+    this.writes = writes;
     this.raw = raw;
     this.platform = platform;
     this.implicitLeases = new ImplicitLeaseSupport(raw, platform.clock);
@@ -162,6 +163,13 @@ export class Connection {
   afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
     if (this.#held === undefined) return Promise.resolve(options);
     return this.#after("an earlier watch to begin", this.#held, options);
+  }
+
+  /** Waits for the watches that are beginning and for `writes`, and returns what is left of `options`. */
+  afterWrites(options: RawWriteOptions): Promise<RawWriteOptions> {
+    const earlier = this.writes.ended();
+    if (earlier === undefined) return this.afterWatches(options);
+    return this.#after("earlier writes", allEnded([earlier, this.#held]), options);
   }
 
   async #after(

@@ -80,8 +80,8 @@ export class LeasePool<Shared extends Pooled = SharedLease> {
   readonly #byKey = new Map<unknown, Promise<Shared>>();
 
   /** The pool calls `share` once for each lease that it is granted. */
-  constructor({ raw, platform }: Connection, share: (lease: Lease) => Shared) {
-    this.#connection = new Connection(raw, platform);
+  constructor({ raw, platform, writes }: Connection, share: (lease: Lease) => Shared) {
+    this.#connection = new Connection(raw, platform, writes);
     this.#share = share;
   }
 

@@ -10,6 +10,7 @@ import {
 import {
   CompactedError,
   isLeaseId,
+  isReservedLease,
   type LeaseId,
   newLeaseId,
   reservedLeaseId,
@@ -168,7 +169,12 @@ class HeldLease {
     this.#end(new RaftError("lease_not_found", `lease ${this.id} was revoked`));
     if (this.#isRevoked) return;
     try {
-      await this.#connection.raw.revoke(this.id, await this.#connection.afterWatches(options));
+      const connection = this.#connection;
+      // Revoking a reserved lease releases its locks.
+      const left = isReservedLease(this.id)
+        ? connection.afterWrites(options)
+        : connection.afterWatches(options);
+      await connection.raw.revoke(this.id, await left);
     } catch (error) {
       if (!hasCode(error, "lease_not_found")) throw error;
     }

@@ -79,6 +79,7 @@ export class KeyClaim {
   #state: "absent" | "unknown" | "present" = "absent";
   /** Whether the last delete was refused as `busy`. */
   #wasRefused = false;
+  #wasHeld = false;
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
@@ -162,6 +163,7 @@ export class KeyClaim {
 
   /** Makes the claim abort if another client deletes its key. */
   guard(): void {
+    this.#wasHeld = true;
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
       this.#watch().catch((error: unknown) => this.abort(error));
     });
@@ -244,12 +246,12 @@ export class KeyClaim {
 
   async #remove(): Promise<void> {
     try {
-      const earlier = this.#connection.writes.ended();
+      const earlier = this.#wasHeld ? this.#connection.writes.ended() : undefined;
       await this.#putting?.catch(ignoreError);
       if (this.#state === "absent") return;
+      const lost = this.#shared.lease.signal;
       // Each of these writes has a deadline.
       if (earlier !== undefined) await earlier;
-      const lost = this.#shared.lease.signal;
       try {
         if (lost.reason instanceof HeldBackError) throw lost.reason;
         const first = this.#delete();
