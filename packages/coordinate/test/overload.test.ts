@@ -10,7 +10,9 @@ async function filled() {
   const [group, linked] = await Group.of(1);
   const resume = linked.pair.toApplication.stall();
   void Promise.allSettled([1, 2, 3, 4, 5, 6].map((at) => linked.store.put(`large${at}`, large)));
-  await group.run(100);
+  await group.run(50);
+  void Promise.allSettled([linked.store.put("soon", 1)]);
+  await group.run(300);
   const valueOf = async (key: string) =>
     (await group.done(linked.far.member.range({ key }))).entries[0]?.value;
   return { group, linked, store: linked.store, resume, valueOf };
@@ -18,7 +20,7 @@ async function filled() {
 
 test("a burst crosses whole, and later writes wait in order, with copies of their arguments", async () => {
   const { group, store, resume, valueOf } = await filled();
-  expect(await valueOf("large6")).toBeDefined();
+  expect(await valueOf("soon")).toBeDefined();
   const value = Uint8Array.of(0x32);
   const writes = [store.put("a", 1), store.raw.write({ kind: "put", key: "a", value })];
   value[0] = 0x33;
@@ -31,7 +33,7 @@ test("a burst crosses whole, and later writes wait in order, with copies of thei
 
 test("a write that has waited too long never reaches the member", async () => {
   const { group, store, resume, valueOf } = await filled();
-  const refusal = { code: "busy", outcome: "not-applied" };
+  const refusal = { code: "unavailable", outcome: "not-applied" };
   await expect(group.done(store.put("a", 1, { timeoutMs: 1000 }))).rejects.toMatchObject(refusal);
   resume();
   await group.run(100);
@@ -41,6 +43,7 @@ test("a write that has waited too long never reaches the member", async () => {
 test("an application that exits sends the writes that wait", async () => {
   const { group, linked, store, valueOf } = await filled();
   void store.put("a", 1);
+  await group.run(4000);
   await group.exit(linked, "work");
   expect(await valueOf("a")).toBeDefined();
 });
@@ -80,6 +83,17 @@ test("in a store that may reorder writes, a release waits for the writes before 
   ends[0]?.(new RaftError("busy", "not now"));
   await group.run(100);
   expect(await group.done(store.tryLock("a"))).toBeDefined();
+});
+
+test("a store that may reorder writes closes without revoking its locks ahead of a write", async () => {
+  const [group, { store }] = await Group.of(1);
+  await group.done(store.lock("a"));
+  const raw = Object.assign(store.raw, { mayReorder: true });
+  const revoke = vi.spyOn(raw, "revoke");
+  vi.spyOn(raw, "write").mockReturnValueOnce(new Promise(() => {}));
+  void store.put("before", 1);
+  await group.done(store.close());
+  expect(revoke).not.toHaveBeenCalled();
 });
 
 test("an error that many calls share crosses once", () => {

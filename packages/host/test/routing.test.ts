@@ -291,10 +291,10 @@ test("a host without a copy holds commands back while many are unanswered", asyn
     handle.propose("b", { timeoutMs: 1000 }),
     handle.propose("c"),
   ]);
-  await group.run(1000);
+  await group.run(1100);
   await handle.close();
   expect(await calls).toMatchObject(
-    ["stopped", "busy", "closed"].map((code) => ({ reason: { code } })),
+    ["stopped", "unavailable", "closed"].map((code) => ({ reason: { code } })),
   );
   expect(group.asked).toHaveLength(2);
 });

@@ -4,6 +4,8 @@ import type { SentOptions } from "./protocol.ts";
 
 /** For this many milliseconds after a sign of overload, a burst waits like other writes. */
 const calmMs = 3000;
+/** For this many milliseconds, the writes of a burst cross although the window is full. */
+const burstMs = 200;
 
 /** A write on its way to the member's thread. */
 export interface OutgoingWrite<Result> {
@@ -20,8 +22,8 @@ export interface OutgoingWrite<Result> {
  * Keeps writes on the application's thread while the member has enough of them. So reads and renewals
  * find the link free, and a refusal costs the member nothing.
  *
- * The turn of the event loop that fills the window still sends all its writes. No answer could open the
- * window during that turn, and the member is to work on a burst while the application is still making it.
+ * Writes still cross for a moment after the window has filled, and at least until the end of that turn of
+ * the event loop. So the member works on a burst while the application is making it, or blocks.
  */
 export class WriteQueue {
   readonly #clock: Clock;
@@ -74,9 +76,10 @@ export class WriteQueue {
     else if (this.#clock.now() - this.#overloadedAt < calmMs) this.#state = "full";
     else if (this.#state === "open") {
       this.#state = "bursting";
-      this.#clock.defer(() => {
-        if (this.#state === "bursting") this.#state = "full";
+      const timer = this.#clock.setTimer(burstMs, () => {
+        if (this.#state === "bursting") this.#state = this.#queue.isOpen ? "open" : "full";
       });
+      timer.keepAlive?.(false);
     }
     return this.#state !== "full";
   }

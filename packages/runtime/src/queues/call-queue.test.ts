@@ -116,11 +116,11 @@ test("callers that wait for each answer are not refused", async () => {
 
 test("calls outlast an election, and are unavailable in a longer outage", async () => {
   const { time, server, offer, refused } = served(2);
-  server.freeAt = time.clock.now() + 3000;
+  server.freeAt = time.clock.now() + 4200;
   await offer(100, 6000);
   expect(refused()).toEqual([]);
   server.freeAt = time.clock.now() + 60_000;
-  await offer(100, 5000);
+  await offer(100, 9000);
   expect(new Set(refused().map(({ error }) => error?.code))).toEqual(new Set(["unavailable"]));
 });
 

@@ -34,6 +34,8 @@ interface Waiter {
   readonly scope: Scope;
   readonly addedAt: number;
   readonly isEssential: boolean;
+  /** The time that the call must have left in order to start, in milliseconds. */
+  marginMs: number;
   start(): void;
   reject(error: unknown): void;
   onDeadline(): void;
@@ -95,7 +97,7 @@ export class CallQueue {
   /**
    * Calls `start` in its turn, which may be at once, and settles as its promise does. `start` must not
    * throw. A call that `isEssential`, such as the release of a lock, keeps its place like any other. But it
-   * is not refused on a prediction, and so outlasts the calls before it.
+   * is not refused on a prediction, so it gets its turn when the earlier calls have started or expired.
    */
   run<T>(bytes: number, scope: Scope, start: () => Promise<T>, isEssential = false): Promise<T> {
     if (this.isOpen) return this.runNow(bytes, start);
@@ -109,9 +111,10 @@ export class CallQueue {
         scope,
         addedAt,
         isEssential,
+        marginMs: scope.timeoutMs * leftShareMin,
         start: () => resolve(this.#start(weight, addedAt, this.#clock.now(), start)),
         reject,
-        onDeadline: () => this.#expire(waiter),
+        onDeadline: () => this.#onDeadline(waiter),
         key: undefined,
         unlisten: undefined,
         previous: undefined,
@@ -140,7 +143,10 @@ export class CallQueue {
 
   /** Starts every call that waits and still has time, whether or not the window has room for it. */
   flush(): void {
-    while (this.#first !== undefined) this.#pass(this.#first, this.#clock.now());
+    while (this.#first !== undefined) {
+      this.#first.marginMs = 0;
+      this.#pass(this.#first, this.#clock.now());
+    }
   }
 
   /** Starts no call until `end` has resolved. It must not reject. */
@@ -192,7 +198,7 @@ export class CallQueue {
     const now = this.#clock.now();
     this.#window.end(flight, isServed, now);
     if (isServed) {
-      this.#answeredAt = now;
+      this.#onServed(now);
       this.#flightMs = now - flight.startedAt;
       this.#backlog.complete(flight.weight, addedAt, now);
     } else this.#backlog.drop(flight.weight);
@@ -209,9 +215,8 @@ export class CallQueue {
 
   /** Starts the call of `waiter`, or refuses it if it has too little time left. */
   #pass(waiter: Waiter, now: number): void {
-    const { scope, addedAt, isEssential } = waiter;
-    const marginMs = scope.timeoutMs * leftShareMin;
-    // Under a lasting overload every call starts at the last moment, so its flight must not use the margin.
+    const { scope, addedAt, isEssential, marginMs } = waiter;
+    // Under a lasting overload all calls start late, so each needs its time in flight besides the margin.
     const backlog = this.#backlog;
     const isTight =
       (backlog.isSaturated || backlog.isOverloadedFor(scope.timeoutMs, now)) && !isEssential;
@@ -233,7 +238,7 @@ export class CallQueue {
       if (unlisten instanceof RaftError) throw unlisten;
       waiter.unlisten = unlisten;
     }
-    const waitMs = Math.max(1, leftMs - scope.timeoutMs * leftShareMin);
+    const waitMs = Math.max(1, leftMs - waiter.marginMs);
     waiter.key = this.#deadlines.add(waiter, waitMs, addedAt);
     this.#backlog.add(weight);
     waiter.previous = this.#last;
@@ -242,9 +247,30 @@ export class CallQueue {
     this.#last = waiter;
   }
 
+  /** A call that has seen no answer waits for a leader or for a blocked process, and keeps all its time. */
+  #onDeadline(waiter: Waiter): void {
+    const isStalled = this.#answeredAt <= waiter.addedAt && !this.#backlog.isSaturated;
+    if (isStalled && waiter.marginMs > 0) this.#waiveMargin(waiter);
+    else this.#expire(waiter);
+  }
+
+  /** The calls that have waited through a long silence keep all their time too. */
+  #onServed(now: number): void {
+    const silentSince = Math.max(this.#answeredAt, this.#first?.addedAt ?? now);
+    this.#answeredAt = now;
+    if (now - silentSince < silentMs || this.#backlog.isSaturated) return;
+    for (let waiter = this.#first; waiter; waiter = waiter.next) this.#waiveMargin(waiter);
+  }
+
+  #waiveMargin(waiter: Waiter): void {
+    waiter.marginMs = 0;
+    this.#deadlines.remove(waiter.key);
+    waiter.key = this.#deadlines.add(waiter, waiter.scope.leftMs);
+  }
+
   #expire(waiter: Waiter): void {
     const now = this.#clock.now();
-    const isSilent = now - this.#answeredAt > silentMs;
+    const isSilent = waiter.marginMs === 0 || now - this.#answeredAt > silentMs;
     if (!isSilent) {
       this.#backlog.onRefused(waiter.scope.timeoutMs, now);
       this.#noteOverload(now);

@@ -9,7 +9,7 @@ const calmMs = 2000;
 /** How long calls may queue further on, in milliseconds. */
 const queuedMs = 500;
 
-/** Counts the windows that have calls in flight on the same links. They divide the least weight. */
+/** Counts the windows that have calls in flight on the same links. They share `weightMin`. */
 export interface SharedPath {
   userCount: number;
 }

@@ -13,6 +13,7 @@ interface Waiter {
 /** A condition variable: the calls that wait in `Scope.until`, in the order of their arrival. */
 export class WaitQueue {
   readonly #waiters = new Set<Waiter>();
+  #reason = "";
   #refusals: Refusals | undefined;
 
   /** How many calls are waiting. */
@@ -23,8 +24,11 @@ export class WaitQueue {
   /** Returns a promise that rejects with `busy` if the queue is full, and otherwise undefined. */
   refusal(what: string, clock: Pick<Clock, "setTimer">): Promise<never> | undefined {
     if (this.count < waiterCountMax) return undefined;
-    const reason = `${waiterCountMax} calls wait for ${what}`;
-    return (this.#refusals ??= new Refusals(clock, () => new RaftError("busy", reason))).next();
+    this.#reason = `${waiterCountMax} calls wait for ${what}`;
+    return (this.#refusals ??= new Refusals(
+      clock,
+      () => new RaftError("busy", this.#reason),
+    )).next();
   }
 
   /** Adds a waiter for `Scope.until`, and returns the function that removes it. */
