@@ -1,6 +1,8 @@
 import {
   bytesOf,
   ChunkQueue,
+  decodeForward,
+  decodeFrame,
   frameTypeOf,
   type PieceReceipt,
   splitFrameBytesMax,
@@ -18,10 +20,13 @@ const pieceBytesMax = 264 * 1024;
 /** After so many spans without progress, the frames that wait are left to the network. */
 const silentSpansMax = 100;
 
+const longWaitMs = 1000;
+
 /** A frame that waits for room in the window. */
 interface Waiting {
   readonly chunks: readonly Uint8Array[];
   readonly bytes: number;
+  readonly sinceMs: number;
   readonly borrow: Borrow | undefined;
   /** Ends the queue's own use of the bytes. */
   readonly onLeft: (() => void) | undefined;
@@ -45,6 +50,8 @@ export class PacedLink {
   #isRefused = false;
   #timer: Timer | undefined;
   #silentSpans = 0;
+  /** A network may pass on the announcement, but only the types of frames that it knows. */
+  #receipts: "untried" | "arrive" | "never" = "untried";
 
   constructor(deps: PieceWriterDeps) {
     this.#deps = deps;
@@ -65,7 +72,9 @@ export class PacedLink {
 
   /** Sends or queues a frame, as `Network.send` does. */
   send(chunks: readonly Uint8Array[], onSent?: () => void): boolean {
-    if (this.#overtaking.allows(chunks, this.#waitingBytes)) return this.#deps.send(chunks, onSent);
+    if (this.#receipts === "never" || this.#overtaking.allows(chunks, this.#waitingBytes)) {
+      return this.#deps.send(chunks, onSent);
+    }
     const bytes = bytesOf(chunks);
     const last = this.#last;
     if (last === undefined && this.#writer.hasRoom && this.#goesWhole(chunks, bytes)) {
@@ -77,7 +86,8 @@ export class PacedLink {
     const isFull = this.#isRefused || this.#waitingBytes + bytes > waitingBytesMax;
     if (last !== undefined && isFull) return false;
     const borrow = onSent && afterAllUsers(onSent);
-    this.#last = { chunks, bytes, borrow, onLeft: borrow?.(), next: undefined };
+    const sinceMs = this.#deps.clock.now();
+    this.#last = { chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined };
     this.#waitingBytes += bytes;
     if (last !== undefined) {
       last.next = this.#last;
@@ -97,6 +107,7 @@ export class PacedLink {
 
   /** Takes a receipt, and sends what fits into the window now. */
   onReceipt(receipt: PieceReceipt): void {
+    this.#receipts = "arrive";
     const outcome = this.#writer.onReceipt(receipt);
     if (outcome === "unchanged") return;
     if (outcome === "broken") this.#beginStream();
@@ -110,7 +121,7 @@ export class PacedLink {
     const first = this.#first;
     this.drop();
     for (let one = first; one !== undefined; one = one.next) {
-      this.#deps.send(one.chunks, one.onLeft);
+      if (!this.#hasExpired(one)) this.#deps.send(one.chunks, one.onLeft);
     }
   }
 
@@ -132,6 +143,13 @@ export class PacedLink {
     this.#rest = undefined;
   }
 
+  /** Whether this is a forwarded command whose caller has given up. Only a long wait is worth decoding it. */
+  #hasExpired({ chunks, sinceMs }: Waiting): boolean {
+    const waitedMs = this.#deps.clock.now() - sinceMs;
+    if (waitedMs < longWaitMs || frameTypeOf(chunks) !== "forward") return false;
+    return waitedMs >= decodeForward(decodeFrame(chunks).payload).timeoutMs;
+  }
+
   #goesWhole(chunks: readonly Uint8Array[], bytes: number): boolean {
     if (bytes > splitFrameBytesMax) return true;
     if (this.#writer.mayReorder) return false;
@@ -144,6 +162,10 @@ export class PacedLink {
     this.#isRefused = false;
     while (this.#first !== undefined && this.#writer.hasRoom && !this.#isRefused) {
       const first = this.#first;
+      if (this.#rest === undefined && this.#hasExpired(first)) {
+        this.#remove(first);
+        continue;
+      }
       const isWhole = this.#rest === undefined && this.#goesWhole(first.chunks, first.bytes);
       this.#isRefused = !(isWhole ? this.#sendWhole(first) : this.#sendPiece(first));
     }
@@ -193,6 +215,7 @@ export class PacedLink {
   readonly #onSpan = (): void => {
     this.#timer = undefined;
     if (++this.#silentSpans > silentSpansMax) {
+      if (this.#receipts === "untried") this.#receipts = "never";
       this.#silentSpans = 0;
       this.release();
       return;

@@ -3,6 +3,7 @@ import {
   BatchFramer,
   crc32c,
   decodeFrame,
+  encodeForward,
   encodeFrame,
   type Frame,
   framePiece,
@@ -26,7 +27,7 @@ const emptyAppend: Message = {
 };
 const raftFrame = (...messages: Message[]) => new BatchFramer(undefined, true).frame(messages);
 const block = new Uint8Array(400_000).map((_, position) => position % 251);
-const frameOf = (bytes: number, type: FrameType = "forward") =>
+const frameOf = (bytes: number, type: FrameType = "snapshot-offer") =>
   encodeFrame(type, [block.subarray(0, bytes)]);
 const nothing = (): void => {};
 
@@ -114,7 +115,7 @@ test("heartbeats, small calls and small results overtake data, and all else keep
   const frames = [
     frameOf(400_000),
     raftFrame(heartbeat, emptyAppend),
-    frameOf(1),
+    frameOf(1, "forward"),
     frameOf(2, "forward-result"),
     frameOf(5000, "forward-result"),
     frameOf(3, "forward-result"),
@@ -136,7 +137,9 @@ test.for([1, 2, 3, 4])(
     const random = new SeededRandom(seed);
     const delay = (): number => 1 + (random.uint32() % 40);
     pair.fate = ({ type }) =>
-      type === "forward" ? [0] : Array.from({ length: [0, 2][random.uint32() % 8] ?? 1 }, delay);
+      type === "snapshot-offer"
+        ? [0]
+        : Array.from({ length: [0, 2][random.uint32() % 8] ?? 1 }, delay);
     const sizes = [400_000, 10, 70_000, 20, 30, 200_000, 40];
     for (const size of sizes) pair.sender.send(2, frameOf(size));
     pair.run(5000);
@@ -167,7 +170,7 @@ test("a lost connection drops what waits, and the next one needs a new announcem
   pair.carried.length = 0;
   pair.sender.send(2, frameOf(300_000));
   pair.run(1000);
-  expect([pair.carried, pair.sizes]).toEqual([["forward"], [300_000]]);
+  expect([pair.carried, pair.sizes]).toEqual([["snapshot-offer"], [300_000]]);
 });
 
 test.for<[string, (pair: Pair) => unknown]>([
@@ -236,7 +239,7 @@ test("a piece that holds no frame is left for the replica to refuse, and later s
   pair.receivers.get(2)?.onFrame(1, decodeFrame(framePiece(9, 1, [block])));
   pair.sender.send(2, frameOf(400_000));
   pair.run(100);
-  expect(pair.arrived.map(({ type }) => type)).toEqual(["piece", "forward"]);
+  expect(pair.arrived.map(({ type }) => type)).toEqual(["piece", "snapshot-offer"]);
 });
 
 test("a machine counts as answering only while its pieces arrive", async () => {
@@ -246,4 +249,41 @@ test("a machine counts as answering only while its pieces arrive", async () => {
   const meanwhile = receiver.answers(1, 300);
   pair.run(300);
   expect([await meanwhile, await receiver.answers(1, 300)]).toEqual([true, false]);
+});
+
+test("a new connection drops what waits, even if the loss of the old one was not reported", () => {
+  const pair = new Pair();
+  pair.sender.send(2, frameOf(400_000));
+  pair.receivers.get(1)?.onConnected(2);
+  pair.run(1000);
+  expect(pair.sizes).toEqual([]);
+});
+
+test.for([6000, 11_000])(
+  "a command whose timeout has passed in a wait of %i ms is not forwarded",
+  (ms) => {
+    const pair = new Pair();
+    pair.fate = ({ type }) => (type === "piece-receipt" ? [] : [1]);
+    const payloads = [5000, 60_000].map((timeoutMs) =>
+      encodeFrame(
+        "forward",
+        encodeForward({ requestId: 1, command: new Uint8Array(1), timeoutMs }),
+      ),
+    );
+    for (const frame of [frameOf(400_000), ...payloads]) pair.sender.send(2, frame);
+    pair.run(ms);
+    pair.fate = () => [1];
+    pair.run(1000);
+    expect(pair.arrived.slice(1)).toEqual([decodeFrame(at(payloads, 1))]);
+  },
+);
+
+test("a network that has never carried a piece is given whole frames from then on", () => {
+  const pair = new Pair();
+  pair.fate = ({ type }) => (type === "piece" ? [] : [1]);
+  pair.sender.send(2, frameOf(400_000));
+  pair.run(11_000);
+  pair.sender.send(2, frameOf(300_000));
+  pair.run(5);
+  expect(pair.sizes).toEqual([400_000, 300_000]);
 });

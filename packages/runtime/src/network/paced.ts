@@ -60,15 +60,14 @@ export class PacedNetwork extends WrappedNetwork {
         receiver.onFrame(from, frame);
       },
       onConnected: (peer, log) => {
-        // The peer may now run an older version.
-        this.#setPaced(peer, false);
+        // The peer may have restarted, perhaps with an older version.
+        this.#drop(peer);
         this.#connected.add(peer);
         receiver.onConnected(peer, log);
       },
       onDisconnected: (peer, reason) => {
         this.#connected.delete(peer);
-        this.#links.get(peer)?.drop();
-        this.#links.delete(peer);
+        this.#drop(peer);
         receiver.onDisconnected(peer, reason);
       },
     };
@@ -116,6 +115,11 @@ export class PacedNetwork extends WrappedNetwork {
         return buffers;
       },
     };
+  }
+
+  #drop(peer: NodeId): void {
+    this.#links.get(peer)?.drop();
+    this.#links.delete(peer);
   }
 
   #setPaced(peer: NodeId, isPaced: boolean): void {
