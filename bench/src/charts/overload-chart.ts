@@ -17,7 +17,7 @@ export function overloadChart(report: Report): Card | undefined {
   if (values.length === 0) return undefined;
   const offeredMax = Math.max(1, ...values.map(({ offered }) => Math.round(offered)));
   const best = [0, 1, offeredMax].map((offered) => ({ offered, succeeded: Math.min(1, offered) }));
-  const bySystem = { field: "system", sort: ["Quorate"] };
+  const bySystem = { field: "system", scale: { domain: ["Quorate", "etcd 3.6"] } };
   return {
     title: "Puts that succeed on a narrow link, by offered load",
     notes: [
