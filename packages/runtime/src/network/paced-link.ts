@@ -84,7 +84,10 @@ export class PacedLink {
       return true;
     }
     const isFull = this.#isRefused || this.#waitingBytes + bytes > waitingBytesMax;
-    if (last !== undefined && isFull) return false;
+    if (last !== undefined && isFull) {
+      // Nobody sends a result again, and the network may have been given a longer queue for them.
+      return frameTypeOf(chunks) === "forward-result" && this.#deps.send(chunks, onSent);
+    }
     const borrow = onSent && afterAllUsers(onSent);
     const sinceMs = this.#deps.clock.now();
     this.#last = { chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined };

@@ -218,6 +218,12 @@ test("what waits is limited, and a heartbeat passes a full queue", () => {
   expect([sender.send(2, frame), sender.send(2, raftFrame(heartbeat))]).toEqual([false, true]);
 });
 
+test("a result that finds the queue full is left to the network, whose limit may be higher", () => {
+  const { sender } = new Pair();
+  const frame = frameOf(400_000, "forward-result");
+  expect(Array.from({ length: 100 }, () => sender.send(2, frame))).not.toContain(false);
+});
+
 test("bytes are in use while they wait, may be repeated, or are with the network", () => {
   const pair = new Pair();
   const port = pair.sender.guard(new OverwritingBuffers());
