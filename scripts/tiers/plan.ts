@@ -127,7 +127,15 @@ function platformStages(): readonly TierStage[] {
 function campaigns(): readonly TierStage[] {
   // Shrinking the scenario of a failed seed can take longer than the stage may.
   const swarm = ["node", "bin/quorate.js", "sim", "--minutes=1", "--jobs=2", "--no-shrink"];
-  const services = ["registers", "store", "deploys", "forming", "hosts", "state-machines"];
+  const services = [
+    "registers",
+    "store",
+    "deploys",
+    "forming",
+    "hosts",
+    "state-machines",
+    "overload",
+  ];
   return [
     stage("etcd-compare", "alone", 20, ["node", "conformance/dist/etcd-compare/main.js"], ["go"]),
     stage("swarm-core", "alone", 15, swarm),

@@ -1,0 +1,81 @@
+import { describe, expect, test } from "vitest";
+import { type LoadEpisode, overloadFormat, type OverloadPlan } from "./plan.ts";
+import { overloadSimulation, runOverload } from "./simulate.ts";
+
+const links = { linkBytesPerSecond: 500_000, commandBytes: 20_000, roundTripMs: 20 };
+const disks = { diskBytesPerSecond: 2e6, commandBytes: 80_000, syncMs: 3 };
+const machines = { applyCommandMs: 15, commandBytes: 10 };
+const database = { applyCallMs: 300, commandBytes: 10 };
+
+const situations: readonly (readonly [string, Partial<OverloadPlan>, LoadEpisode])[] = [
+  ["narrow links stay useful", links, { load: "overload", factor: 5, at: "leader" }],
+  [
+    "narrow links stay useful for a session elsewhere",
+    links,
+    { load: "overload", factor: 2, at: "outsider", inSessions: true },
+  ],
+  [
+    "slow disks of followers stay useful",
+    disks,
+    { load: "overload", factor: 2, at: "leader", isLeaderDiskFast: true },
+  ],
+  ["slow disks stay useful", disks, { load: "overload", factor: 2, at: "leader" }],
+  [
+    "slow state machines stay useful",
+    machines,
+    { load: "overload", factor: 5, at: "all", inSessions: true },
+  ],
+  [
+    "a group recovers from the loss of its leader under overload",
+    links,
+    { load: "overload", factor: 2, at: "all", disturbance: "kill-leader" },
+  ],
+  [
+    "a command of 4 MB does not depose the leader",
+    { linkBytesPerSecond: 2e6 },
+    { load: "large-command", factor: 1, at: "leader" },
+  ],
+  [
+    "reads pass the commands of waiting callers",
+    links,
+    { load: "waiting-callers", factor: 1, at: "leader" },
+  ],
+  [
+    "a cost for each call is not taken for overload",
+    database,
+    { load: "light-load", factor: 0.1, at: "leader" },
+  ],
+  ["a first burst completes", database, { load: "burst", factor: 1, at: "follower" }],
+  [
+    "a sudden distance is not taken for overload",
+    links,
+    { load: "rising-delay", factor: 0.5, at: "follower", rises: "roundTripMs" },
+  ],
+  [
+    "a slow minority does not slow the group",
+    { ...machines, nodes: 5 },
+    { load: "slow-minority", factor: 0.5, at: "all" },
+  ],
+];
+
+describe.for(["replicas", "hosts"])("on %s", (where) => {
+  test.for(situations)("%s", async ([, given, episode]) => {
+    const plan = { ...overloadFormat().calmPlan, ...given, onHosts: where === "hosts" };
+    const { coverage } = await runOverload({ ...plan, episodes: [episode] });
+    expect(coverage.get(episode.load)).toBe(1);
+  });
+});
+
+test.for([links, disks, machines])(
+  "a burst of twice as much as %o serves in a timeout fails the run",
+  async (given) => {
+    const episodes = [{ load: "burst", factor: given === disks ? 8 : 4, at: "leader" }] as const;
+    const run = runOverload({ ...overloadFormat().calmPlan, ...given, episodes });
+    await expect(run).rejects.toMatchObject({ stall: "write-not-applied" });
+  },
+);
+
+test.for([4, 15])("seed %d holds, and gives the same run each time", async (seed) => {
+  const { hash } = await overloadSimulation().simulate(seed);
+  expect((await overloadSimulation().simulate(seed)).hash).toBe(hash);
+});
