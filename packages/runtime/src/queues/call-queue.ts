@@ -247,9 +247,10 @@ export class CallQueue {
     this.#last = waiter;
   }
 
-  /** A call that has seen no answer waits for a leader or for a blocked process, and keeps all its time. */
+  /** During a silence, a call waits for a leader or for a blocked process, and keeps all its time. */
   #onDeadline(waiter: Waiter): void {
-    const isStalled = this.#answeredAt <= waiter.addedAt && !this.#backlog.isSaturated;
+    const isSilent = this.#answeredAt <= Math.max(waiter.addedAt, this.#clock.now() - silentMs);
+    const isStalled = isSilent && !this.#backlog.isSaturated;
     if (isStalled && waiter.marginMs > 0) this.#waiveMargin(waiter);
     else this.#expire(waiter);
   }
