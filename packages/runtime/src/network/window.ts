@@ -27,6 +27,9 @@ interface Sent extends Portion {
 /** A silence of up to so many spans is put down to a pause of either process, and not to the link. */
 const pauseSpansMax = 3;
 
+/** The longest round trip that is put down to a change of the path, in milliseconds. */
+const longPathMsMax = 500;
+
 /**
  * How many bytes may be on their way to a peer. Whatever the network has taken waits in one line, in the
  * process, the kernel and the routers, and a heartbeat waits behind all of it. So the window is what the link
@@ -119,6 +122,10 @@ export class SendWindow {
     }
     const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
     const isLate = wasLoaded && roundTripMs > this.#roundTripMsMin + excusedMs;
+    // If even the smallest window is late, the path may have become longer. If it is narrow instead, this
+    // mistake adds two spans to its queue, after which the window is no longer the smallest.
+    const isSmallest = this.#bytes === bytesMin && last.flightBytes <= 1.5 * bytesMin;
+    if (isLate && isSmallest && roundTripMs <= longPathMsMax) this.#roundTripMsMin = roundTripMs;
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
   }

@@ -52,6 +52,11 @@ const situations: readonly (readonly [string, Partial<OverloadPlan>, LoadEpisode
     { load: "rising-delay", factor: 0.5, at: "follower", rises: "roundTripMs" },
   ],
   [
+    "hosts adapt to a sudden distance",
+    { onHosts: true, commandBytes: 50_000, roundTripMs: 2, linkBytesPerSecond: 2.5e6 },
+    { load: "rising-delay", factor: 0.5, at: "leader", rises: "roundTripMs" },
+  ],
+  [
     "a slow minority does not slow the group",
     { ...machines, nodes: 5 },
     { load: "slow-minority", factor: 0.5, at: "all" },
