@@ -14,7 +14,8 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wire: /packages\/wire\/src\//,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
-  small: /\/(time\/(all-ended|scope|context)|sequence-window|network\/names|model\/keys)\./,
+  small:
+    /\/(time\/(all-ended|scope|context)|call-queue|sequence-window|network\/names|model\/keys)\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
