@@ -17,12 +17,12 @@ export interface Round {
   readonly peak: number;
   /** The longest time that a command of the round took. */
   readonly delayMs: number;
-  /** The part of the delay that the amount cannot explain, if the amount was small. */
+  /** The part of the delay that the amount cannot explain, if that is known. */
   readonly fixedMsMin: number | undefined;
   /** Whether the work came at once. Work that trickles in shows no cost until it fills a link. */
   readonly isBurst: boolean;
-  /** Whether the round was part of a lasting overload, in which an error costs commands their time. */
-  readonly isOverloaded: boolean;
+  /** Whether the delay is the time of the work itself, without any wait for a shared link or disk. */
+  readonly isExact: boolean;
 }
 
 /**
@@ -71,7 +71,7 @@ export class FixedDelay {
     if (large.amount >= contrastMin * small.peak) {
       this.#earlier = round;
       this.#alikeCount = 0;
-      return this.#fromLine(small, large, round.isOverloaded);
+      return this.#fromLine(small, large);
     }
     this.#alikeCount++;
     // An earlier round is of no use if the costs have changed since, or if its amount is uncertain.
@@ -82,11 +82,11 @@ export class FixedDelay {
     return fades && hasQueue ? keptShare * this.#ms : this.#ms;
   }
 
-  #fromLine(small: Round, large: Round, isOverloaded: boolean): number {
+  #fromLine(small: Round, large: Round): number {
     const slope = Math.max(0, large.delayMs - small.delayMs) / (large.amount - small.peak);
     const heightMs = Math.min(small.delayMs - slope * small.peak, large.delayMs);
-    // A change of the rate looks like a fixed delay too, so under overload a rise must be seen twice.
-    const isDoubtful = isOverloaded && large.amount < clearContrast * small.peak;
+    // A change of the rate looks like a fixed delay too, so a rise must be seen twice.
+    const isDoubtful = !large.isExact && large.amount < clearContrast * small.peak;
     const msMax = isDoubtful ? Math.max(this.#ms, this.#heightMs) : Infinity;
     this.#heightMs = heightMs;
     // Work waits for the batch before it in some rounds and not in others, so the estimate falls in steps.

@@ -239,7 +239,6 @@ export class Window {
   #endRound(isOverloaded: boolean): void {
     const { delayMs } = this.#round;
     this.#roundEnd = undefined;
-    this.#round.isOverloaded = isOverloaded;
     this.#overloadedCount = isOverloaded ? this.#overloadedCount + 1 : 0;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
     const calls = this.#takeCalls?.();
@@ -263,7 +262,7 @@ export class Window {
 
   #limitBytes(calls: ApplyCalls | undefined, queueMs: number): void {
     const round = this.#round;
-    const { isOverloaded } = round;
+    const isOverloaded = this.#overloadedCount > 0;
     const limit = this.#bytesLimit;
     const before = limit.usualAmount;
     // Under a lasting overload, the capacity is known, and a large step could only overshoot it.
@@ -273,6 +272,9 @@ export class Window {
       const applyMs = calls === undefined ? 0 : Math.max(calls.ms, round.count / rateOf(calls));
       round.fixedMsMin = round.delayMs - applyMs - round.peak / bytesPerMsMin;
     }
+    // The fixed cost of a call of `apply` is part of every delay.
+    const callMs = Math.min(this.#countLimit.fixedMs, round.delayMs);
+    if (callMs > (round.fixedMsMin ?? limit.fixedMs)) round.fixedMsMin = callMs;
     limit.onRound(round, queueMs);
     if (isOverloaded) return;
     if (round.amount < tellingBytes) limit.assume(Math.max(before, assumedBytes));
@@ -281,7 +283,7 @@ export class Window {
 
   /** Sets the limit on commands from the average of the `calls` of a round. */
   #limitCount({ count, commandCount, ms }: ApplyCalls, queueMs: number): void {
-    const { delayMs, isOverloaded } = this.#round;
+    const { delayMs } = this.#round;
     // The state machine needs work for the time in which the next commands are on their way to it.
     const idleMs = Math.max(0, this.#bytesLimit.fixedMs - this.#countLimit.fixedMs);
     // The next commands may cost more than these. So the limit grows in steps, unless rounds are slow for
@@ -294,7 +296,7 @@ export class Window {
       delayMs: ms / count,
       fixedMsMin: undefined,
       isBurst: true,
-      isOverloaded,
+      isExact: true,
     };
     this.#countLimit.onRound(call, queueMs + fixedFactor * idleMs, growth);
   }
@@ -318,6 +320,6 @@ function newRound(): { -readonly [Name in keyof Round]: Round[Name] } & { count:
     delayMs: 0,
     fixedMsMin: undefined,
     isBurst: false,
-    isOverloaded: false,
+    isExact: false,
   };
 }
