@@ -164,6 +164,7 @@ test("a write that is refused as busy late in its time is not sent again", async
     await until("the node has the write", () => held.length === 1);
     advance(1600);
     refuse(held[0], 429, "busy");
-    expect(await call).toMatchObject({ code: "busy", outcome: "not-applied" });
+    expect(await call).toMatchObject({ code: "unavailable", outcome: "not-applied" });
+    expect(held).toHaveLength(1);
   });
 });

@@ -22,6 +22,9 @@ const overdueCountMax = 2;
 /** How often a write that is not hedged checks that its node still answers others, in milliseconds. */
 const lookMs = 250;
 
+/** The errors of writes that the group has refused as `busy` to the end. Their code does not tell. */
+export const overloadErrors: WeakSet<ApiError> = new WeakSet();
+
 /** What attempts need of their client. */
 export interface AttemptDeps {
   readonly choice: EndpointChoice;
@@ -100,11 +103,10 @@ export class RequestAttempts {
       const pauseMs = backoffMs(attemptCount, backoff);
       if (this.#reasonToEnd(pauseMs) !== undefined) {
         await Promise.all(this.#pending.keys());
-        const isBusy = this.#isBusy && !this.#ending.aborted && !this.#deps.isClosed();
-        throw (
-          this.#unknown ??
-          new ApiError(isBusy ? "busy" : "unavailable", this.#reasonToEnd(Infinity) ?? "")
-        );
+        const error =
+          this.#unknown ?? new ApiError("unavailable", this.#reasonToEnd(Infinity) ?? "");
+        if (this.#isBusy && !this.#ending.aborted) overloadErrors.add(error);
+        throw error;
       }
       if (isNews) {
         this.#deps.onRetry(this.#failed?.reason ?? "", Math.ceil(this.#scope.leftMs));

@@ -3,7 +3,7 @@ import { captureContext } from "@quorate/node";
 import { CallQueue, inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
-import { RequestAttempts } from "./attempts.ts";
+import { overloadErrors, RequestAttempts } from "./attempts.ts";
 import { Batches } from "./batches.ts";
 import { ClientConnections } from "./connections.ts";
 import type { ClientCredentials } from "./credentials.ts";
@@ -274,13 +274,15 @@ export class ClientRequests {
 const refusals = new WeakMap<RaftError, ApiError>();
 
 function refusalOf(error: RaftError): ApiError {
-  const code = error.code === "aborted" ? "unavailable" : error.code;
+  // A client has one code for every write that was not made in its time.
+  const code = error.code === "aborted" || error.code === "busy" ? "unavailable" : error.code;
   const refusal = refusals.get(error) ?? new ApiError(code, error.reason);
   refusals.set(error, refusal);
   return refusal;
 }
 
 function faultOf(error: unknown): "busy" | "unanswered" | undefined {
+  if (error instanceof ApiError && overloadErrors.has(error)) return "busy";
   if (!(error instanceof ApiError) || error.status > 429) return "unanswered";
   return error.status === 429 ? "busy" : undefined;
 }
