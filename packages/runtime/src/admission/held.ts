@@ -1,5 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { overheadBytes } from "./window.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /** What a queue needs to know of a command. */
 export interface Queued {
@@ -35,8 +36,8 @@ interface Lane<Command> {
  * that a member with too many commands does not shut out the others.
  */
 export class HeldCommands<Command extends Queued> {
-  readonly #holds = new Map<Command, Hold<Command>>();
-  readonly #lanes = new Map<NodeId, Lane<Command>>();
+  readonly #holds = new LazyMap<Command, Hold<Command>>();
+  readonly #lanes = new LazyMap<NodeId, Lane<Command>>();
   #bytes = 0;
   /** Where a new lane begins: a lane saves up no turns while it is empty. */
   #servedBytes = 0;

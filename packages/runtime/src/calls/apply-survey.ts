@@ -9,6 +9,7 @@ import {
 } from "@quorate/wire";
 import { type CallsDeps, encodeReply, methods } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /** How far the state machine of a node has come, and where its other work waits. */
 export interface ApplyReport {
@@ -56,7 +57,7 @@ export class ApplySurvey {
   readonly #deps: Pick<CallsDeps, "clock" | "forwarding" | "send">;
   readonly #pauseMs: number;
   readonly #ownReport: () => ApplyReport;
-  readonly #peers = new Map<NodeId, Peer>();
+  readonly #peers = new LazyMap<NodeId, Peer>();
 
   /** A peer is asked at most once in `pauseMs`. */
   constructor(

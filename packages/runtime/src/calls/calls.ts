@@ -22,6 +22,7 @@ import type { Forwarding, RequestId } from "./forwarding.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
+import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
@@ -82,9 +83,9 @@ export class Calls {
   readonly #methods = new Map<number, Method>();
   /** The methods that every node performs, not only the leader. */
   readonly #anyones = new Set<number>();
-  readonly #waiting = new Set<Call>();
-  readonly #performed = new Set<Call>();
-  readonly #forwarded = new Map<RequestId, Call>();
+  readonly #waiting = new LazySet<Call>();
+  readonly #performed = new LazySet<Call>();
+  readonly #forwarded = new LazyMap<RequestId, Call>();
   #retry: Timer | undefined;
   readonly #onExpired = (call: Call): void => {
     this.#settle(call, expiryOf(call, this.#deps.node.leader));

@@ -5,6 +5,7 @@ import type { CallReply } from "./call.ts";
 import { type CallsDeps, encodeReply } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
 import { guarded } from "../time/guarded.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
 
@@ -19,7 +20,7 @@ export class CompanionLink<Query, Answer> {
   readonly #deps: CallsDeps;
   readonly #method: number;
   readonly #companion: Linked<Query, Answer> | undefined;
-  readonly #asked = new Map<NodeId, Map<RequestId, CallReply>>();
+  readonly #asked = new LazyMap<NodeId, Map<RequestId, CallReply>>();
   #isRunning = false;
 
   /** Creates the link. The companion's questions to other members are sent as calls of `method`. */

@@ -25,6 +25,7 @@ import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 
 /** How long refused commands wait. */
 export interface ProposalLimits {
@@ -78,7 +79,7 @@ export class Proposals {
   readonly #limits: ProposalLimits;
   #count = 0;
   #bytes = 0;
-  readonly #waiting = new Set<Proposal>();
+  readonly #waiting = new LazySet<Proposal>();
   readonly #returns: Returns;
   #sequence = 0;
   readonly #admission: Admission<Proposal>;

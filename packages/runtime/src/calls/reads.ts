@@ -18,6 +18,7 @@ import { type ReadDemand, readDemandOf } from "../options/read.ts";
 import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { type Context, currentContext } from "../time/context.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /** How many reads may wait, how long refused ones wait, and what the length of a lease depends on. */
 export interface ReadLimits extends LeaseTerms {
@@ -135,7 +136,7 @@ export class Reads<Query, Answer> {
   #arrived = new Set<Read<Query, Answer>>();
   readonly #asked = new Map<ReadId, PendingReadIndex<Query, Answer>>();
   /** The requests that the core has given up, oldest first. Their reads are also part of later requests. */
-  readonly #overdue = new Map<ReadId, PendingReadIndex<Query, Answer>>();
+  readonly #overdue = new LazyMap<ReadId, PendingReadIndex<Query, Answer>>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
   #retry: Timer | undefined;

@@ -30,6 +30,7 @@ import { failureOf } from "../api/failure.ts";
 import type { Forwarding } from "../calls/forwarding.ts";
 import type { Network } from "../api/ports.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /**
  * How many of its own digests a replica keeps, and how many of each other member. Members that are this far
@@ -95,7 +96,7 @@ export class Digests {
   #own: OwnDigest[] = [];
   readonly #told = new Map<NodeId, readonly Told[]>();
   /** What was reported in events, by index: the digest, and which members differed. */
-  readonly #reported = new Map<LogIndex, string>();
+  readonly #reported = new LazyMap<LogIndex, string>();
   /** Settles when the disk is marked, or marking it has failed; never rejects. */
   #marking: Promise<void> = Promise.resolve();
   /** Whether a snapshot has replaced the state, so that others may hold digests of an earlier one. */

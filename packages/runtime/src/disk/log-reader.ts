@@ -19,6 +19,7 @@ import type { Wal } from "@quorate/wal";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { LogMeter } from "../state/log-meter.ts";
+import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
 /** What the reader of a log works with. */
 export interface LogReaderDeps {
@@ -76,10 +77,10 @@ export class LogReader {
   readonly #tailBytes: number;
   /** Measures the memory of the applied entries. */
   readonly #meter: LogMeter;
-  readonly #followers = new Map<NodeId, Lane<AppendEntries>>();
+  readonly #followers = new LazyMap<NodeId, Lane<AppendEntries>>();
   #applying: Lane<readonly Entry[]> = newLane();
   /** The reads under way. None of them rejects. */
-  readonly #reads = new Set<Promise<void>>();
+  readonly #reads = new LazySet<Promise<void>>();
   /** The reads that found no file descriptor, and begin again at the next tick. */
   readonly #retries: (() => void)[] = [];
   #fetchCount = 0;

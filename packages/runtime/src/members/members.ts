@@ -37,6 +37,7 @@ import type { GroupOrigin, MemberChangeReport, PeerApart } from "../api/observat
 import { isSameOrigin, newOrigin, readableOrigin } from "../network/origin.ts";
 import type { Clock, Introduction, Peer, Random } from "../api/ports.ts";
 import { looksAlike, viewOf } from "./view.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 
 /** What the table of members works with. */
 export interface MembersDeps {
@@ -119,7 +120,7 @@ export class Members {
   /** Changes that the state machine has passed, but the core has not been told about. */
   #passed: Entry[] = [];
   /** The changes in progress, the oldest first. All but at most one of them wait for learners. */
-  readonly #operations = new Set<MemberOperation>();
+  readonly #operations = new LazySet<MemberOperation>();
 
   /**
    * `membership` is that at the core's `appliedIndex`, and `committed` that at its `commitIndex`. `self` is

@@ -2,6 +2,7 @@ import { at, entryBytes, type Message, type NodeId, none, type RaftNode } from "
 import { BatchFramer } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /**
  * The maximum size of the entries in one frame, in bytes, not counting its first message. Small enough that
@@ -42,7 +43,7 @@ export class Outbox {
    * For each peer, the latest message that could not be sent to it and is worth sending late: a heartbeat
    * since the last tick, or a request for a vote or its answer.
    */
-  readonly #missed = new Map<NodeId, Message>();
+  readonly #missed = new LazyMap<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
 

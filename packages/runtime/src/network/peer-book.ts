@@ -3,6 +3,7 @@ import type { Origin } from "@quorate/wire";
 import { isForeign } from "./incarnation.ts";
 import { isSameOrigin, readableOrigin, tellApart } from "./origin.ts";
 import type { Introduction, Peer } from "../api/ports.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 
 /** The result of letting a node in. */
 export interface Admission {
@@ -30,9 +31,9 @@ export class PeerBook {
   /** The nodes that are connected to this one. */
   readonly #present = new Set<NodeId>();
   /** The guests, oldest first. */
-  readonly #guests = new Set<NodeId>();
+  readonly #guests = new LazySet<NodeId>();
   /** Nodes whose group began elsewhere, by what they last said. */
-  readonly #foreign = new Set<NodeId>();
+  readonly #foreign = new LazySet<NodeId>();
   /** The nodes that answer where this one connects to. */
   readonly #reached = new Map<NodeId, Introduction>();
   /** The log of this node, and where its group began, as far as known. */

@@ -10,6 +10,7 @@ import type {
 import type { Network } from "../api/ports.ts";
 import { messageBytes } from "./outbox.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /** The last large probe that a follower was sent. */
 interface Probe {
@@ -32,7 +33,7 @@ export class ProbeFilter {
   readonly #node: Pick<RaftNode, "status">;
   readonly #network: Pick<Network, "queuedBytes">;
   readonly #timeoutTicks: Ticks;
-  readonly #probes = new Map<NodeId, Probe>();
+  readonly #probes = new LazyMap<NodeId, Probe>();
   #now: Ticks = 0;
 
   constructor(

@@ -18,6 +18,7 @@ import type { Clock, Network } from "../api/ports.ts";
 import type { BottleneckMonitor } from "./bottleneck.ts";
 import type { ApplyPace } from "../state/pace.ts";
 import { Stall } from "../time/stall.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
 
 /** What an observer works with. */
 export interface ObserverDeps {
@@ -68,9 +69,9 @@ export class Observer {
   readonly #read = new Stall();
   readonly #full = new Stall();
   /** The state of each follower, as this leader sees it. */
-  readonly #peers = new Map<NodeId, Stall>();
+  readonly #peers = new LazyMap<NodeId, Stall>();
   /** For each follower that has stalled, the size of the largest message that it was sent since. */
-  readonly #unacknowledged = new Map<NodeId, number>();
+  readonly #unacknowledged = new LazyMap<NodeId, number>();
   /** The leader that was last heard from, or `none`, and when. */
   #heardLeader: NodeId = none;
   #leaderHeardMs = Number.NEGATIVE_INFINITY;

@@ -23,6 +23,7 @@ import type { Clock, Network, Timer } from "../api/ports.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 
 /** What the receiver of snapshots works with. */
 export interface SnapshotReceiverDeps {
@@ -90,7 +91,7 @@ export class SnapshotReceiver {
   /** When that snapshot was received. */
   #installingAt = 0;
   /** Partial files that are being removed. */
-  readonly #leaving = new Set<Promise<void>>();
+  readonly #leaving = new LazySet<Promise<void>>();
   #timer: Timer | undefined;
   #isStopped = false;
 

@@ -29,6 +29,7 @@ import { newSnapshotId, PinnedSource, type SnapshotSource, storedSource } from "
 import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
 /** What the sender of snapshots works with. */
 export interface SnapshotSenderDeps {
@@ -82,13 +83,13 @@ export class SnapshotSender {
   readonly #options: CompleteSnapshotOptions;
   readonly #deps: SnapshotSenderDeps;
   readonly #throttle: SnapshotThrottle;
-  readonly #streams = new Map<NodeId, SnapshotStream>();
+  readonly #streams = new LazyMap<NodeId, SnapshotStream>();
   /** Followers whose stream was given up. When the timer fires, the core is told. */
-  readonly #pauses = new Map<NodeId, Timer>();
+  readonly #pauses = new LazyMap<NodeId, Timer>();
   /** Streams that have ended and are still being cleaned up. */
-  readonly #leaving = new Set<Promise<void>>();
+  readonly #leaving = new LazySet<Promise<void>>();
   /** The last stream that each follower has received in full, and the length of the latest of them. */
-  readonly #delivered = new Map<NodeId, StreamPurpose>();
+  readonly #delivered = new LazyMap<NodeId, StreamPurpose>();
   #deliveredBytes = 0;
   #lastStreamId: number;
   #isStopped = false;

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "../api/ports.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 
 /** A sender that waits for its turn. */
 export interface ThrottleTicket {
@@ -18,7 +19,7 @@ export class SnapshotThrottle {
   readonly #clock: Clock;
   readonly #bytesPerSecond: number;
   readonly #resume: (work: () => void) => void;
-  readonly #waiting = new Set<ThrottleTicket>();
+  readonly #waiting = new LazySet<ThrottleTicket>();
   /** The balance at `#countedAt`; negative if there is a debt. */
   #tokens: number;
   #countedAt: number;

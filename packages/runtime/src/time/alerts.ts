@@ -1,4 +1,5 @@
 import type { Clock } from "../api/ports.ts";
+import { LazyMap } from "./lazy-collections.ts";
 
 /** When a condition deserves a warning, and when it is over. By default, it warns at once and never again. */
 export interface AlertRule {
@@ -63,7 +64,7 @@ export interface Alert {
 export class Alerts<Key = string> {
   readonly #options: AlertOptions;
   readonly #clock: Pick<Clock, "now">;
-  readonly #alerts = new Map<Key, Alert>();
+  readonly #alerts = new LazyMap<Key, Alert>();
 
   /** Only rules that mention time need a `clock`. */
   constructor(options: AlertOptions = {}, clock: Pick<Clock, "now"> = { now: () => 0 }) {

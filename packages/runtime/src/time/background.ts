@@ -2,6 +2,7 @@ import type { NodeId, RaftError } from "@quorate/core";
 import type { Background, BackgroundTask, FailingTask, TaskName } from "../api/background.ts";
 import type { Clock } from "../api/ports.ts";
 import { backoffMs } from "./backoff.ts";
+import { LazyMap, LazySet } from "./lazy-collections.ts";
 
 /** When the failures of a task are worth telling, and when they are over. */
 interface Rule {
@@ -56,8 +57,8 @@ interface Failures extends Trouble {
  */
 export class BackgroundTasks implements Background {
   readonly #clock: Pick<Clock, "now">;
-  readonly #failures = new Map<string, Failures>();
-  readonly #waits = new Set<Trouble & { readonly key: string; readonly limitMs: number }>();
+  readonly #failures = new LazyMap<string, Failures>();
+  readonly #waits = new LazySet<Trouble & { readonly key: string; readonly limitMs: number }>();
   #isSweeping = false;
 
   constructor(clock: Pick<Clock, "now">) {
