@@ -4,13 +4,16 @@ import { expect, test } from "vitest";
 import type { ProposalOptions } from "../src/options/call.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 
-/** Three replicas whose state machines take 20 ms for a command, without blocking. */
-async function slowGroup(options: ClusterOptions = {}): Promise<Cluster> {
+/**
+ * Three replicas whose state machines take 20 ms for a command, or else `callMs` for a call, without
+ * blocking.
+ */
+async function slowGroup(options: ClusterOptions = {}, callMs?: number): Promise<Cluster> {
   const cluster = new Cluster(3, options);
   const machineOf = (id: NodeId) => ({
     async apply(entries: readonly Entry[]): Promise<Uint8Array[]> {
       await new Promise<void>(
-        (done) => void cluster.clockOf(id).setTimer(20 * entries.length, done),
+        (done) => void cluster.clockOf(id).setTimer(callMs ?? 20 * entries.length, done),
       );
       return entries.map(() => new Uint8Array());
     },
@@ -197,4 +200,12 @@ test("commands that were held while their process was blocked still get their tu
   const calls = [5000, 5001].flatMap((ms) => burst(cluster, leader, 600, "x", ms));
   cluster.clockOf(leader.id).block(4200);
   expect(await endings(cluster, calls)).toEqual(["resolved"]);
+});
+
+test.each([
+  [300, 5000],
+  [600, 1500],
+])("at %d ms for a call, a first burst of %d is applied", async (callMs, count) => {
+  const cluster = await slowGroup({}, callMs);
+  expect(await endings(cluster, burst(cluster, cluster.leader, count))).toEqual(["resolved"]);
 });

@@ -120,7 +120,7 @@ test("a burst at a synchronous database keeps its leader, and the excess is busy
   expect(calls[0]?.code).toBe("applied");
 });
 
-test("a database whose cost is for each call takes a steady load, and a first burst", async (context) => {
+test("a database whose cost is for each call takes a steady load, and a burst", async (context) => {
   const { all, leader } = await newGroup(context, 3);
   for (const app of all) await app.ask("costOfCall 300");
   for (let count = 0; count < 3; count++) await leader.ask("write");

@@ -9,6 +9,7 @@ import {
 } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
+import type { BatchSize } from "../state/batch-size.ts";
 import type { ApplyCalls } from "../state/pace.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
@@ -57,6 +58,7 @@ export interface AdmissionDeps<Command> {
   readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
   readonly diskQueue: { readonly unpersistedBytes: number };
   readonly applyBacklog: { readonly bytes: number };
+  readonly batchSize: Pick<BatchSize, "areCommandsFree" | "countMax">;
   readonly takeApplyCalls: () => ApplyCalls;
   isDiskFull(): boolean;
   /** See `Network.queuedBytes`. */
@@ -229,6 +231,8 @@ export class Admission<Command extends Candidate> {
     const { window } = this;
     if (window === undefined || !this.#leads) return;
     window.onDone(this.#deps.node.appliedIndex, this.#isOverloaded);
+    const { areCommandsFree, countMax } = this.#deps.batchSize;
+    if (areCommandsFree) window.allowCount(countMax);
     this.#isOverdue &&= window.isOverdue;
     if (this.#lack === "time") this.release();
   }
@@ -297,7 +301,8 @@ export class Admission<Command extends Candidate> {
   }
 
   get #isOverloaded(): boolean {
-    return this.#waitingMs >= burstMsMax;
+    // Where each call of `apply` is slow, a burst needs longer to open the window.
+    return this.#waitingMs >= (this.#deps.batchSize.areCommandsFree ? 2 : 1) * burstMsMax;
   }
 
   get #leads(): boolean {

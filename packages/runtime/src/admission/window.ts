@@ -104,7 +104,7 @@ export class Window {
 
   /** How long a command takes from here on. A single pause makes two rounds slow, and does not count. */
   get delayMs(): number {
-    return Math.min(...this.#delays);
+    return Math.max(this.#countLimit.fixedMs, Math.min(...this.#delays));
   }
 
   /** The part of the delay that does not depend on the load. */
@@ -169,6 +169,11 @@ export class Window {
       batch.bytes * batchesPerWindow >= Math.max(freeBytes, this.#bytesLimit.amount) ||
       batch.count * batchesPerWindow >= this.#countLimit.amount;
     if (isFull) this.endBatch();
+  }
+
+  /** Lets in `count` commands at once, without waiting for the end of the round. */
+  allowCount(count: number): void {
+    this.#countLimit.assume(count);
   }
 
   /** Time may pass before the next command. */

@@ -44,6 +44,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
       diskQueue: { unpersistedBytes: 0 },
       applyBacklog: { bytes: 0 },
+      batchSize: { areCommandsFree: false, countMax: 1 },
       takeApplyCalls: () => expect.unreachable(),
       isDiskFull: () => false,
       awaitsReturns: () => proposals.awaitsReturns(),

@@ -32,6 +32,7 @@ export function newAdmission<Query, Answer>({
     memory: parts.memory,
     diskQueue: parts.diskQueue,
     applyBacklog: parts.applyBacklog,
+    batchSize: parts.state.pace.batchSize,
     takeApplyCalls: () => parts.state.pace.takeCalls(),
     isDiskFull: () => loop.isDiskFull(),
     awaitsReturns: () => parts.proposals.awaitsReturns(),

@@ -4,6 +4,10 @@ const firstCountMax = 32;
 /** A call may have this many times as many commands as one that was measured. */
 const growthMax = 8;
 
+/** The same if two slow calls took the same time, to within this share, and their commands next to none. */
+const freeGrowthMax = 32;
+const freeShare = 0.1;
+
 /** A call during which the event loop goes on may take this many times the target. */
 const unblockedFactor = 8;
 
@@ -40,6 +44,7 @@ export class BatchSize {
   readonly #targetMs: number;
   #countMax = firstCountMax;
   #callMs = 0;
+  #areCommandsFree = false;
   /** The call with which the next one of another size is compared. */
   #earlierCount = 0;
   #earlierMs = 0;
@@ -55,19 +60,27 @@ export class BatchSize {
     return this.#countMax;
   }
 
+  /** Whether the last two calls were slow, and nearly all of their time was the cost of the call itself. */
+  get areCommandsFree(): boolean {
+    return this.#areCommandsFree;
+  }
+
   /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */
   onCall(count: number, ms: number, hasBlocked = true): void {
+    const changeMs = Math.abs(ms - this.#earlierMs);
     this.#estimateCall(count, ms);
     const callMs = this.#callMs;
     const targetMs = hasBlocked ? this.#targetMs : unblockedFactor * this.#targetMs;
     const commandsMs = Math.max(0, ms - callMs);
     const commandMs = commandsMs / count;
+    this.#areCommandsFree = ms > this.#targetMs && Math.max(changeMs, commandsMs) < freeShare * ms;
+    const growth = this.#areCommandsFree && !hasBlocked ? freeGrowthMax : growthMax;
     const workMs = hasBlocked ? 0 : Math.min(workPerCall * callMs, workMsMax);
     const fitting = Math.max(1, Math.floor(Math.max(targetMs, callMs, workMs) / commandMs));
     const isCostly = commandsMs > Math.max(2 * callMs, noiseShare * targetMs);
     if (isCostly) this.#countMax = Math.min(this.#countMax, fitting);
     this.#fallBackTo(Math.ceil(this.#countMax / 2));
-    this.#countMax = Math.max(this.#countMax, Math.min(fitting, growthMax * count));
+    this.#countMax = Math.max(this.#countMax, Math.min(fitting, growth * count));
     if (this.#alikeCount >= alikeCountMax && isAlike(this.#countMax, count)) {
       this.#countMax = 2 * count;
     }
