@@ -33,6 +33,7 @@ const units: Readonly<Record<string, number>> = {
   bytes: 1,
   KiB: 2 ** 10,
   MiB: 2 ** 20,
+  GiB: 2 ** 30,
   ms: 1,
   s: 1000,
   min: 60_000,

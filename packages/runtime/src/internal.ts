@@ -11,7 +11,6 @@ export { shortListOf, statusShape } from "./api/status-shape.ts";
 export type { FormatStatus } from "./api/status.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
-export { noMemory } from "./admission/memory-guard.ts";
 export { backUpTo } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { isOneGroup } from "./explain/group.ts";
@@ -107,7 +106,7 @@ export {
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue, leftShareMin } from "./queues/call-queue.ts";
 export type { SharedPath } from "./queues/window.ts";
-export { overloadError, Refusals } from "./time/refusals.ts";
+export { noMemory, overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";

@@ -13,6 +13,7 @@ import type { Shortening, Snapshotter } from "../snapshots/snapshotter.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import type { Clock } from "../api/ports.ts";
 import { guarded } from "../time/guarded.ts";
+import { noMemory } from "../time/refusals.ts";
 
 /** The limit on memory, and the state machine that it applies to. */
 export interface MemoryGuardOptions extends CompleteMemoryOptions {
@@ -34,9 +35,6 @@ export interface MemoryGuardDeps {
 export interface InstrumentedParts {
   readonly snapshotter: Pick<Snapshotter, "bytesAfter" | "shorten" | "shortening" | "progress">;
 }
-
-/** How the message of every refusal begins. */
-export const noMemory = "there is no memory for this command";
 
 /** What a command waited for in vain, and what helps. */
 const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {

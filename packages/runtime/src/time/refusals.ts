@@ -1,6 +1,9 @@
 import { RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 
+/** How the message of every refusal for lack of memory begins. */
+export const noMemory = "there is no memory for this command";
+
 /** How long a refusal is delayed at most, in milliseconds. */
 const delayMs = 10;
 
