@@ -99,6 +99,7 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
   clockDriftMax: true,
   handOverTimeoutMs: true,
   earlyElections: true,
+  handOverWhenSlow: true,
   leadsAlone: true,
   leadsFirst: true,
   digestEveryCount: true,

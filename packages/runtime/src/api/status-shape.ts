@@ -14,6 +14,7 @@ import {
 } from "@quorate/wire";
 import type { FormingStatus } from "./forming.ts";
 import type { MemberChangeWait, PeerContact } from "./observations.ts";
+import type { HandoverNews, SlowMember } from "./slowness.ts";
 import type { ReplicaStatus } from "./status.ts";
 
 /** The shape of one field of a status. */
@@ -25,6 +26,19 @@ export function shortListOf<Item>(shape: Shape<Item>): Shape<readonly Item[]> {
 }
 
 const ids = shortListOf(whole);
+
+/** The shape of `slowMembers`, which a leader also sends to its voters. */
+export const slowMembersShape: Shape<readonly SlowMember[]> = shortListOf(
+  objectOf({ id: whole, cause: word, peer: optional(whole), ms: figure, othersMs: figure }),
+);
+
+/** The shape of `lastHandover`, which a leader also sends to its voters. */
+export const handoverShape: Shape<HandoverNews> = objectOf({
+  from: whole,
+  to: whole,
+  term: whole,
+  reason: word,
+});
 
 const confState: Field<"confState"> = objectOf({
   voters: ids,
@@ -263,6 +277,8 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   diskLacks: optional(word),
   format: optional(format),
   forming: optional(forming),
+  slowMembers: optional(slowMembersShape),
+  lastHandover: optional(handoverShape),
   failingTasks: optional(
     shortListOf(
       objectOf({

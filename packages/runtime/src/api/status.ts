@@ -3,6 +3,7 @@ import type { FailingTask } from "./background.ts";
 import type { ReplicaFigures } from "./figures.ts";
 import type { FormingStatus } from "./forming.ts";
 import type { Observations } from "./observations.ts";
+import type { HandoverNews, SlowMember } from "./slowness.ts";
 
 /** What a replica reports about itself, in addition to the status of its core. */
 export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
@@ -53,6 +54,10 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly format?: FormatStatus | undefined;
   /** The work in the background that keeps failing or hangs, if any does. @internal */
   readonly failingTasks?: readonly FailingTask[] | undefined;
+  /** The voters that the leader has found to be slow, if any. It tells all voters. @internal */
+  readonly slowMembers?: readonly SlowMember[] | undefined;
+  /** The latest handover that this replica has begun or was told of, unless it has failed. @internal */
+  readonly lastHandover?: HandoverNews | undefined;
 }
 
 /** Which format a group uses, as one of its members sees it. */
@@ -101,7 +106,8 @@ export type LeadershipEnd =
   /** The replica is being closed. */
   | "shutting-down"
   /**
-   * The leadership was transferred: by `transferLeadership`, or to a member with a higher priority.
+   * The leadership was transferred: by `transferLeadership`, or to a voter that has a higher priority, is
+   * much faster, or reaches more members.
    */
   | "transferred";
 

@@ -26,6 +26,15 @@ export interface LeadershipOptions {
   readonly handOverTimeoutMs?: number;
 
   /**
+   * Whether a leader hands over to a voter that has been much faster for fifteen seconds, or that reaches a
+   * member which the leader cannot reach. With `false`, slow members are still reported, and a leader whose
+   * disk, state machine or event loop hangs still hands over.
+   *
+   * @default true
+   */
+  readonly handOverWhenSlow?: boolean;
+
+  /**
    * Whether a leader is replaced as soon as its process has ended, or its machine no longer
    * answers, and not only after an election timeout. Needs a network that can tell: see
    * `Receiver.onPeerGone` and `Network.answers`. Whatever the network says, a leader that a
@@ -83,11 +92,13 @@ export function validateLeadershipOptions(
   const { earlyElections = isGuarded } = options;
   checkFlag("earlyElections", earlyElections);
   if (earlyElections && !isGuarded) refuse("earlyElections needs preVote and checkQuorum");
-  const { leadsAlone = false, leadsFirst = false } = options;
+  const { leadsAlone = false, leadsFirst = false, handOverWhenSlow = true } = options;
+  checkFlag("handOverWhenSlow", handOverWhenSlow);
   checkFlag("leadsAlone", leadsAlone);
   return {
     clockDriftMax,
     handOverTimeoutMs,
+    handOverWhenSlow,
     earlyElections,
     leadsAlone,
     // Otherwise it would depose a leader that it has not heard yet.
