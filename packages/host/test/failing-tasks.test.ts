@@ -100,3 +100,22 @@ test.each([
     expect(cluster.errors[0]).toContain('In the group "orders"');
   },
 );
+
+test("a pause of the process during an apply is not blamed on the state machine", async () => {
+  const cluster = await Cluster.start(1);
+  const clock = cluster.clockOf(1);
+  const sleep = (ms: number) => new Promise<void>((resolve) => clock.setTimer(ms, resolve));
+  const stateMachine = new Ledger();
+  stateMachine.apply = async (entries) => {
+    await sleep(600);
+    await sleep(50);
+    return entries.map(({ data }) => data);
+  };
+  const orders = await cluster.done(cluster.node(1).replica("orders", { stateMachine, copies: 1 }));
+  const applied = orders.propose("x", { timeoutMs: 60_000 });
+  await cluster.run(500);
+  clock.block(15_000);
+  await cluster.run(20_000);
+  await applied;
+  expect(cluster.errors).toEqual([]);
+});

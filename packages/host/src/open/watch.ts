@@ -41,6 +41,7 @@ export class Watch {
   /** For how many looks each host has been silent, and the catalog (`none`) has had no leader. */
   #silences = new Map<NodeId, number>();
   #timer: Timer | undefined;
+  #wasLate = false;
 
   constructor(deps: WatchDeps) {
     const { catalog, clock, links } = deps;
@@ -71,15 +72,21 @@ export class Watch {
   }
 
   #schedule(): void {
-    this.#timer = this.#deps.clock.setTimer(this.#deps.electionMs, () => {
+    const { clock, electionMs } = this.#deps;
+    const dueAt = clock.now() + electionMs;
+    this.#timer = clock.setTimer(electionMs, () => {
+      const isLate = clock.now() - dueAt >= electionMs;
+      // A process that is late every time is busy and not paused, and must still get its warnings.
+      const wasPaused = isLate && !this.#wasLate;
+      this.#wasLate = isLate;
       this.#schedule();
-      this.#look();
+      this.#look(wasPaused);
     });
     this.#timer.keepAlive?.(false);
     routinely(this.#timer);
   }
 
-  #look(): void {
+  #look(wasPaused: boolean): void {
     const { catalog, copies, removals, warnings } = this.#deps;
     copies.onLook();
     removals.onLook();
@@ -96,11 +103,17 @@ export class Watch {
       const failing = copy.background?.failing()?.find(({ name }) => name === "move-copy");
       warnings.note("overdue", nameOf(group), (groups) => overdue(groups, failing?.reason));
     }
+    // Whatever was under way during a pause seems stalled, until it has had the time to finish.
+    if (!wasPaused) this.#lookAtCopies();
+    warnings.flush();
+  }
+
+  #lookAtCopies(): void {
+    const { catalog, copies, warnings } = this.#deps;
     noteFailing(catalog.replica, undefined, warnings);
     for (const group of copies.all()) {
       if (group.copy !== undefined) noteFailing(group.copy, group.name, warnings);
     }
-    warnings.flush();
   }
 
   /** Returns whether a host has been silent for long. */

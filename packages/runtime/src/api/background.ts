@@ -42,7 +42,10 @@ export interface BackgroundTask {
   fail(error: RaftError, retryMs?: number, isWanted?: () => boolean): number;
   /** Forgets the failures, because an attempt has succeeded or none is needed any more. */
   clear(): void;
-  /** Returns `step`. The task counts as hanging once it has waited longer than `limitMs` for `what`. */
+  /**
+   * Returns `step`. The task counts as hanging once it has waited longer than `limitMs` for `what`. A pause
+   * of the process does not make it hang.
+   */
   watch<T>(what: string, limitMs: number, step: Promise<T>): Promise<T>;
 }
 

@@ -235,6 +235,7 @@ export class ReplicaParts<Query, Answer> {
     this.heartbeats?.onTicks(count, this.#isCalm);
     this.diskGuard.onTicks(count);
     this.logReader.onTicks();
+    this.background.checkWaits();
     this.memory.onTicks();
     this.state.lag.onTicks(count);
     this.admission.onTicks(count, this.proposals.awaitsAnswer);

@@ -36,12 +36,25 @@ const rules: { readonly [Name in TaskName]?: Rule } = {
 const pauseFactorMax = 8;
 /** An error may come from the user's code or from another node, and travels in every status. */
 const reasonLengthMax = 500;
+/**
+ * The time between two checks of a wait counts for at most this share of its limit. A longer gap means that
+ * the process was paused or blocked, and so could not notice that the wait was over.
+ */
+const gapShareMax = 1 / 4;
 
 interface Trouble {
   readonly name: TaskName;
   readonly peer: NodeId | undefined;
   readonly reason: string;
   readonly beganAt: number;
+}
+
+interface Wait extends Trouble {
+  readonly key: string;
+  readonly limitMs: number;
+  checkedAt: number;
+  /** How much of the wait counts towards `limitMs`. */
+  countedMs: number;
 }
 
 interface Failures extends Trouble {
@@ -58,7 +71,7 @@ interface Failures extends Trouble {
 export class BackgroundTasks implements Background {
   readonly #clock: Pick<Clock, "now">;
   readonly #failures = new LazyMap<string, Failures>();
-  readonly #waits = new LazySet<Trouble & { readonly key: string; readonly limitMs: number }>();
+  readonly #waits = new LazySet<Wait>();
   #isSweeping = false;
 
   constructor(clock: Pick<Clock, "now">) {
@@ -79,7 +92,17 @@ export class BackgroundTasks implements Background {
       },
       clear: () => void this.#failures.delete(key),
       watch: (reason, limitMs, step) => {
-        const wait = { key, name, peer, reason, beganAt: this.#clock.now(), limitMs };
+        const beganAt = this.#clock.now();
+        const wait = {
+          key,
+          name,
+          peer,
+          reason,
+          beganAt,
+          limitMs,
+          checkedAt: beganAt,
+          countedMs: 0,
+        };
         const end = (): void => void this.#waits.delete(wait);
         this.#waits.add(wait);
         step.then(end, end);
@@ -92,6 +115,7 @@ export class BackgroundTasks implements Background {
     if (this.#failures.size + this.#waits.size === 0) return undefined;
     const now = this.#clock.now();
     this.#sweep(now);
+    this.checkWaits();
     const found = new Map<string, FailingTask>();
     const add = (
       key: string,
@@ -102,13 +126,23 @@ export class BackgroundTasks implements Background {
         found.set(key, { name, peer, failureCount, reason, forMs: now - beganAt });
       }
     };
-    for (const wait of this.#waits) if (now - wait.beganAt >= wait.limitMs) add(wait.key, wait, 0);
+    for (const wait of this.#waits) if (wait.countedMs >= wait.limitMs) add(wait.key, wait, 0);
     for (const [key, failures] of this.#failures) {
       const { name, count, beganAt, lastAt } = failures;
       const { afterCount, afterMs } = ruleOf(name);
       if (count >= afterCount && lastAt - beganAt >= afterMs) add(key, failures, count);
     }
     return found.size === 0 ? undefined : [...found.values()];
+  }
+
+  /** Counts the time of the waits, at every tick. For copies without ticks, their host polls `failing`. */
+  checkWaits(): void {
+    if (this.#waits.size === 0) return;
+    const now = this.#clock.now();
+    for (const wait of this.#waits) {
+      wait.countedMs += Math.min(now - wait.checkedAt, gapShareMax * wait.limitMs);
+      wait.checkedAt = now;
+    }
   }
 
   /** Gives the tasks that depend on a leader a fresh start. */

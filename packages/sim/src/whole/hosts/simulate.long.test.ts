@@ -24,3 +24,7 @@ test.for([411_647_241_198, 411_647_241_232])(
     await expect(hostsSimulation().simulate(seed)).resolves.toBeDefined();
   },
 );
+
+test("a host does not blame its disk for a pause of its process", async () => {
+  await expect(hostsSimulation().simulate(280_966_394_658)).resolves.toBeDefined();
+});
