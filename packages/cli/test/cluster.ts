@@ -13,7 +13,7 @@ import { startCommand } from "./command-process.ts";
 
 /** Whether `text` has the code of a finding that any node may have while the machine is busy. */
 export function isAboutLoad(text: string): boolean {
-  return /\b(disk_stuck|disk_slow|loop_late)\b/.test(text);
+  return /\b(disk_stuck|disk_slow|loop_late|member_slow)\b/.test(text);
 }
 
 const loading = new Set<Subprocess>();

@@ -10,6 +10,7 @@ export type Section =
   | "the-data-is-gone-after-a-restart"
   | "calls-fail-because-there-is-no-leader"
   | "a-member-is-unreachable-or-falls-behind"
+  | "one-member-is-slow"
   | "one-more-failure-would-stop-the-group"
   | "calls-are-slow-time-out-or-are-refused-as-busy"
   | "a-call-is-rejected"

@@ -51,6 +51,25 @@ test("each lack of a majority is told once, and so is a peer that never answers"
   expect(await run(30)).toEqual(noMajority);
 });
 
+test("a slow member is told once, whoever leads and however the traffic comes and goes", async () => {
+  const { replica } = (await Cluster.ready(3)).leader;
+  const sound = replica.status();
+  const slowMembers = [{ id: sound.id, cause: "disk", ms: 300, othersMs: 2 }] as const;
+  const [told, looks] = [new Array<string>(), new ManualClock()];
+  new ReplicaWarnings((error) => told.push(error.message), looks).watch(replica);
+  const status = vi.spyOn(replica, "status");
+  const run = (seconds: number, changes: object = {}): string[] => {
+    status.mockReturnValue({ ...sound, ...changes });
+    looks.advance(1000 * seconds);
+    return told.splice(0);
+  };
+  expect(run(1, { slowMembers })).toEqual(saying(/has a slow disk.*It is the leader/));
+  expect(run(600)).toEqual([]);
+  expect(run(60, { slowMembers, leader: (sound.id % 3) + 1 })).toEqual([]);
+  expect(run(3700)).toEqual([]);
+  expect(run(60, { slowMembers })).toHaveLength(1);
+});
+
 test("a save that keeps throwing is told once, and again only after it has worked", async () => {
   const cluster = new Cluster(1, { ...slow, snapshotEveryCount: 1 });
   const stateMachine = new Ledger();

@@ -3,7 +3,7 @@ export * from "./index.ts";
 
 export type { InnerHost, LibraryCompanion, LibraryHost } from "./api/companion.ts";
 export type { BufferPort } from "./api/buffers.ts";
-export { ranked } from "./api/finding.ts";
+export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";
 export { isPromiseLike } from "./api/state-machine.ts";
@@ -16,6 +16,7 @@ export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./e
 export { isOneGroup } from "./explain/group.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
+export { slowMemberMemoryMs } from "./explain/slowness.ts";
 export { arbiterInWords, continueCommand } from "./explain/arbiter.ts";
 export { backupInWords } from "./explain/backup.ts";
 export { named, nodes, overdueMs, shortOrigin, span } from "./explain/words.ts";
@@ -57,7 +58,12 @@ export { Names } from "./network/names.ts";
 export { readableOrigin, tellApart } from "./network/origin.ts";
 export { guestCountDefault, PeerBook, type Admission } from "./network/peer-book.ts";
 export { WrappedNetwork } from "./network/wrapped.ts";
-export { eventTextLengthMax, reportedEventOf } from "./observe/event-words.ts";
+export {
+  eventTextLengthMax,
+  reportedEventOf,
+  type ToldEvent,
+  withHandover,
+} from "./observe/event-words.ts";
 export { Events } from "./observe/events.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";

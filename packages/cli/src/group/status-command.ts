@@ -3,6 +3,7 @@ import { directoryOf, endpointIn, parseEndpoint, SilenceError } from "@quorate/c
 import { type NodeId, pointerTo, RaftError } from "@quorate/core";
 import { askInDirectory, NodeClock } from "@quorate/node";
 import {
+  deservesNotice,
   explainGroup,
   type Finding,
   Scope,
@@ -279,6 +280,6 @@ function linesOf(
   const source = saidBy.length < 2 ? "" : ` (reported by nodes ${saidBy.join(", ")})`;
   const lines = [`${paint[severity](severity)} ${code}: ${message}${source}`];
   if (remedy !== "") lines.push(`  to do: ${remedy}`);
-  if (severity !== "info") lines.push(`  see: ${pointerTo(sectionOfFinding(code))}`);
+  if (deservesNotice({ code, severity })) lines.push(`  see: ${pointerTo(sectionOfFinding(code))}`);
   return lines;
 }

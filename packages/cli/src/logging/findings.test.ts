@@ -103,3 +103,9 @@ test("FindingLog tells information at level debug, and aloud once it becomes mor
   expect(verbose.look(passing)).toEqual(["debug On."]);
   expect([verbose.look(), verbose.look()]).toEqual([[], ["debug resolved: On."]]);
 });
+
+test("FindingLog warns of a slow member, although that finding is only information", () => {
+  const { look } = newLog("info");
+  const member = { ...slow, code: "member_slow", severity: "info" } as const;
+  expect([look(member), look(member), look(member)]).toEqual([[], ["warn It is slow."], []]);
+});

@@ -1,6 +1,7 @@
 import {
   type AlertOptions,
   Alerts,
+  deservesNotice,
   explain,
   type Finding,
   findingKey,
@@ -80,8 +81,8 @@ export class FindingLog {
     else if (watched.logged !== undefined) return;
     const { severity, code, message, remedy, peers, index } = finding;
     const isNews = this.#recent.note(key);
-    const level = severity === "warning" ? "warn" : severity;
-    watched.logged = isNews && level !== "info" ? "aloud" : "quietly";
+    const level = severity === "error" ? "error" : "warn";
+    watched.logged = isNews && deservesNotice(finding) ? "aloud" : "quietly";
     const detail = { code, peers, index, remedy };
     this.#log[watched.logged === "aloud" ? level : "debug"](detail, message);
   }

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { ReplicaEvent } from "@quorate/runtime";
+import type { ToldEvent } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { textOf } from "../../../../scripts/reference/page.ts";
 import { createLog } from "./log.ts";
@@ -13,11 +13,17 @@ const confState = {
   learnersNext: [],
   autoLeave: false,
 };
-const events: readonly ReplicaEvent[] = [
+const events: readonly ToldEvent[] = [
   { kind: "leader-changed", term: 2, leader: 1 },
   { kind: "leader-changed", term: 2, leader: 0 },
   { kind: "role-changed", term: 2, role: "candidate" },
-  { kind: "role-changed", term: 2, role: "follower", reason: "no-quorum" },
+  {
+    kind: "role-changed",
+    term: 2,
+    role: "follower",
+    reason: "transferred",
+    handover: { from: 7, to: 2, term: 1, reason: "slow" },
+  },
   { kind: "role-changed", term: 2, role: "leader" },
   { kind: "peer-connected", peer: 2 },
   { kind: "peer-disconnected", peer: 2, reason: "reset" },

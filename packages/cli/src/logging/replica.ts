@@ -6,6 +6,7 @@ import {
   type Mended,
   type Missing,
   type ReplicaEvent,
+  type ToldEvent,
 } from "@quorate/runtime";
 import type { Logger } from "pino";
 
@@ -20,7 +21,7 @@ const refusalAlerts: AlertOptions = { keyCountMax: 1024, whenFull: "forget-idles
  * entry. Events that a misconfigured peer causes again and again are logged once. Every line has the kind of
  * its event in `event`; `docs/reference/logs.md` lists them, with their fields.
  */
-export function replicaLogger(replicaLog: Logger): (event: ReplicaEvent) => void {
+export function replicaLogger(replicaLog: Logger): (event: ToldEvent) => void {
   const refused = new Alerts(refusalAlerts);
   return (event) => {
     const log = replicaLog.child({ event: event.kind });
@@ -105,10 +106,11 @@ export function repairLogger(log: Logger): {
 
 function logRole(
   log: Logger,
-  { role, term, reason }: Extract<ReplicaEvent, { readonly kind: "role-changed" }>,
+  { role, term, reason, handover }: Extract<ToldEvent, { readonly kind: "role-changed" }>,
 ): void {
   const level = reason !== undefined && planned.has(reason) ? "info" : "warn";
-  if (reason !== undefined) log[level]({ term, reason }, "no longer the leader");
+  const fields = { term, reason, handover: handover?.reason, to: handover?.to };
+  if (reason !== undefined) log[level](fields, "no longer the leader");
   else if (role === "candidate") log.info({ term }, "election started");
   else log.debug({ role, term }, `became ${role}`);
 }

@@ -124,6 +124,10 @@ function addTiming(command: Command): void {
     .option(
       "--no-early-elections",
       "wait for the election timeout even if the leader's process or machine is gone",
+    )
+    .option(
+      "--no-hand-over-when-slow",
+      "keep leading even if another voter is much faster or reaches more members",
     );
 }
 

@@ -15,7 +15,7 @@ import {
   warnOfWeakSync,
   withTracing,
 } from "@quorate/node";
-import type { Companion } from "@quorate/runtime";
+import { type Companion, withHandover } from "@quorate/runtime";
 import {
   GroupOverview,
   type HttpServerOptions,
@@ -118,7 +118,8 @@ export class NodeParts {
   attach(started: KvReplica, home: Home): void {
     const replica = this.#tracer === undefined ? started : withTracing(started, this.#tracer);
     this.#attached = { replica, home };
-    replica.subscribe(replicaLogger(this.#self.log));
+    const logEvent = replicaLogger(this.#self.log);
+    replica.subscribe((event) => logEvent(withHandover(event, replica)));
     this.#metrics.watch(replica, this.#assembly.member);
     this.#self.keepRecord(replica, home);
     this.#http?.attach(replica);

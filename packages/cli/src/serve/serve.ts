@@ -37,6 +37,7 @@ interface NodeOptions extends SecuritySettings, Omit<ProcessOptions, "id"> {
   readonly leaseReads: boolean;
   /** Whether a leader is replaced as soon as its process has ended. */
   readonly earlyElections: boolean;
+  readonly handOverWhenSlow: boolean;
   /** When to take snapshots, and how many entries to keep after one. */
   readonly snapshotEveryCount: number;
   readonly snapshotEveryBytes: number;
@@ -145,6 +146,7 @@ function replicaOf(options: NodeOptions, log: Logger): Omit<NodePlan["replica"],
     tls: peerTlsOf(options, log),
     tickMs: options.tickMs,
     earlyElections: options.earlyElections,
+    handOverWhenSlow: options.handOverWhenSlow,
     snapshotEveryCount: options.snapshotEveryCount,
     snapshotEveryBytes: options.snapshotEveryBytes,
     snapshotTailCount: options.snapshotTailCount,

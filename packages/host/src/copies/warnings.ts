@@ -1,5 +1,11 @@
 import type { NodeId } from "@quorate/core";
-import { Alerts, type Clock, type Missing, repairWarning } from "@quorate/runtime";
+import {
+  Alerts,
+  type Clock,
+  type Missing,
+  repairWarning,
+  slowMemberMemoryMs,
+} from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import { errorForHosts } from "../observe/advice.ts";
 import { groupsNamed } from "../observe/words.ts";
@@ -15,6 +21,7 @@ const gapTimeoutsMax = 60;
 export class HostWarnings {
   readonly #onError: (error: Error) => void;
   readonly #alerts: Alerts;
+  readonly #slowHosts: Alerts;
   /** The warnings that the next `flush` emits, by cause. Until then they collect the names of groups. */
   readonly #queued = new Map<string, { readonly names: Set<string>; explain: Explanation }>();
 
@@ -24,12 +31,18 @@ export class HostWarnings {
       { isPolled: true, clearsAfterMs: gapTimeoutsMax * electionMs + 1 },
       clock,
     );
+    this.#slowHosts = new Alerts({ isPolled: true, clearsAfterMs: slowMemberMemoryMs }, clock);
   }
 
   /** Notes that `cause` holds. `name` is the group that it concerns, if any. */
   note(cause: string, name: string | undefined, explain: Explanation): void {
     if (this.#alerts.note(cause)) this.#queued.set(cause, { names: new Set(), explain });
     if (name !== undefined) this.#queued.get(cause)?.names.add(name);
+  }
+
+  /** Notes that a host is slow. That is measured only while there is traffic, and so is remembered longer. */
+  noteSlow(cause: string, explain: () => Error): void {
+    if (this.#slowHosts.note(cause)) this.#queued.set(cause, { names: new Set(), explain });
   }
 
   /** The `onMissing` of the copy `node` of a group. Each damaged place is a cause of its own. */
@@ -49,5 +62,6 @@ export class HostWarnings {
       this.#onError(errorForHosts(explain(groupsNamed([...names]))));
     }
     this.#alerts.sweep();
+    this.#slowHosts.sweep();
   }
 }

@@ -25,6 +25,7 @@ const corrections: readonly (readonly [RegExp, string])[] = [
     "Nothing for a copy. For a host, call members.add on another.",
   ],
   [/Ask for the change of members again: /g, "Nothing: the hosts ask for the change again, and "],
+  [/ If it is far away on purpose, give the other voters a higher priority\./g, ""],
   [/--join\b/g, "`join: true`"],
 ];
 

@@ -44,6 +44,7 @@ interface LocalGroup extends Pick<GroupFacts, "state" | "failure"> {
 /** Says how a host is doing, to its program and to the other hosts. It works only when it is asked. */
 export class Inspector implements HostInspector {
   readonly catalog: Replica<undefined, undefined>;
+  readonly hostOf: HostInspector["hostOf"] = hostOf;
   readonly #deps: InspectorDeps;
 
   constructor(deps: InspectorDeps) {

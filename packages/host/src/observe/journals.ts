@@ -5,11 +5,12 @@ import {
   LoadRing,
   type LoadSample,
   Recent,
-  type ReplicaEvent,
   type ReplicaObserver,
   type ReportedEvent,
   reportedEventOf,
   type Timer,
+  type ToldEvent,
+  withHandover,
 } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { CopyQuestion, HostInspector, InspectedCopy } from "../api/overview.ts";
@@ -51,7 +52,7 @@ export class Journals {
     const { leader, state } = replica.status();
     journal.leader = leader;
     journal.isRunning = state === "running";
-    replica.subscribe((event) => journal.note(event));
+    replica.subscribe((event) => journal.note(withHandover(event, replica)));
     const kept: Kept = { set: named.name, replica, journal, ends: [] };
     this.#open.set(id, kept);
     for (const follower of this.#followers) kept.ends.push(follower(kept));
@@ -86,7 +87,7 @@ class CopyJournal {
   /** The time of day, by a clock that never goes back. */
   readonly #now: () => number;
   readonly #run: string;
-  readonly #events = new Recent<readonly [atMs: number, ReplicaEvent]>(eventCountMax);
+  readonly #events = new Recent<readonly [atMs: number, ToldEvent]>(eventCountMax);
   #load: LoadRing | undefined;
   #watch: Timer | undefined;
 
@@ -101,7 +102,7 @@ class CopyJournal {
     return loadObserver(() => this.#load, other);
   }
 
-  note(event: ReplicaEvent): void {
+  note(event: ToldEvent): void {
     if (event.kind === "leader-changed") this.leader = event.leader;
     else if (event.kind === "disk-full") this.isRunning = false;
     else if (event.kind === "disk-recovered") this.isRunning = true;

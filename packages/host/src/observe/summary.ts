@@ -2,7 +2,7 @@ import type { NodeId } from "@quorate/core";
 import { type Finding, type FindingCode, ranked } from "@quorate/runtime";
 import { hostOf } from "../api/ids.ts";
 import { type GroupFacts, spareOf } from "./facts.ts";
-import { aboutHosts, groupsNamed } from "./words.ts";
+import { aboutHosts, groupsNamed, placeNamed } from "./words.ts";
 
 /** What is about the process or its links, whichever group has noticed. */
 const ofProcess: ReadonlySet<FindingCode> = new Set([
@@ -77,8 +77,7 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
   const byCause = new Map<string, (Finding & { readonly name: string | undefined })[]>();
   for (const { name, findings } of all) {
     for (const finding of findings) {
-      const { code, subject = "" } = finding;
-      const key = `${code} ${peersOf(finding)?.join() ?? ""} ${subject}`;
+      const key = causeOf(finding);
       const same = byCause.get(key) ?? [];
       byCause.set(key, same);
       if (same.length === 0 || same.at(-1)?.name !== name) same.push({ ...finding, name });
@@ -89,7 +88,7 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
     if (worst === undefined) return [];
     const { code, severity, subject, name } = worst;
     const groups = same.flatMap((one) => one.name ?? []);
-    const place = name === undefined ? "the catalog" : groupsNamed([name]);
+    const place = placeNamed(name);
     const others =
       groups.length > 1 || groups[0] !== name ? ` This concerns ${groupsNamed(groups)}.` : "";
     const words = aboutHosts(worst.message);
@@ -105,7 +104,13 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
   });
 }
 
+/** A key that the findings of all groups share if they have the same cause. */
+export function causeOf(finding: Finding): string {
+  return `${finding.code} ${peersOf(finding)?.join() ?? ""} ${finding.subject ?? ""}`;
+}
+
 /** The hosts that tell one cause from another. In other findings, the peers differ from group to group. */
 function peersOf({ code, peers }: Finding): readonly NodeId[] | undefined {
+  if (code === "member_slow") return peers?.map(hostOf).toSorted((a, b) => a - b);
   return ofPeer.has(code) || ofProcess.has(code) ? peers?.map(hostOf) : undefined;
 }

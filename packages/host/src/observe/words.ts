@@ -14,6 +14,11 @@ export function groupsNamed(groups: readonly (string | { readonly name: string }
   return `${groups.length} groups (${names.join(", ")}${more})`;
 }
 
+/** The group `name`, or else the catalog, as part of a sentence. */
+export function placeNamed(name: string | undefined): string {
+  return name === undefined ? "the catalog" : groupsNamed([name]);
+}
+
 /** The hosts `ids`, as part of a sentence. */
 export function hostsNamed(ids: readonly NodeId[]): string {
   return `${ids.length === 1 ? "host" : "hosts"} ${ids.join(", ")}`;

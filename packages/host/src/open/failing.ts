@@ -7,14 +7,16 @@ import {
   sectionOfFinding,
 } from "@quorate/runtime";
 import type { HostWarnings } from "../copies/warnings.ts";
-import { aboutHosts } from "../observe/words.ts";
+import { causeOf } from "../observe/summary.ts";
+import { aboutHosts, placeNamed } from "../observe/words.ts";
 
 /** How long a copy may be stalled or overloaded without a warning, and how long it may restore. */
 const patienceMs = 10_000;
 const restoreMs = 30_000;
 
 /**
- * Warns of the state machine and the background work of a copy of the group `name`, or else of the catalog.
+ * Warns of the state machine, the background work and the slow members that a copy reports. The copy belongs
+ * to the group `name`, or else to the catalog.
  */
 export function noteFailing(
   replica: Pick<Replica<never, unknown>, "mayBeStrained" | "status">,
@@ -24,15 +26,24 @@ export function noteFailing(
   if (replica.mayBeStrained !== true) return;
   const status = replica.status();
   for (const finding of explain(status)) {
+    if (finding.code === "member_slow") {
+      // The groups of a slow host notice it one after another, so the first speaks for all.
+      warnings.noteSlow(causeOf(finding), () =>
+        warningOf(finding, "unavailable", `In ${placeNamed(name)}: `),
+      );
+    }
     const errorCode = warningCodeOf(finding, status);
     if (errorCode === undefined) continue;
-    const { code, subject = "", message, remedy } = finding;
-    warnings.note(`${code} ${subject} ${name === undefined}`, name, (groups) => {
-      const place = name === undefined ? "" : `In ${groups}: `;
-      const error = new RaftError(errorCode, place + aboutHosts(`${message} ${remedy}`));
-      return presented(error, { section: sectionOfFinding(code) });
-    });
+    const { code, subject = "" } = finding;
+    warnings.note(`${code} ${subject} ${name === undefined}`, name, (groups) =>
+      warningOf(finding, errorCode, name === undefined ? "" : `In ${groups}: `),
+    );
   }
+}
+
+function warningOf({ code, message, remedy }: Finding, errorCode: ErrorCode, place: string): Error {
+  const error = new RaftError(errorCode, place + aboutHosts(`${message} ${remedy}`));
+  return presented(error, { section: sectionOfFinding(code) });
 }
 
 /** The code of the warning that a finding deserves by now, if it deserves one. */

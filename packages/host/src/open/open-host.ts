@@ -107,6 +107,7 @@ function catalogOptionsOf(options: OpenHostOptions) {
     clock,
     random,
     signal,
+    handOverWhenSlow: options.limits?.handOverWhenSlow !== false,
     leadsAlone: true,
     leadsFirst: id === Math.min(...voters),
     flightRecorderBytes: 0,

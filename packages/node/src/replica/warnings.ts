@@ -14,10 +14,12 @@ import {
   explain,
   type Finding,
   type FindingCode,
+  findingKey,
   type Replica,
   type ReplicaEvent,
   type ReplicaStatus,
   sectionOfFinding,
+  slowMemberMemoryMs,
 } from "@quorate/runtime";
 import type { RefusedConnection } from "../network/handshake.ts";
 import { GuestClock } from "../system/clock.ts";
@@ -96,6 +98,8 @@ export class ReplicaWarnings {
   readonly #clock: Clock;
   #polledMs = 0;
   readonly #alerts = new Alerts(findingAlerts, { now: () => this.#polledMs });
+  /** Slow members are measured only while there is traffic, so their findings come and go with it. */
+  readonly #slowMembers: Alerts;
   /** The reasons of refusals, by peer and code, until the peer connects. */
   readonly #refusals = new Map<string, string>();
   /** The group that peers belonged to while this node had no data. */
@@ -108,6 +112,7 @@ export class ReplicaWarnings {
   constructor(warn: (error: RaftError) => void, clock: Clock = new GuestClock()) {
     this.#warn = warn;
     this.#clock = clock;
+    this.#slowMembers = new Alerts({ isPolled: true, clearsAfterMs: slowMemberMemoryMs }, clock);
   }
 
   /** Polls `replica` until it ends. Keeps no process alive. */
@@ -129,6 +134,9 @@ export class ReplicaWarnings {
     this.#polledMs += pollMs;
     const found = new Set<string>();
     for (const finding of explain(status)) {
+      if (finding.code === "member_slow" && this.#slowMembers.note(findingKey(finding))) {
+        this.#warn(warningOf(finding, "unavailable"));
+      }
       const rule = ruleOf(finding, status);
       if (rule === undefined) continue;
       const key = alertKeyOf(finding, rule);
@@ -137,6 +145,7 @@ export class ReplicaWarnings {
       if (this.#alerts.note(key, rule)) this.#warn(warningOf(finding, rule.code));
     }
     this.#alerts.sweep();
+    this.#slowMembers.sweep();
   }
 
   /** Says why `close` takes long. */

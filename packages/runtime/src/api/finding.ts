@@ -5,7 +5,7 @@ import type { LogIndex, NodeId } from "@quorate/core";
  *
  * - `error`: something does not work.
  * - `warning`: everything works, but less well or less safely than it should.
- * - `info`: the condition will pass by itself, or somebody wanted it.
+ * - `info`: the condition will pass by itself, or somebody may have wanted it.
  */
 export type Severity = "error" | "warning" | "info";
 
@@ -66,6 +66,7 @@ export const findingCodes = [
   "peer_silent",
   "peer_stalled",
   "instance_silent",
+  "member_slow",
   // What the next loss would cost a group that forms itself, or the groups on hosts.
   "no_spare_voter",
   "voters_not_spread",
@@ -132,4 +133,9 @@ export function ranked<F extends Finding>(findings: readonly F[]): F[] {
 /** Returns a key that identifies a finding even when the numbers in its message have changed. */
 export function findingKey({ code, peers = [], subject = "" }: Finding): string {
   return [code, ...peers, subject].join(" ").trimEnd();
+}
+
+/** Whether people should be told of a finding unasked. That does not mean that the group is unhealthy. */
+export function deservesNotice({ code, severity }: Pick<Finding, "code" | "severity">): boolean {
+  return severity !== "info" || code === "member_slow";
 }

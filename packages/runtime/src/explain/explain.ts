@@ -8,6 +8,7 @@ import { explainEnd, explainNode } from "./node.ts";
 import { explainOrigins } from "./origin.ts";
 import { explainOverload } from "./overload.ts";
 import { explainLinks, explainPeers, explainWork } from "./peers.ts";
+import { explainSlowness } from "./slowness.ts";
 import { type Finding, ranked } from "../api/finding.ts";
 
 /** What the status of a node of an earlier version may lack. */
@@ -39,6 +40,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
     ...(forming === undefined
       ? [...explainOrigins(status), ...explainLeader(status), ...explainPeers(status)]
       : explainForming({ ...status, forming })),
+    ...explainSlowness(status),
     ...explainWork(status),
   ];
   return ranked([...findings, ...explainBackground(status, findings)]);

@@ -135,7 +135,12 @@ function merged(
       // A finding that names no other nodes is about the node that reports it.
       const key = `${finding.peers === undefined ? id : none} ${findingKey(finding)}`;
       const known = byKey.get(key);
-      byKey.set(key, { ...(known ?? finding), saidBy: [...(known?.saidBy ?? []), id] });
+      // The other voters only repeat what the leader has told them of slow members.
+      const isSource = status === leader && finding.code === "member_slow";
+      byKey.set(key, {
+        ...(isSource ? finding : (known ?? finding)),
+        saidBy: [...(known?.saidBy ?? []), id],
+      });
     }
   }
   return [...byKey.values()];

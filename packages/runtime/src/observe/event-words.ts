@@ -2,7 +2,8 @@ import { type ConfState, type NodeId, none, shortened } from "@quorate/core";
 import type { Severity } from "../api/finding.ts";
 import type { ReportedEvent } from "../api/group-update.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
-import type { LeadershipEnd } from "../api/status.ts";
+import type { HandoverNews, HandoverReason } from "../api/slowness.ts";
+import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 
 /** The longest text of an event, in characters. */
 export const eventTextLengthMax = 500;
@@ -10,10 +11,23 @@ export const eventTextLengthMax = 500;
 /** How serious an event is, and the rest of a sentence that begins with the node. */
 type Words = readonly [Severity, string];
 
+/** An event, with the handover that has caused it, if that is known. */
+export type ToldEvent = ReplicaEvent & { readonly handover?: HandoverNews };
+
+/** Adds the handover to an event that ends a leadership. Call this while `replica` emits the event. */
+export function withHandover(
+  event: ReplicaEvent,
+  replica: { status(): Pick<ReplicaStatus, "id" | "lastHandover"> },
+): ToldEvent {
+  if (event.kind !== "role-changed" || event.reason !== "transferred") return event;
+  const { id, lastHandover: handover } = replica.status();
+  return handover?.from === id && handover.term >= event.term - 1 ? { handover, ...event } : event;
+}
+
 /** `event` of node `id` in words; undefined if it is not worth telling. */
 export function reportedEventOf(
   id: NodeId,
-  event: ReplicaEvent,
+  event: ToldEvent,
   atMs: number,
 ): ReportedEvent | undefined {
   const words = wordsOf(id, event);
@@ -24,7 +38,7 @@ export function reportedEventOf(
   return { atMs, kind: event.kind, severity, text };
 }
 
-function wordsOf(id: NodeId, event: ReplicaEvent): Words | undefined {
+function wordsOf(id: NodeId, event: ToldEvent): Words | undefined {
   switch (event.kind) {
     case "leader-changed": {
       const { leader, term } = event;
@@ -36,7 +50,7 @@ function wordsOf(id: NodeId, event: ReplicaEvent): Words | undefined {
     }
     case "role-changed":
       if (event.reason !== undefined) {
-        const [severity, why] = leadershipEnds[event.reason];
+        const [severity, why] = handedOver(event) ?? leadershipEnds[event.reason];
         return [severity, `is no longer the leader: ${why}`];
       }
       // `leader-changed` tells who leads and who follows.
@@ -88,6 +102,22 @@ const leadershipEnds: Record<LeadershipEnd, Words> = {
   "shutting-down": ["info", "it is stopping"],
   transferred: ["info", "it handed leadership over"],
 };
+
+/** The other reasons have a `LeadershipEnd` of their own. */
+const handoverCauses: { readonly [Reason in HandoverReason]?: Words } = {
+  requested: ["info", "on request"],
+  "state-machine": ["warning", "because its own state machine had fallen behind"],
+  unreachable: ["warning", "which reaches more members"],
+  slow: ["warning", "which is much faster"],
+  priority: ["info", "which has a higher priority"],
+  placement: ["info", "to spread the leaders over the hosts"],
+};
+
+function handedOver({ handover }: ToldEvent): Words | undefined {
+  if (handover === undefined) return undefined;
+  const cause = handoverCauses[handover.reason];
+  return cause && [cause[0], `it handed leadership over to node ${handover.to}, ${cause[1]}`];
+}
 
 function listed({ voters, votersOutgoing, learners }: ConfState): string {
   return Object.entries({ voters, "outgoing voters": votersOutgoing, learners })

@@ -81,7 +81,7 @@ export class MeasuredHost {
       set?.counters.push(status.counters);
     }
     const host = this.#host;
-    const summed = summedStatus(host.inspector.catalog.status(), [...sets.values()]);
+    const summed = summedStatus(host.inspector, [...sets.values()]);
     return (this.#figures = { ...host.status(), findings: host.explain(), sets, summed });
   }
 
@@ -90,13 +90,24 @@ export class MeasuredHost {
   }
 }
 
-function summedStatus(own: ReplicaStatus, sets: readonly SetFigures[]): ReplicaStatus {
+function summedStatus(
+  { catalog, hostOf }: Host["inspector"],
+  sets: readonly SetFigures[],
+): ReplicaStatus {
+  const own = catalog.status();
   const all = [own, ...sets.flatMap(({ copies }) => copies)];
   return {
     ...own,
     counters: sets.flatMap(({ counters }) => counters).reduce(added, own.counters),
     pending: all.map(({ pending }) => pending).reduce(added),
     overload: all.find(({ overload }) => overload !== undefined)?.overload,
+    slowMembers: all
+      .flatMap(({ slowMembers = [] }) => slowMembers)
+      .map((slow) => ({
+        ...slow,
+        id: hostOf(slow.id),
+        peer: slow.peer === undefined ? undefined : hostOf(slow.peer),
+      })),
     logBytes: sum(all, ({ logBytes }) => logBytes),
     unpersistedBytes: sum(all, ({ unpersistedBytes }) => unpersistedBytes),
     unappliedBytes: sum(all, ({ unappliedBytes }) => unappliedBytes),

@@ -78,6 +78,7 @@ export class NodeMetrics {
     this.#addLog();
     this.#addQueues();
     this.#addPeers();
+    this.#addSlowMembers();
     for (const metric of [...figureMetrics, ...formingMetrics]) {
       this.#addFigure(metric, () => this.#status ?? this.#replica?.status());
     }
@@ -206,6 +207,20 @@ export class NodeMetrics {
       "quorate_apply_lag_entries",
       "Committed entries that are not yet applied.",
       ({ commitIndex, appliedIndex }) => commitIndex - appliedIndex,
+    );
+  }
+
+  #addSlowMembers(): void {
+    this.#gauge(
+      "quorate_slow_member_seconds",
+      "Delay of each voter that is much slower than the others, by cause.",
+      ["member", "cause"],
+      (gauge, { slowMembers = [] }) => {
+        // The groups of a host each have a figure, of which the largest is set last.
+        for (const { id, peer = id, cause, ms } of slowMembers.toSorted((a, b) => a.ms - b.ms)) {
+          for (const member of [id, peer]) gauge.set({ member, cause }, ms / 1000);
+        }
+      },
     );
   }
 

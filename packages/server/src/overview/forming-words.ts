@@ -1,10 +1,10 @@
 import { type ConfState, isJoint, membersOf, type NodeId, none, shortened } from "@quorate/core";
 import {
   eventTextLengthMax,
-  type ReplicaEvent,
   type ReplicaStatus,
   type ReportedEvent,
   reportedEventOf,
+  type ToldEvent,
 } from "@quorate/runtime";
 
 /** What all instances see alike. Each tells it only to its own viewers, who would read it 50 times. */
@@ -26,7 +26,7 @@ export class FormingWords {
   }
 
   /** See `reportedEventOf`. */
-  of(id: NodeId, event: ReplicaEvent, atMs: number): ReportedEvent | undefined {
+  of(id: NodeId, event: ToldEvent, atMs: number): ReportedEvent | undefined {
     const { kind } = event;
     const told = (text: string): ReportedEvent | undefined =>
       text === "" ? undefined : { atMs, kind, severity: "info", text };

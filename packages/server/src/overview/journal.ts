@@ -6,10 +6,10 @@ import {
   LoadRing,
   type MemberView,
   Recent,
-  type ReplicaEvent,
   type ReplicaStatus,
   type ReportedEvent,
   reportedEventOf,
+  type ToldEvent,
 } from "@quorate/runtime";
 import { version } from "../version.ts";
 import type { FormingWords } from "./forming-words.ts";
@@ -34,7 +34,7 @@ export class Journal {
   }
 
   /** Keeps `event` of node `id`, if it is worth telling. Returns whether it is. */
-  note(id: NodeId, event: ReplicaEvent, words?: FormingWords): boolean {
+  note(id: NodeId, event: ToldEvent, words?: FormingWords): boolean {
     const atMs = this.#now();
     if (event.kind === "message-refused") {
       // A misconfigured peer would soon push out all other events.

@@ -8,6 +8,7 @@ import {
   loadObserver,
   type ReplicaObserver,
   type ReplicaStatus,
+  withHandover,
 } from "@quorate/runtime";
 import { FormingWords, sharedKinds } from "./forming-words.ts";
 import { Journal } from "./journal.ts";
@@ -112,7 +113,7 @@ export class GroupOverview {
     });
     this.#started = { deps, poller };
     replica.subscribe((event) => {
-      if (!this.#journal.note(replica.id, event, words)) return;
+      if (!this.#journal.note(replica.id, withHandover(event, replica), words)) return;
       // After these, the process may not live to see another round.
       if (event.kind === "failed" || event.kind === "removed") poller.show();
       else poller.hurry();
