@@ -307,6 +307,7 @@ function networkPlanOf(values: Values): NetworkPlan {
     only: only === undefined ? [] : someOf(networkWords.flat(), only),
     against: against === undefined ? undefined : buildIn(against),
     isQuick,
+    minutes: positive("minutes", values.minutes),
   };
 }
 

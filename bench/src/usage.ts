@@ -13,7 +13,8 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                             [--arbiter [--against DIR]] [--whole --against DIR] [--sqlite]
                             [--large [--against DIR]] [--catch-up --against DIR] [--own-runtime]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
-       npm run bench -- --network [--quick] [--only WORD,...] [--against DIR] [--json FILE] [--dir DIR]
+       npm run bench -- --network [--quick] [--only WORD,...] [--against DIR] [--minutes N]
+                            [--json FILE] [--dir DIR]
        npm run bench -- --charts [--json FILE]...
 
   --quick      fewer rounds and less of everything: a look, not a measurement
@@ -49,6 +50,7 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                with --network: also groups of DIR ("old"), or with a leader of one build and followers of
                the other ("new-leader", "old-leader")
   --minutes N  how long the memory is watched under load, with --growth (1; an hour shows most)
+               with --network: how long the rows of "fault" and "even" are watched (1)
   --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
                --hosts: builds the others first, and takes turns with them
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
@@ -57,8 +59,10 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                with --redis: only these of ${redisRows.join(",")}
                with --network: only the rows with these words, from any of these lists:
                  ${networkWords.map((words) => words.join(",")).join("\n                 ")}
-  --network    only groups that get more writes than their links, disks or processors carry, and etcd on
-               such links; needs Linux, gcc, iproute2, user namespaces and /dev/net/tun
+  --network    only groups on emulated links and disks, beside etcd: with more writes than they carry
+               ("overload"), with a slow leader or a cut link ("fault"), with members that all fare alike
+               ("even"), and across zones and regions ("layout"); needs Linux, gcc, iproute2, user
+               namespaces and /dev/net/tun
   --etcd       only quorate etcd beside etcd 3.6, under the same Go client: puts, ranges, watches, memory
   --charts     only draws the charts of docs/charts from the JSON file, or from several
   --own-runtime measures on this Node.js even if it is older than 24, instead of installing 24

@@ -62,9 +62,14 @@ export class NetworkGroup {
     return group;
   }
 
-  /** The members that have started, and were not killed since. */
+  /** The members that have started, and have not ended since. */
   get running(): readonly number[] {
     return this.machines.ids.filter((id) => this.#members.has(id));
+  }
+
+  /** The running members other than `id`. */
+  othersThan(id: number): readonly number[] {
+    return this.running.filter((other) => other !== id);
   }
 
   /** The process that has the state of a member. */
@@ -72,8 +77,11 @@ export class NetworkGroup {
     return this.#member(id).server;
   }
 
-  /** Starts a member, with the data that it had when it was killed. */
-  async startMember(id: number): Promise<void> {
+  /** Starts a member, with the data that it had when it ended. */
+  async startMember(
+    id: number,
+    changes: Pick<Partial<Launch>, "library" | "commandMs"> = {},
+  ): Promise<void> {
     const { machines } = this;
     const { system, libraries, etcd = "etcd" } = this.#plan;
     const addresses = machines.ids.map(
@@ -86,6 +94,7 @@ export class NetworkGroup {
       dataDir: join(this.#dir, String(id)),
       secret: this.#secret,
       library: libraries?.[id - 1],
+      ...changes,
     };
     const caller = machines.node(id, [program], { ipc: true, ...setting });
     const server =
@@ -100,6 +109,14 @@ export class NetworkGroup {
     const { caller, server } = this.#member(id);
     this.#members.delete(id);
     await Promise.all([caller.kill(), server.kill()]);
+  }
+
+  /** Shuts a member down gracefully, and ends its process. Resolves with what the member knew last. */
+  async stop(id: number): Promise<Standing> {
+    await this.ask(id, "close");
+    const last = await this.ask(id, "standing");
+    await this.kill(id);
+    return last;
   }
 
   /** Has a member carry out a task. Rejects if its process ends first. */

@@ -1,6 +1,6 @@
 // A member of a `NetworkGroup`, together with its callers. A task that throws ends the process.
 import { etcdService } from "./etcd-service.ts";
-import { replicaService, storeService } from "./quorate-services.ts";
+import { hostService, replicaService, storeService } from "./quorate-services.ts";
 import type { Launch } from "./service.ts";
 import { type Tasks, tasksOf } from "./tasks.ts";
 
@@ -19,7 +19,13 @@ export interface Reply<Answer> {
 
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
 const launch = await new Promise<Launch>((resolve) => process.once("message", resolve));
-const services = { replica: replicaService, store: storeService, etcd: etcdService };
+const services = {
+  replica: replicaService,
+  store: storeService,
+  "store-no-thread": storeService,
+  host: hostService,
+  etcd: etcdService,
+};
 const tasks = tasksOf(await services[launch.system](launch));
 const say = (reply: Reply<unknown>): void => void process.send?.(reply);
 

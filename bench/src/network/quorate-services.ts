@@ -1,30 +1,41 @@
 import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
 import type * as Library from "@quorate/app";
+import { at } from "@quorate/core";
 import { type Launch, padded, type Service } from "./service.ts";
 
+const shardCount = 5;
+
 /** Starts a replica with default options, whose state machine does next to nothing. */
-export async function replicaService({ id, cluster, dataDir, library }: Launch): Promise<Service> {
+export async function replicaService(launch: Launch): Promise<Service> {
+  const { id, cluster, dataDir, library } = launch;
   const { startReplica } = await load(library);
-  const replica = await startReplica({ id, cluster, dataDir, stateMachine: registers() });
-  return {
-    write(key, value, bytes) {
-      const command = Buffer.allocUnsafe(bytes).fill(0);
-      command.writeUint32BE(key, 0);
-      command.writeUint32BE(value, 4);
-      return replica.propose(command);
-    },
-    read: async (key) => (await replica.read(key)).answer,
-    ...leadershipOf(() => replica),
-  };
+  const replica = await startReplica({ id, cluster, dataDir, stateMachine: registers(launch) });
+  return { close: () => replica.close(), ...serviceOf([replica]) };
 }
 
-/** Opens the store of an instance with default options, so with a thread and with encrypted connections. */
+/** Starts a host with default options, and with a copy of each of several such groups. */
+export async function hostService(launch: Launch): Promise<Service> {
+  const { id, cluster, dataDir, library } = launch;
+  const { startHost } = await load(library);
+  const host = await startHost({ id, cluster, dataDir });
+  const { all } = await host.shards("registers", {
+    count: shardCount,
+    copies: Object.keys(cluster).length,
+    stateMachine: () => registers(launch),
+    timeoutMs: 120_000,
+  });
+  return { close: () => host.close(), ...serviceOf(all) };
+}
+
+/** Opens the store of an instance with default options, so with encrypted connections. */
 export async function storeService(launch: Launch): Promise<Service> {
   const { id, cluster, dataDir, secret, library } = launch;
   const { openStore } = await load(library);
   const discover = Object.values(cluster).join(",");
   const host = `machine-${id}`;
-  const store = await openStore({ dataDir, discover, listen: cluster[id], secret, host });
+  const thread = launch.system === "store-no-thread" ? false : undefined;
+  const store = await openStore({ dataDir, discover, listen: cluster[id], secret, host, thread });
   return {
     write: (key, value, bytes) => store.put(`registers/${key}`, padded(value, bytes)),
     async read(key) {
@@ -36,7 +47,8 @@ export async function storeService(launch: Launch): Promise<Service> {
         await work();
         signal.throwIfAborted();
       }),
-    ...leadershipOf(() => store.replica),
+    close: () => store.close(),
+    ...leadershipOf(() => [store.replica]),
   };
 }
 
@@ -44,28 +56,49 @@ function load(library: string | undefined): Promise<typeof Library> {
   return import(library ?? "@quorate/app");
 }
 
-function leadershipOf(
-  replica: () => Pick<Library.Replica<never, unknown>, "status" | "transferLeadership">,
-): Pick<Service, "standing" | "lead"> {
+/** Spreads the registers over the groups of `replicas`. */
+function serviceOf(replicas: readonly Library.Replica<number, number | null>[]): Service {
+  const replicaOf = (key: number) => at(replicas, key % replicas.length);
   return {
-    async standing() {
-      const { role, term, confState } = replica().status();
-      return { isLeader: role === "leader", term, voterCount: confState.voters.length };
+    write(key, value, bytes) {
+      const command = Buffer.allocUnsafe(bytes).fill(0);
+      command.writeUint32BE(key, 0);
+      command.writeUint32BE(value, 4);
+      return replicaOf(key).propose(command);
     },
-    lead: () => replica().transferLeadership(replica().status().id),
+    read: async (key) => (await replicaOf(key).read(key)).answer,
+    ...leadershipOf(() => replicas),
   };
 }
 
-function registers(): Library.StateMachine<number, number | null> {
+function leadershipOf(
+  replicas: () => readonly Pick<Library.Replica<never, unknown>, "status" | "transferLeadership">[],
+): Pick<Service, "standing" | "lead"> {
+  return {
+    async standing() {
+      const all = replicas().map((replica) => replica.status());
+      return {
+        isLeader: all.some(({ role }) => role === "leader"),
+        term: all.reduce((sum, { term }) => sum + term, 0),
+        voterCount: Math.min(...all.map(({ confState }) => confState.voters.length)),
+      };
+    },
+    lead: () => Promise.all(replicas().map((each) => each.transferLeadership(each.status().id))),
+  };
+}
+
+function registers({ commandMs }: Launch): Library.StateMachine<number, number | null> {
   const noResult = new Uint8Array(0);
   let values: Record<number, number> = {};
   return {
-    apply: (entries) =>
-      entries.map(({ data }) => {
+    apply(entries) {
+      const results = entries.map(({ data }) => {
         const command = new DataView(data.buffer, data.byteOffset);
         values[command.getUint32(0)] = command.getUint32(4);
         return noResult;
-      }),
+      });
+      return commandMs === undefined ? results : delay(commandMs * entries.length, results);
+    },
     query: (key) => values[key] ?? null,
     snapshots: {
       kind: "memory",

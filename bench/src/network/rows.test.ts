@@ -19,7 +19,21 @@ test("another checkout adds a row for Quorate, and none for etcd", () => {
   ]);
 });
 
+test("a kind stands for its scenes, of which etcd has those about links", () => {
+  expect(namesOf("fault,etcd,5-voters")).toEqual([
+    "far-leader,etcd,5-voters",
+    "lossy-leader,etcd,5-voters",
+    "cut-link,etcd,5-voters",
+  ]);
+});
+
+test("the name of a row chooses that row alone", () => {
+  for (const name of namesOf("")) expect(namesOf(name)).toEqual([name]);
+});
+
 test("rows that cannot be measured are refused", () => {
   expect(() => namesOf("new-leader")).toThrow("needs --against");
   expect(() => namesOf("etcd,disk")).toThrow("only on the link");
+  expect(() => namesOf("one-zone,5-voters")).toThrow("no row has these words");
+  expect(() => namesOf("cut-link,2x")).toThrow("no row has these words");
 });

@@ -1,7 +1,10 @@
 import { randomBytes } from "node:crypto";
 
-/** What runs on each machine: a bare replica, an instance with the store, or etcd with a client. */
-export type System = "replica" | "store" | "etcd";
+/**
+ * What runs on each machine: a bare replica, an instance with the store and with or without its thread, a
+ * host with several groups, or etcd with a client.
+ */
+export type System = "replica" | "store" | "store-no-thread" | "host" | "etcd";
 
 /** What a member's process is started with. */
 export interface Launch {
@@ -14,9 +17,11 @@ export interface Launch {
   readonly secret: string;
   /** The URL of another build of the package, which the member uses instead of this one. */
   readonly library: string | undefined;
+  /** How long the state machine of a replica or a host waits for each command, if it waits. */
+  readonly commandMs?: number;
 }
 
-/** What a member knows of its group. */
+/** What a member knows of its group. A host leads if it leads any group, and its terms are added up. */
 export interface Standing {
   readonly isLeader: boolean;
   readonly term: number;
@@ -32,6 +37,8 @@ export interface Service {
   standing(): Promise<Standing>;
   /** Makes this member the leader. */
   lead?(): Promise<unknown>;
+  /** Shuts this member down gracefully. */
+  close?(): Promise<unknown>;
   /** Holds a lock during `work`, and rejects if the lock is lost. */
   withLock?(work: () => Promise<void>): Promise<void>;
 }

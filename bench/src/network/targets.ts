@@ -33,13 +33,14 @@ export function figuresOf(outcome: Outcome, noiseMs = 10): readonly Figure[] {
   ];
 }
 
-/** Whether a figure of `figuresOf` has a target, and misses it. */
+/** Whether a figure of `--network` has a target, and misses it. */
 export function isMissed({ value, better, target }: Figure): boolean {
   if (target === undefined) return false;
   return !(better === "less" ? value <= target.limit : value >= target.limit);
 }
 
-function figure(
+/** A figure of `--network`, whose target is `limit`. */
+export function figure(
   name: string,
   value: number,
   unit: string,

@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { assert } from "@quorate/core";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
@@ -29,10 +30,23 @@ export type CallResult =
   | { readonly outcome: "ok"; readonly value: number | null }
   | { readonly outcome: "not-applied" | "unknown" };
 
+/** A small call. A `lock` is taken and released. */
+export type CallKind = "write" | "read" | "lock";
+
+/** How long a call took in the process that made it. */
+export interface Timing {
+  readonly ms: number;
+  /** The code and the outcome of the error, if the call failed. */
+  readonly failure?: string;
+}
+
 /** What a member's process can be asked to do. Tasks may overlap. */
 export interface Tasks {
   standing(): Promise<Standing>;
   lead(): Promise<void>;
+  close(): Promise<void>;
+  /** Makes one call, with one of the keys of `load`. */
+  time(kind: CallKind): Promise<Timing>;
   /** Resolves when all calls have ended. They use only keys from 1000 on. */
   load(load: Load): Promise<Tally>;
   write(key: number, value: number, bytes: number): Promise<CallResult>;
@@ -56,6 +70,11 @@ export function tasksOf(service: Service): Tasks {
       assert(service.lead !== undefined, "the system can choose its leader");
       await service.lead();
     },
+    async close() {
+      assert(service.close !== undefined, "the system runs in this process");
+      await service.close();
+    },
+    time: (kind) => timingOf(service, kind),
     load: (load) => tallyOf(service, load),
     write: (key, value, bytes) => resultOf(service.write(key, value, bytes).then(() => null)),
     read: (key) => resultOf(service.read(key)),
@@ -77,6 +96,26 @@ export function tasksOf(service: Service): Tasks {
   };
 }
 
+async function timingOf(service: Service, kind: CallKind): Promise<Timing> {
+  const key = loadKeyMin + randomInt(loadKeyCount);
+  const calls = {
+    write: () => service.write(key, 0, 16),
+    read: () => service.read(key),
+    lock() {
+      assert(service.withLock !== undefined, "the system has locks");
+      return service.withLock(async () => {});
+    },
+  };
+  const startMs = performance.now();
+  return calls[kind]().then(
+    () => ({ ms: performance.now() - startMs }),
+    (error: unknown) => ({
+      ms: performance.now() - startMs,
+      failure: `${codeOf(error)} (${outcomeOf(error)})`,
+    }),
+  );
+}
+
 async function tallyOf(service: Service, load: Load): Promise<Tally> {
   const { ms } = load;
   const codes: Record<string, number> = {};
@@ -87,7 +126,7 @@ async function tallyOf(service: Service, load: Load): Promise<Tally> {
     if (passedMs >= ms / 2 && passedMs < ms) steadyCount++;
   };
   const onFailure = (error: unknown): void => {
-    const code = String(error instanceof Error && "code" in error ? error.code : error);
+    const code = codeOf(error);
     codes[code] = (codes[code] ?? 0) + 1;
     if (outcomeOf(error) === "unknown") unknownCount++;
   };
@@ -121,6 +160,10 @@ function resultOf(call: Promise<number | null>): Promise<CallResult> {
     (value) => ({ outcome: "ok", value }),
     (error: unknown) => ({ outcome: outcomeOf(error) }),
   );
+}
+
+function codeOf(error: unknown): string {
+  return String(error instanceof Error && "code" in error ? error.code : error);
 }
 
 function outcomeOf(error: unknown): "not-applied" | "unknown" {
