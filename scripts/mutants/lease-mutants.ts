@@ -133,9 +133,8 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: "    return this.#transferTerm === this.#deps.node.term;\n",
-        replace:
-          "    return this.#transfer !== undefined && this.#transferTerm === this.#deps.node.term;\n",
+        find: "    return this.#transferTerm === ",
+        replace: "    return this.#handover !== undefined && this.#transferTerm === ",
       },
     ],
     why: "A leader that gave up a transfer counts on leases again, though its request may still arrive.",

@@ -13,9 +13,9 @@ export const stuckMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/leadership-monitors.test.ts"],
     patches: [
       {
-        file: leadership,
-        find: "    if (this.#diskMonitor.isStuck) this.#onStuck();\n    else if",
-        replace: "    if",
+        file: "packages/runtime/src/leadership/rule.ts",
+        find: "if (!situation.isDiskStuck) return [];",
+        replace: "if (situation.commitIndex >= 0) return [];",
       },
     ],
     why: "A leader whose disk hangs leads on, as long as the others go on without it.",
@@ -27,9 +27,9 @@ export const stuckMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/leadership-monitors.test.ts"],
     patches: [
       {
-        file: leadership,
-        find: "    if (transfer !== undefined) transfer.stepsDown = true;\n",
-        replace: "    if (transfer !== undefined) transfer.stepsDown = false;\n",
+        file: "packages/runtime/src/leadership/handover.ts",
+        find: 'this.reason === "disk-stuck" || ',
+        replace: "",
       },
     ],
     why: "A leader whose disk hangs asks another to take over, and leads on if that is not heard.",
@@ -56,8 +56,8 @@ export const stuckMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: 'return this.#diskMonitor.isStuck && this.#deps.node.role !== "leader";',
-        replace: 'return this.#diskMonitor.isStuck && this.#deps.node.role === "pre-candidate";',
+        find: '.isStuck && this.#deps.node.role !== "leader";',
+        replace: '.isStuck && this.#deps.node.role === "pre-candidate";',
       },
     ],
     why: "A node whose disk hangs goes on to campaign, and cannot win.",

@@ -75,8 +75,8 @@ export const stateMachineMutants: readonly Mutant[] = [
     ...slow,
     patches: [
       {
-        file: "packages/runtime/src/leadership/apply-monitor.ts",
-        find: "lag.isStalled && before.appliedIndex > appliedIndex",
+        file: "packages/runtime/src/leadership/rule.ts",
+        find: "apply.isStalled && wasAhead",
         replace: "false",
       },
     ],
@@ -87,8 +87,8 @@ export const stateMachineMutants: readonly Mutant[] = [
     ...slow,
     patches: [
       {
-        file: "packages/runtime/src/leadership/apply-monitor.ts",
-        find: "isOverloaded && isFaster",
+        file: "packages/runtime/src/leadership/rule.ts",
+        find: "apply.isOverloaded && fasterFactor * entryMs < apply.entryMs",
         replace: "false",
       },
     ],

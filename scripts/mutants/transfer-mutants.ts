@@ -176,9 +176,9 @@ export const transferMutants: readonly Mutant[] = [
     explored: false,
     patches: [
       {
-        file: "packages/runtime/src/leadership/leadership.ts",
-        find: "    this.#finish(transfer, failed(`node ${target} did not take over`));\n",
-        replace: "    this.#finish(transfer, target);\n",
+        file: "packages/runtime/src/leadership/handover.ts",
+        find: "this.end(failed(`node ${target} did not take over${why}`));",
+        replace: "this.end(target);",
       },
     ],
     why: "An operator is told that another node leads, and stops the one that still does.",

@@ -21,6 +21,7 @@ export const floorPlan: FloorPlan = {
     "calls/",
     "members/",
     "disk/",
+    "health/",
     "leadership/",
     "sessions/",
     "versions/",

@@ -14,7 +14,7 @@ import { sendHeartbeats, tickHeartbeat } from "./heartbeat.ts";
 import { isSafe, type LogIndex, type NodeId, none, type ReadId, type Term } from "./ids.ts";
 import { imageOf, type NodeImage } from "./image.ts";
 import { checkState } from "./invariants.ts";
-import { beginTransfer, tickTransfer } from "./leadership-transfer.ts";
+import { beginTransfer, endTransfer, tickTransfer } from "./leadership-transfer.ts";
 import { proposeConfChange } from "./membership.ts";
 import type { Message } from "./message.ts";
 import { newState } from "./new-state.ts";
@@ -203,6 +203,17 @@ export class RaftNode {
     const target = beginTransfer(this.#state, to);
     this.#changed();
     return target;
+  }
+
+  /**
+   * Ends a transfer as its timeout would, so that another can begin. Its target may still take over.
+   *
+   * @internal
+   */
+  abandonTransfer(): void {
+    if (this.#state.role.kind !== "leader") return;
+    this.#changed();
+    endTransfer(this.#state.role);
   }
 
   /** Steps down if this node leads. Nobody is asked to take over. */

@@ -79,6 +79,7 @@ export class Replicas<Query, Answer> {
       answer: async (request) => (await member?.answer(request)) ?? new Uint8Array(0),
       stop: () => member?.stop(),
       isCalm: () => member?.isCalm === true,
+      isLeaving: () => this.#deps.about().isLeaving,
     }).catch(async (error: unknown) => {
       await network.close();
       throw error;

@@ -28,6 +28,8 @@ export { type Cost, nextCost } from "./overview/next-cost.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeApplyReport, encodeApplyReport } from "./calls/apply-survey.ts";
+export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health/messages.ts";
+export { ProcessHealth } from "./health/process.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";

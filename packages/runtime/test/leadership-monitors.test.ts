@@ -111,14 +111,24 @@ test("a pause is not taken for a stuck disk", async () => {
   group.stop();
 });
 
-test("a leader whose event loop lags again and again hands over", async () => {
-  const { group, old } = await newLed();
-  for (let pause = 0; pause < 2; pause++) {
+test("a leader leads on if all event loops lag", async () => {
+  const { group, old, term } = await newLed();
+  for (let pause = 0; pause < 6; pause++) {
     await pauseAll(group, timeoutMs + tickMs);
     await group.run(timeoutMs);
   }
+  expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
+  group.stop();
+});
+
+test("a leader whose event loop lags again and again hands over", async () => {
+  const { group, old } = await newLed();
+  for (let pause = 0; pause < 2; pause++) {
+    old.clock.pause(timeoutMs + tickMs);
+    await group.run(timeoutMs);
+  }
   expect(group.leader).toBe(old);
-  await pauseAll(group, timeoutMs + tickMs);
+  old.clock.pause(timeoutMs + tickMs);
   await group.until(() => isDeposed(group, old));
   await group.until(() => old.ends.length > 0);
   expect(old.ends).toEqual(["event-loop-lag"]);

@@ -266,6 +266,7 @@ test("Leadership.handOver waits no longer than it is told, nor for a lost connec
 
   // The transfer goes on, and with it whoever waits now.
   const cut = watch(old.leadership.handOver(10 * timeoutMs));
+  group.isConnected = () => false;
   for (const { id } of group.nodes) old.leadership.onDisconnected(id);
   await Promise.resolve();
   await Promise.resolve();

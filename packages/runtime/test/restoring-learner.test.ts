@@ -262,9 +262,14 @@ test("a learner that refuses the question, as 0.5.0 does, is promoted once it ha
   const { code, message, leader } = new RaftError("not_leader", "node 2 is not the leader");
   const spy = vi.spyOn(ApplySurvey.prototype, "onResult");
   onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: ApplySurvey, from, { requestId }) {
+  spy.mockImplementation(function (this: ApplySurvey, from, { requestId }, listener) {
     return (
-      onResult.value?.call(this, from, { requestId, ok: false, code, message, leader }) === true
+      onResult.value?.call(
+        this,
+        from,
+        { requestId, ok: false, code, message, leader },
+        listener,
+      ) === true
     );
   });
   const cluster = await compacted(1);

@@ -199,15 +199,12 @@ describe("a state machine that hangs", () => {
     await cluster.close();
   });
 
-  test("on a follower is passed over by the second attempt at a transfer", async () => {
+  test("on a follower is passed over by a transfer", async () => {
     const cluster = await Cluster.ready(3);
     const { leader, followers } = cluster;
     at(followers, 0).journal.holdsApplies = true;
     await cluster.write(leader, "first");
     await cluster.run(3000);
-    await expect(cluster.done(leader.replica.transferLeadership())).rejects.toThrow(
-      "transfer_failed",
-    );
     expect(await cluster.done(leader.replica.transferLeadership())).toBe(at(followers, 1).id);
   });
 

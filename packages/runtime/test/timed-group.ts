@@ -17,6 +17,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { ApplyQueue } from "../src/state/apply-queue.ts";
 import { Deadlines } from "../src/time/deadlines.ts";
 import { Leadership } from "../src/leadership/leadership.ts";
+import { decodeApplyReport } from "../src/calls/apply-survey.ts";
 import { Reads } from "../src/calls/reads.ts";
 import { Ticker } from "../src/time/ticker.ts";
 import { Watched } from "./cluster.ts";
@@ -30,11 +31,14 @@ const clockDriftMax = 0.1;
 /** True time goes on in steps of this many milliseconds; a message takes one. */
 const stepMs = 5;
 
+const never = (): boolean => false;
+
 /** What the nodes of a group share. */
 interface TimedDeps {
   readonly size: number;
   readonly raft: RaftOptions;
   send(messages: readonly Message[]): void;
+  ask(from: NodeId, to: NodeId, question: Uint8Array | undefined): void;
   isConnected(a: NodeId, b: NodeId): boolean;
   priorityOf(id: NodeId): number;
 }
@@ -112,7 +116,7 @@ export class TimedNode {
       },
     );
     this.leadership = new Leadership(
-      { tickMs, electionTimeoutTicks },
+      { tickMs, electionTimeoutTicks, handOverWhenSlow: true },
       {
         node,
         clock,
@@ -120,7 +124,13 @@ export class TimedNode {
         resume,
         isConnected: (peer) => deps.isConnected(id, peer),
         priorityOf: (peer) => deps.priorityOf(peer),
-        isChangingMembers: () => false,
+        survey: { ask: (to, question) => deps.ask(id, to, question) },
+        lag: { waitingTicks: 0 },
+        isChangingMembers: never,
+        isAway: never,
+        isLeaving: never,
+        isLoaded: never,
+        isDiskFull: never,
       },
     );
     this.#ticker = new Ticker(clock, tickMs, tickCatchUpMax, (count, lateMs) =>
@@ -147,6 +157,7 @@ export class TimedNode {
 
   take(message: Message): void {
     this.raft.step(message);
+    this.leadership.onMessage(message);
     this.wake();
   }
 
@@ -219,7 +230,7 @@ export class TimedNode {
       return;
     }
     const write = new Promise<void>((resolve) => this.#held.push(resolve));
-    void this.leadership.duringWrite(write).then(() => this.#onWritten());
+    void this.leadership.health.disk.during(write).then(() => this.#onWritten());
   }
 
   #onWritten(): void {
@@ -235,6 +246,8 @@ export class TimedNode {
 interface Envelope {
   readonly at: number;
   readonly message: Message;
+  /** Present for a question or an answer, which fares as `message` would, and arrives in its place. */
+  readonly deliver?: () => void;
 }
 
 /** A group of nodes that share nothing but true time and messages: for faults of single clocks. */
@@ -260,6 +273,7 @@ export class TimedGroup {
         send: (messages) => {
           for (const message of messages) this.#onTheWay.push({ at: this.now + stepMs, message });
         },
+        ask: (from, to, question) => this.#ask(this.node(from), this.node(to), question),
         isConnected: (a, b) => this.isConnected(a, b),
         priorityOf: (member) => this.priorities.get(member) ?? 0,
       });
@@ -328,6 +342,23 @@ export class TimedGroup {
     for (const node of this.nodes) node.stop();
   }
 
+  #ask(asker: TimedNode, asked: TimedNode, question: Uint8Array | undefined): void {
+    const askedAt = asker.clock.now();
+    this.#carry(asker.id, asked.id, () => {
+      const health = question && asked.leadership.onQuestion(asker.id, question);
+      const report = { ...decodeApplyReport(new Uint8Array(0)), canLead: true, health };
+      this.#carry(asked.id, asker.id, () => {
+        asker.leadership.onRoundTrip(asked.id, asker.clock.now() - askedAt);
+        if (question !== undefined) asker.leadership.onAnswer(asked.id, { askedAt, report });
+      });
+    });
+  }
+
+  #carry(from: NodeId, to: NodeId, deliver: () => void): void {
+    const message: Message = { kind: "propose", from, to, term: none, commands: [] };
+    this.#onTheWay.push({ at: this.now + stepMs, message, deliver });
+  }
+
   async #step(): Promise<void> {
     this.now += stepMs;
     const kept: Envelope[] = [];
@@ -341,7 +372,10 @@ export class TimedGroup {
     }
     this.#onTheWay = kept;
     // What arrived is looked at before timers that are due: a process that goes on finds it waiting.
-    for (const { message } of due) this.node(message.to).take(message);
+    for (const { message, deliver } of due) {
+      if (deliver === undefined) this.node(message.to).take(message);
+      else deliver();
+    }
     for (const node of this.nodes) node.pass(stepMs);
     for (let turn = 0; turn < 8; turn++) {
       await Promise.resolve();

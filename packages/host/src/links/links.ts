@@ -12,7 +12,7 @@ export function openLinks(options: LinksOptions): Links {
     catalogNetwork: new CatalogNetwork(options.network, board),
     openCopy: (group, copy) => {
       const network = new CopyNetwork(group, copy.id, board);
-      return openHostedReplica({ ...copy, network, clock, tickMs }, network);
+      return openHostedReplica({ ...copy, network, clock, tickMs }, network, board.health);
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),

@@ -1,7 +1,7 @@
 import { type NodeId, RaftError, type Ticks } from "@quorate/core";
-import { type Clock, type Network, type Random, Ticker } from "@quorate/runtime";
+import { type Clock, type Network, ProcessHealth, type Random, Ticker } from "@quorate/runtime";
 import { FrameMemory } from "@quorate/wire";
-import type { GroupId } from "../api/ids.ts";
+import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Tap } from "./catalog-network.ts";
 import type { CopyDeps, CopyNetwork } from "./copy-network.ts";
 import { Link, type LinkDeps } from "./link.ts";
@@ -38,6 +38,8 @@ export class Switchboard implements Tap, CopyDeps {
   readonly requests: HostRequests;
   /** Who wants to hear whenever `isAlive` changes for a host. */
   readonly listeners: Set<(host: NodeId) => void> = new Set();
+  /** How the disk, the event loop and the links of this host fare. */
+  readonly health: ProcessHealth;
   readonly #options: LinksOptions;
   readonly #linkHost: LinkDeps;
   /** One for each host that the network is connected to. */
@@ -57,6 +59,7 @@ export class Switchboard implements Tap, CopyDeps {
     const { id, network, clock, random, tickMs, electionTimeoutTicks } = options;
     this.#options = options;
     this.clock = clock;
+    this.health = new ProcessHealth(clock, options, hostOf);
     this.lingerMs = tickMs * electionTimeoutTicks;
     this.requests = new HostRequests(id, clock, (host) =>
       this.isAlive(host) ? this.#links.get(host)?.session : undefined,
@@ -96,9 +99,15 @@ export class Switchboard implements Tap, CopyDeps {
   // What the host's network says.
 
   onOpen(): void {
-    this.#ticker = new Ticker(this.clock, this.#options.tickMs, catchUpTicksMax, (count) => {
-      for (const link of this.#links.values()) link.onTicks(count);
-    });
+    this.#ticker = new Ticker(
+      this.clock,
+      this.#options.tickMs,
+      catchUpTicksMax,
+      (count, lateMs) => {
+        this.health.loop.add(lateMs, this.clock.now());
+        for (const link of this.#links.values()) link.onTicks(count);
+      },
+    );
     this.#ticker.keepAlive(false);
   }
 

@@ -17,14 +17,14 @@ test.each([
   ["stays if the leader has just handed it over", { from: 1, term: 2 }, []],
 ])("a leadership %s", async (_, handOver, transfers) => {
   const clock = new ManualClock();
-  const transferLeadership = vi.fn(() => new Promise(() => {}));
+  const offerLeadership = vi.fn(() => new Promise(() => {}));
   const status = () => ({
     leaderHeard: { leader: 1, agoMs: 10 },
     handOver,
     connected: [1, 3],
     progress: [{ id: 1, kind: "replicate" }],
   });
-  const replica = { id: 2, status, transferLeadership } as unknown as Replica<unknown, unknown>;
+  const replica = { id: 2, status, offerLeadership } as unknown as Replica<unknown, unknown>;
   const deps = { clock, electionMs, transfers: new Turns(1), isAlive: () => true };
   const leaderReturn = new LeaderReturn(replica, deps);
   const copies = [1, 2, 3].map((node) => ({ node }));
@@ -34,5 +34,5 @@ test.each([
   }
   clock.advance(100 * electionMs);
   await Promise.resolve();
-  expect(transferLeadership.mock.calls).toEqual(transfers);
+  expect(offerLeadership.mock.calls).toEqual(transfers);
 });

@@ -1,4 +1,4 @@
-import { expected, type NodeId, type RoleKind, type Term } from "@quorate/core";
+import type { NodeId, RoleKind, Term } from "@quorate/core";
 import type { Clock, Replica, ReplicaEvent, Timer } from "@quorate/runtime";
 import { hostOf } from "../api/ids.ts";
 import { copyOn, type GroupRecord } from "../catalog/state.ts";
@@ -26,13 +26,18 @@ const giftTimeouts = 600;
  */
 const pauseTimeoutsMax = 256;
 
-/** Who has transferred the leadership to a copy, and when. Probably a program has asked for that. */
+/**
+ * Who has transferred the leadership to a copy, and when. A program has asked for that, or that copy was
+ * slow.
+ */
 interface Gift {
   readonly from: NodeId;
   readonly atMs: number;
 }
 
-/** Hands the leadership of one group to the host that should have it. It has no timer while that one does. */
+/**
+ * Offers the leadership of one group to the host that should have it. It has no timer while that one does.
+ */
 export class LeaderReturn {
   readonly #replica: Replica<unknown, unknown>;
   readonly #deps: LeaderReturnDeps;
@@ -136,7 +141,7 @@ export class LeaderReturn {
       this.#notBeforeMs = clock.now() + pauseTimeouts * electionMs;
       if (isReady) {
         this.#pauseTimeouts = Math.min(pauseTimeoutsMax, 2 * pauseTimeouts);
-        await this.#replica.transferLeadership(to).catch(expected);
+        await this.#replica.offerLeadership?.(to);
       }
     }
     this.#isTrying = false;

@@ -124,4 +124,6 @@ export interface InnerCompanion<Query, Answer> extends Pick<
    * very cheap.
    */
   readonly isCalm: () => boolean;
+  /** Whether this instance is about to end, so that it should not be made the leader. */
+  readonly isLeaving?: () => boolean;
 }

@@ -264,6 +264,11 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * effect lasts for half a second. @internal
    */
   noteOverload?(): void;
+  /**
+   * Hands the leadership to `to` if this replica leads, and that voter is sound. Resolves in either case.
+   * @internal
+   */
+  offerLeadership?(to: NodeId): Promise<void>;
 
   /**
    * Do not call this overload. It exists so that an implementation of `Replica` that was written

@@ -6,6 +6,7 @@ import {
   encodeCall,
   encodeFrame,
   encodeRecord,
+  forwardTimeoutMsMax,
 } from "@quorate/wire";
 import { type CallsDeps, encodeReply, methods } from "./calls.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -29,6 +30,8 @@ export interface ApplyReport {
   readonly proposalCount: number;
   /** By how much its recent ticks were late on average, in whole milliseconds. */
   readonly lateMs: number;
+  /** The encoded `HealthReport`, if the question asked for one. */
+  readonly health?: Uint8Array | undefined;
 }
 
 /** What a peer has answered, and when it was asked. */
@@ -38,12 +41,24 @@ export interface ApplyAnswer {
   readonly report: ApplyReport | undefined;
 }
 
+/** The part that asks and answers questions about the health of nodes. */
+export interface SurveyListener {
+  /** Returns the `health` for the answer to a question that is not empty. Throws `malformed`. */
+  onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined;
+  /** `from` has answered any question, after this node has waited for `ms`. */
+  onRoundTrip(from: NodeId, ms: number): void;
+  /** `from` has answered a question that was not empty. Throws `malformed`. */
+  onAnswer(from: NodeId, answer: ApplyAnswer): void;
+}
+
 /** How many questions to one peer are remembered. Answers to older ones are ignored. */
 const openCountMax = 256;
 
 interface Peer {
-  /** When each open question was asked, the oldest first. */
-  readonly open: Map<RequestId, number>;
+  /** The open questions, the oldest first. */
+  readonly open: Map<RequestId, { readonly askedAt: number; readonly isEmpty: boolean }>;
+  /** Whether anybody comes back for `answer`. */
+  isPolled: boolean;
   askedAt: number;
   answer: ApplyAnswer | undefined;
 }
@@ -51,7 +66,7 @@ interface Peer {
 /**
  * Asks other nodes how far their state machines have come, and answers that question. Raft's messages tell
  * only of the log. A leader asks while it promotes a learner, or while its own state machine is behind.
- * Any node asks while it is overloaded.
+ * Any node asks while it is overloaded. The same calls carry the reports on health, and measure round trips.
  */
 export class ApplySurvey {
   readonly #deps: Pick<CallsDeps, "clock" | "forwarding" | "send">;
@@ -75,29 +90,51 @@ export class ApplySurvey {
    * that is due. Call this at least once per tick, for as long as the answer matters.
    */
   poll(id: NodeId, since: number): ApplyAnswer | undefined {
-    const peer: Peer = this.#peers.get(id) ?? {
-      open: new Map(),
-      askedAt: -Infinity,
-      answer: undefined,
-    };
-    const now = this.#deps.clock.now();
-    if (peer.askedAt < since || now - peer.askedAt >= this.#pauseMs) this.#ask(id, peer, now);
+    const peer = this.#peerOf(id);
+    peer.isPolled = true;
+    if (peer.askedAt < since || this.#deps.clock.now() - peer.askedAt >= this.#pauseMs)
+      this.ask(id);
     return peer.answer !== undefined && peer.answer.askedAt >= since ? peer.answer : undefined;
   }
 
-  /** Answers the question of a peer. */
-  onCall(from: NodeId, { requestId }: Call): void {
-    this.#deps.send(from, encodeReply(requestId, encodeApplyReport(this.#ownReport())));
+  /** Asks `id` once. The answer goes to the listener. */
+  ask(id: NodeId, question: Uint8Array = new Uint8Array(0)): void {
+    const peer = this.#peerOf(id);
+    const requestId = this.#deps.forwarding.newRequestId();
+    const [oldest = none] = peer.open.keys();
+    if (peer.open.size >= openCountMax) peer.open.delete(oldest);
+    peer.askedAt = this.#deps.clock.now();
+    peer.open.set(requestId, { askedAt: peer.askedAt, isEmpty: question.length === 0 });
+    const call = {
+      requestId,
+      method: methods.askApplied,
+      payload: question,
+      timeoutMs: Math.min(forwardTimeoutMsMax, Math.ceil(openCountMax * this.#pauseMs)),
+    };
+    this.#deps.send(id, encodeFrame("call", encodeCall(call)));
   }
 
-  /** Returns whether `result`, which may be for another part, is a new answer. Throws `malformed`. */
-  onResult(from: NodeId, result: CallResult): boolean {
+  /** Answers the question of a peer. Throws `malformed`. */
+  onCall(from: NodeId, { requestId, payload }: Call, listener: SurveyListener): void {
+    const health = payload.length === 0 ? undefined : listener.onQuestion(from, payload);
+    const report = encodeApplyReport({ ...this.#ownReport(), health });
+    this.#deps.send(from, encodeReply(requestId, report));
+  }
+
+  /** Returns whether `result`, which may be for another part, is news for `poll`. Throws `malformed`. */
+  onResult(from: NodeId, result: CallResult, listener: SurveyListener): boolean {
     const peer = this.#peers.get(from);
-    const askedAt = peer?.open.get(result.requestId);
-    if (peer === undefined || askedAt === undefined) return false;
+    const question = peer?.open.get(result.requestId);
+    if (peer === undefined || question === undefined) return false;
+    // If earlier questions were lost, the wait began with the first of them.
+    const [oldest = question] = peer.open.values();
+    listener.onRoundTrip(from, this.#deps.clock.now() - oldest.askedAt);
     for (const id of peer.open.keys()) if (id <= result.requestId) peer.open.delete(id);
-    peer.answer = { askedAt, report: result.ok ? decodeApplyReport(result.result) : undefined };
-    return true;
+    if (!peer.isPolled && peer.open.size === 0) this.forget(from);
+    const report = result.ok ? decodeApplyReport(result.result) : undefined;
+    peer.answer = { askedAt: question.askedAt, report };
+    if (!question.isEmpty) listener.onAnswer(from, peer.answer);
+    return peer.isPolled;
   }
 
   /** Forgets the answer of `peer`, whose process may have ended. */
@@ -105,20 +142,15 @@ export class ApplySurvey {
     this.#peers.delete(peer);
   }
 
-  #ask(id: NodeId, peer: Peer, now: number): void {
-    const requestId = this.#deps.forwarding.newRequestId();
-    const [oldest = none] = peer.open.keys();
-    if (peer.open.size >= openCountMax) peer.open.delete(oldest);
-    peer.open.set(requestId, now);
-    peer.askedAt = now;
-    this.#peers.set(id, peer);
-    const call = {
-      requestId,
-      method: methods.askApplied,
-      payload: new Uint8Array(0),
-      timeoutMs: openCountMax * this.#pauseMs,
+  #peerOf(id: NodeId): Peer {
+    const peer: Peer = this.#peers.get(id) ?? {
+      open: new Map(),
+      isPolled: false,
+      askedAt: -Infinity,
+      answer: undefined,
     };
-    this.#deps.send(id, encodeFrame("call", encodeCall(call)));
+    this.#peers.set(id, peer);
+    return peer;
   }
 }
 
@@ -134,16 +166,28 @@ export function encodeApplyReport(report: ApplyReport): Uint8Array {
       Number(canLead),
       applyMs,
       ...queues,
+      report.health,
     ]),
   );
 }
 
+const threeNumbers = ["number", "number", "number"] as const;
+const reportFields = [...threeNumbers, ...threeNumbers, ...threeNumbers, "bytes"] as const;
+
 /** Decodes the result of a call. Throws `malformed`. */
 export function decodeApplyReport(bytes: Uint8Array): ApplyReport {
-  const fields = decodeRecord(bytes, Array<"number">(9).fill("number"));
-  const [appliedIndex = none, commitIndex = none, isRestoring = 0, canLead = 0, applyMs = 0] =
-    fields;
-  const [lastIndex = none, unpersistedCount = 0, proposalCount = 0, lateMs = 0] = fields.slice(5);
+  const [
+    appliedIndex = none,
+    commitIndex = none,
+    isRestoring = 0,
+    canLead = 0,
+    applyMs = 0,
+    lastIndex = none,
+    unpersistedCount = 0,
+    proposalCount = 0,
+    lateMs = 0,
+    health,
+  ] = decodeRecord(bytes, reportFields);
   return {
     appliedIndex,
     commitIndex,
@@ -154,5 +198,6 @@ export function decodeApplyReport(bytes: Uint8Array): ApplyReport {
     unpersistedCount,
     proposalCount,
     lateMs,
+    ...(health && { health }),
   };
 }

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { ManualClock } from "../testing.ts";
 import { DiskMonitor } from "./monitor.ts";
 
 test("DiskMonitor tells that a write takes longer than it may, until it ends", async () => {
-  const monitor = new DiskMonitor(40);
+  const monitor = new DiskMonitor(40, new ManualClock(), { add: () => {} });
   monitor.onTicks(100);
   expect(monitor.isStuck).toBe(false);
   let end = (): void => {};
@@ -19,7 +20,7 @@ test("DiskMonitor tells that a write takes longer than it may, until it ends", a
 });
 
 test("DiskMonitor counts each write from its beginning, and passes its error on", async () => {
-  const monitor = new DiskMonitor(40);
+  const monitor = new DiskMonitor(40, new ManualClock(), { add: () => {} });
   let fail = (_: Error): void => {};
   const written = monitor.during(new Promise<void>((_, reject) => (fail = reject)));
   monitor.onTicks(50);

@@ -1,4 +1,10 @@
 import type { Ticks } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+
+/** Takes the time of each write that has ended, and when it ended. */
+interface WriteTimes {
+  add(ms: number, now: number): void;
+}
 
 /**
  * Detects a stuck disk: a write has taken longer than it would on a healthy one, and may never finish. Time
@@ -6,15 +12,22 @@ import type { Ticks } from "@quorate/core";
  */
 export class DiskMonitor {
   readonly #timeoutTicks: Ticks;
+  readonly #clock: Clock;
+  readonly #times: WriteTimes;
   #isWriting = false;
+  #begunAt = 0;
   /** Ticks since the current write started. */
   #writingTicks: Ticks = 0;
   readonly #onEnded = (): void => {
+    const now = this.#clock.now();
     this.#isWriting = false;
+    this.#times.add(now - this.#begunAt, now);
   };
 
   /** `timeoutTicks` is how long a write may take. */
-  constructor(timeoutTicks: Ticks) {
+  constructor(timeoutTicks: Ticks, clock: Clock, times: WriteTimes) {
+    this.#clock = clock;
+    this.#times = times;
     this.#timeoutTicks = timeoutTicks;
   }
 
@@ -31,6 +44,7 @@ export class DiskMonitor {
   /** Watches a write and returns its result. There is only one at a time. */
   during<T>(write: Promise<T>): Promise<T> {
     this.#isWriting = true;
+    this.#begunAt = this.#clock.now();
     this.#writingTicks = 0;
     write.then(this.#onEnded, this.#onEnded);
     return write;

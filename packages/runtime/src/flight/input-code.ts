@@ -19,4 +19,5 @@ export const codes = {
   /** Not an input of the core: the lengths of older entries, which the node has just sent. */
   lengths: 17,
   announceCommit: 18,
+  abandonTransfer: 19,
 } as const;

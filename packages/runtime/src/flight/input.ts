@@ -18,7 +18,7 @@ import { paddedMax } from "./writer.ts";
 /** One input of a core. */
 export type FlightInput =
   | { readonly kind: "tick" | "read-index" | "step-down" | "forget-leader" | "campaign" | "ready" }
-  | { readonly kind: "announce-commit" }
+  | { readonly kind: "announce-commit" | "abandon-transfer" }
   | { readonly kind: "step"; readonly message: Message }
   /** `times` commands were proposed one after the other, each as long as `command`, which contains zeros. */
   | { readonly kind: "propose"; readonly command: Uint8Array; readonly times: number }
@@ -54,6 +54,8 @@ export function readInput(
       return { kind: "read-index" };
     case codes.transferLeadership:
       return { kind: "transfer-leadership", node: stream.number() };
+    case codes.abandonTransfer:
+      return { kind: "abandon-transfer" };
     case codes.stepDown:
       return { kind: "step-down" };
     case codes.forgetLeader:

@@ -62,6 +62,8 @@ function tell(node: RaftNode, input: Told): unknown {
       return node.readIndex();
     case "transfer-leadership":
       return node.transferLeadership(input.node);
+    case "abandon-transfer":
+      return node.abandonTransfer();
     case "step-down":
       return node.stepDown();
     case "forget-leader":

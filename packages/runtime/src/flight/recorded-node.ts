@@ -63,6 +63,11 @@ export class RecordedNode extends RaftNode {
     return super.transferLeadership(to);
   }
 
+  override abandonTransfer(): void {
+    this.#recorder.plain(codes.abandonTransfer);
+    super.abandonTransfer();
+  }
+
   override stepDown(): void {
     this.#recorder.plain(codes.stepDown);
     super.stepDown();

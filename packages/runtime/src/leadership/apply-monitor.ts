@@ -1,8 +1,9 @@
-import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
+import { type NodeId, type RaftNode, type Ticks } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { RunningCall } from "../state/apply-queue.ts";
 import type { ApplyLag } from "../state/lag.ts";
+import type { ApplyProgress } from "./situation.ts";
 
 // In election timeouts:
 /** For how long a leader holds commands back before it makes way for a faster voter. */
@@ -15,9 +16,6 @@ const changingTimeouts = 60;
 const queryTimeouts = 2;
 /** After this long without a handover, those times are no longer extended. */
 const forgetTimeouts = 3600;
-
-/** A voter is faster if this leader takes this many times as long for an entry. */
-const fasterFactor = 4;
 
 /** What an apply monitor works with. */
 export interface ApplyMonitorDeps {
@@ -40,14 +38,8 @@ interface Sample {
 }
 
 /**
- * Decides when a leader hands over because of its state machine. All results come from that state machine, so
- * the group is only as fast as it is.
- *
- * The successor must have applied further than the leader. A command that hangs on every replica therefore
- * leaves the leadership where it is. Two samples, an election timeout apart, show whether the leader is
- *
- * - stalled: it has still not reached what the voter had applied in the first sample; or
- * - overloaded: it holds commands back, while the voter applies them several times as fast.
+ * Compares the state machine of a leader that is behind with those of its peers, in two samples that are an
+ * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
  *
  * An overload, a long query and a long `pin` may come with the role, and so follow the leadership from node
  * to node. Each handover for one of those reasons doubles the wait before this node's next.
@@ -68,8 +60,8 @@ export class ApplyMonitor {
     this.#deps = deps;
   }
 
-  /** `count` ticks have passed. Returns the node that should take over now, or `none`. */
-  onTicks(count: Ticks): NodeId {
+  /** `count` ticks have passed. Returns a comparison, if a new one is complete. */
+  onTicks(count: Ticks): ApplyProgress | undefined {
     const { node, lag } = this.#deps;
     this.#backoffTicks += count;
     if (this.#backoffTicks > forgetTimeouts * this.#timeoutTicks) this.#backoff = 1;
@@ -78,18 +70,25 @@ export class ApplyMonitor {
       lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
     if (node.role !== "leader" || !isBehind) {
       this.#sample = undefined;
-      return none;
+      return undefined;
     }
     const earlier = this.#sample;
     const latest = this.#takeSample(earlier?.at);
     this.#sampleTicks += count;
     if (earlier !== undefined) {
       const hasFirstAnswers = earlier.peers.size === 0 && latest.peers.size > 0;
-      if (this.#sampleTicks < this.#timeoutTicks && !hasFirstAnswers) return none;
+      if (this.#sampleTicks < this.#timeoutTicks && !hasFirstAnswers) return undefined;
     }
     this.#sample = latest;
     this.#sampleTicks = 0;
-    return earlier === undefined ? none : this.#choose(earlier, latest);
+    return earlier && this.#compare(earlier, latest);
+  }
+
+  /** This leader hands over because of its state machine. */
+  onHandover(): void {
+    if (this.#patienceTimeouts === 0 && this.#deps.lag.isStalled) return;
+    this.#backoff *= 2;
+    this.#backoffTicks = 0;
   }
 
   /** For how many election timeouts the running call may hold up an entry, if it comes with the role. */
@@ -112,26 +111,26 @@ export class ApplyMonitor {
     return { at, own: this.#deps.ownReport(), peers };
   }
 
-  #choose(earlier: Sample, latest: Sample): NodeId {
+  #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {
     const { lag } = this.#deps;
     const unitTicks = this.#backoff * this.#timeoutTicks;
-    if (lag.waitingTicks < this.#patienceTimeouts * unitTicks) return none;
-    const isOverloaded = this.#deps.overloadedTicks() >= overloadedTimeouts * unitTicks;
+    if (lag.waitingTicks < this.#patienceTimeouts * unitTicks) return undefined;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
-    for (const [id, report] of furthestFirst) {
-      const before = earlier.peers.get(id);
-      if (before === undefined || report.appliedIndex <= appliedIndex) continue;
-      const isFarAhead = lag.isStalled && before.appliedIndex > appliedIndex;
-      const isFaster = fasterFactor * entryMs(before, report) < entryMs(earlier.own, latest.own);
-      if (!isFarAhead && !(isOverloaded && isFaster)) continue;
-      if (this.#patienceTimeouts > 0 || !isFarAhead) {
-        this.#backoff *= 2;
-        this.#backoffTicks = 0;
-      }
-      return id;
-    }
-    return none;
+    return {
+      isStalled: lag.isStalled,
+      isOverloaded: this.#deps.overloadedTicks() >= overloadedTimeouts * unitTicks,
+      entryMs: entryMs(earlier.own, latest.own),
+      ahead: furthestFirst.flatMap(([id, report]) => {
+        const before = earlier.peers.get(id);
+        if (before === undefined || report.appliedIndex <= appliedIndex) return [];
+        return {
+          id,
+          wasAhead: before.appliedIndex > appliedIndex,
+          entryMs: entryMs(before, report),
+        };
+      }),
+    };
   }
 }
 

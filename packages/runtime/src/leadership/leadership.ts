@@ -1,107 +1,64 @@
 import {
-  type LogIndex,
+  isMember,
+  type Message,
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   type Term,
   type Ticks,
 } from "@quorate/core";
+import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
-import { DiskMonitor } from "../disk/monitor.ts";
+import type { ApplyAnswer, SurveyListener } from "../calls/apply-survey.ts";
+import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
+import { HealthMonitor } from "../health/monitor.ts";
+import { Scope } from "../time/scope.ts";
 import type { ApplyMonitor } from "./apply-monitor.ts";
-import { LeadershipPriority, type Preferences } from "./priority.ts";
-import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import type { Clock } from "../api/ports.ts";
+import { failed, Handover, type HandoverDeps, type TransferReply } from "./handover.ts";
+import { LeadershipHistory } from "./history.ts";
+import { Inquiry, type InquiryDeps, type InquiryOptions, type Occasion } from "./inquiry.ts";
+import { PriorityDelay } from "./priority.ts";
+import { chooseLeader, type Decision } from "./rule.ts";
+import type { Wish } from "./situation.ts";
 
 /** What leadership works with. */
-export interface LeadershipDeps extends Preferences {
-  readonly node: RaftNode;
-  readonly clock: Clock;
-  /** Whether many groups share the event loop. If it lags, a transfer of each would only add to that. */
-  readonly sharesLoop?: boolean;
-  /** Names a successor if the state machine of this leader is stalled or too slow. */
+export interface LeadershipDeps extends InquiryDeps, HandoverDeps {
   readonly applyMonitor?: ApplyMonitor;
-  /** The core has new work. */
-  wake(): void;
-  /** Runs `work`, which a timer delayed, as a separate event. */
-  resume(work: () => void): void;
 }
 
-/** How time is counted. */
-export interface LeadershipTiming {
-  readonly tickMs: number;
-  readonly electionTimeoutTicks: Ticks;
-  /** Whether the only voter skips its first election timeout. */
-  readonly leadsAlone?: boolean;
-  /** Whether this node campaigns at each new connection, until it has known a leader. */
-  readonly leadsFirst?: boolean;
-}
-
-/** How many election timeouts a write may take before the disk counts as stuck. */
-const stuckTimeouts = 4;
-
-/** The event loop lags if it is late three times within this many election timeouts. */
-const lagTimeouts = 30;
-
-/** Receives the new leader, or the reason why nobody took over. Called once. */
-export type TransferReply = (result: NodeId | RaftError) => void;
-
-/** A leadership transfer in progress. */
-interface Transfer {
-  readonly term: Term;
-  readonly target: NodeId;
-  readonly replies: Set<TransferReply>;
-  /** Whether to stop being leader even if nobody takes over. */
-  stepsDown: boolean;
-}
+/** A handover waits for the reports of the voters for at most this share of its time. */
+const askingShare = 0.25;
 
 /**
- * Gives up leadership, for any of these reasons: somebody asked for it, a member has a higher priority, the
- * replica is being closed, or the leader does not work well.
+ * Connects the parts that move the leadership away from this node. Data flows in one direction:
  *
- *     leads ──transfer──► transferring ──another leads a newer term──► done
- *       ▲ └── nobody can take over ─────────────┐      │
- *       │                                       ▼      ▼ the core gives up after an election timeout
- *       └──────────────── if it may lead on ── given up ── if it should not ──► steps down
+ *     HealthMonitor of each voter ──► Inquiry ──situation──► chooseLeader ──decision──► Handover ──► core
  *
- * Only this class calls the core's `transferLeadership` and `stepDown`. A transfer belongs to one term: once
- * the term is over, the transfer has no further effect, whoever leads.
+ * This class decides nothing. The reasons are in `rule.ts`.
  */
-export class Leadership {
+export class Leadership implements SurveyListener {
+  readonly health: HealthMonitor;
+  readonly history: LeadershipHistory;
+  readonly #options: InquiryOptions;
   readonly #deps: LeadershipDeps;
-  readonly #priority: LeadershipPriority;
-  readonly #diskMonitor: DiskMonitor;
-  readonly #eventLoopMonitor: EventLoopMonitor;
-  #transfer: Transfer | undefined;
+  readonly #priority: PriorityDelay;
+  /** Present while this node leads. */
+  #inquiry: Inquiry | undefined;
+  #handover: Handover | undefined;
+  /** The voters that are fit to follow this leader, if a change of members is removing it. */
+  #retirement: { readonly term: Term; readonly successors: readonly NodeId[] } | undefined;
   /** The latest term in which a transfer was started. */
   #transferTerm: Term = none;
-  /** The latest term in which this node was seen to lead. */
-  #ledTerm: Term = none;
-  /** Why it gives up the leadership of a term. */
-  #reason: { readonly term: Term; readonly end: LeadershipEnd } | undefined;
+  /** Why this node gives up the leadership of the latest term in which it has led. */
+  #reason: HandoverReason | undefined;
   #lastEnd: LeadershipEnd | undefined;
-  /** The voters that have not taken over from this leader when they were asked to. */
-  #declined: readonly NodeId[] = [];
-  #mayLeadAlone: boolean;
-  #firstCampaign: "due" | "waits" | "over";
 
-  constructor(
-    { tickMs, electionTimeoutTicks, leadsAlone = false, leadsFirst = false }: LeadershipTiming,
-    deps: LeadershipDeps,
-  ) {
-    const timeoutMs = electionTimeoutTicks * tickMs;
+  constructor(options: InquiryOptions, deps: LeadershipDeps) {
+    this.#options = options;
     this.#deps = deps;
-    this.#mayLeadAlone = leadsAlone;
-    this.#firstCampaign = leadsFirst ? "waits" : "over";
-    this.#priority = new LeadershipPriority(electionTimeoutTicks, deps);
-    this.#diskMonitor = new DiskMonitor(stuckTimeouts * electionTimeoutTicks);
-    // After a heartbeat that arrived in time, followers wait no longer than this for the next.
-    this.#eventLoopMonitor = new EventLoopMonitor(
-      deps.clock,
-      timeoutMs - tickMs,
-      lagTimeouts * timeoutMs,
-    );
+    this.health = new HealthMonitor(options, deps);
+    this.history = new LeadershipHistory(deps.clock);
+    this.#priority = new PriorityDelay(options.electionTimeoutTicks);
   }
 
   /**
@@ -109,17 +66,12 @@ export class Leadership {
    * only disturb the others.
    */
   get isFrozen(): boolean {
-    return this.#diskMonitor.isStuck && this.#deps.node.role !== "leader";
+    return this.health.disk.isStuck && this.#deps.node.role !== "leader";
   }
 
   /** Whether this leader is handing over, and the core refuses commands. */
   get isTransferring(): boolean {
-    return this.#transfer !== undefined && this.#deps.node.status().transferTarget !== none;
-  }
-
-  /** The state of the disk. */
-  get disk(): Pick<DiskMonitor, "writingTicks" | "isStuck"> {
-    return this.#diskMonitor;
+    return this.#handover?.hasBegun === true && this.#deps.node.status().transferTarget !== none;
   }
 
   /**
@@ -130,75 +82,67 @@ export class Leadership {
     return this.#transferTerm === this.#deps.node.term;
   }
 
-  /**
-   * Whether it waits for a transfer or for the disk, or for the time to make way for a voter that is there.
-   */
-  isBusy(isAway: (id: NodeId) => boolean): boolean {
-    if (this.#transfer !== undefined || this.#diskMonitor.writingTicks > 0) return true;
-    const deps = this.#deps;
-    const { id: own, role, confState } = deps.node;
-    if (role !== "leader") return false;
-    return confState.voters.some((id) => deps.priorityOf(id) > deps.priorityOf(own) && !isAway(id));
+  /** Whether this node leads a group of one: nobody relies on it to go on. */
+  get isAlone(): boolean {
+    const { role, confState } = this.#deps.node;
+    const { voters, votersOutgoing, learners } = confState;
+    return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
   }
 
-  /** Campaigns if no leader is worth waiting for. */
-  leadEarly(): void {
-    if (this.#mayLeadAlone) this.#leadIfAlone();
-    if (this.#firstCampaign === "over") return;
-    const { node } = this.#deps;
-    if (node.leader !== none || node.role === "candidate") this.#firstCampaign = "over";
-    if (this.#firstCampaign !== "due") return;
-    node.campaign();
-    // It may have changes of members to apply first.
-    if (node.role !== "follower") this.#firstCampaign = "waits";
+  /** Whether a group on a host must not go idle. */
+  get needsTicks(): boolean {
+    if (this.#handover?.isOver === false || this.health.disk.writingTicks > 0) return true;
+    return this.#inquiry !== undefined && (this.#inquiry.needsTicks || this.#isOutranked);
   }
 
-  /** A connection to a peer was made. */
-  onConnected(): void {
-    if (this.#firstCampaign === "over") return;
-    this.#firstCampaign = "due";
-    this.#deps.wake();
+  /** Why this node last stopped being leader; undefined if it never was one. */
+  get lastEnd(): LeadershipEnd | undefined {
+    return this.#lastEnd;
   }
 
-  #leadIfAlone(): void {
-    const { node } = this.#deps;
-    const { role, voters } = node.status();
-    const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
-    if (isAlone) node.campaign();
-    // It stays a follower until it has applied the changes of members in its log.
-    this.#mayLeadAlone = isAlone && node.role === "follower";
-  }
-
-  /** Campaigns if this is node 1 of a group that has had no election: no leader is worth waiting for. */
-  leadIfFirst(): void {
-    const { node } = this.#deps;
-    if (node.id !== 1 || node.term !== none) return;
-    node.campaign();
-    this.#deps.wake();
-  }
-
-  /** Watches a write to the log, and returns its result. */
-  duringWrite<T>(write: Promise<T>): Promise<T> {
-    return this.#diskMonitor.during(write);
-  }
+  // Handovers that somebody wants.
 
   /**
-   * Transfers leadership to `to`, or to the most up-to-date voter if that is `none`. Replies with the id of
-   * the new leader once it is known, or with `transfer_failed` once the core has given up. Throws
-   * `not_leader`, `transferring` if a transfer is in progress, and `invalid_argument` if `to` cannot lead.
+   * Transfers leadership to `to`, or to the best voter if that is `none`. Replies with the id of the new
+   * leader once it is known, or with `transfer_failed`. Throws `not_leader`, `transferring` if a handover is
+   * in progress, and `invalid_argument` if `to` cannot lead.
    *
-   * Returns a function that drops `reply`; the transfer continues.
+   * Returns a function that drops `reply`; the handover continues.
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
-    const { node } = this.#deps;
-    if (node.role === "leader" && to === node.id) {
+    const { id, term, leader } = this.#deps.node;
+    const inquiry = this.#leading();
+    if (inquiry === undefined) {
+      throw new RaftError("not_leader", `node ${id} is not the leader of term ${term}`, { leader });
+    }
+    if (to === id) {
+      inquiry.onChosen();
       reply(to);
       return () => {};
     }
-    const target = to === none && this.#declined.length > 0 ? this.#successor(none) : to;
-    const { replies } = this.#begin(target, "transferred");
-    replies.add(reply);
-    return () => replies.delete(reply);
+    if (this.#isHandingOver) {
+      const target = this.#deps.node.status().transferTarget;
+      throw new RaftError("transferring", `node ${id} is handing leadership over`, {
+        leader: target,
+      });
+    }
+    const wish = { reason: "requested" } as const;
+    const successors = to === none ? successorsFor(inquiry, wish) : [to];
+    const handover = this.#newHandover(inquiry, wish.reason);
+    if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
+    else handover.begin(successors);
+    this.#keep(handover);
+    handover.replies.add(reply);
+    return () => handover.replies.delete(reply);
+  }
+
+  /** Hands over to `to`, where a host's placement wants the leader, if the rule agrees. Always resolves. */
+  offer(to: NodeId): Promise<void> {
+    const inquiry = this.#leading();
+    if (inquiry === undefined || this.#isHandingOver) return Promise.resolve();
+    const handover = this.#keep(this.#newHandover(inquiry, "placement"));
+    handover.ask({ reason: "placement", to }, this.#timeoutMs);
+    return this.#awaitEnd(handover, 5 * this.#timeoutMs);
   }
 
   /**
@@ -207,69 +151,116 @@ export class Leadership {
    * none will, or after `timeoutMs` milliseconds. Close nothing before that.
    */
   handOver(timeoutMs: number): Promise<void> | undefined {
-    const { node, clock } = this.#deps;
-    if (timeoutMs === 0 || node.role !== "leader") return undefined;
-    const transfer = this.#beginFor("shutting-down", none);
-    if (transfer === undefined) return undefined;
-    return new Promise((resolve) => {
-      const done = (): void => {
-        timer.cancel();
-        transfer.replies.delete(done);
-        resolve();
-      };
-      const timer = clock.setTimer(timeoutMs, () => this.#deps.resume(done));
-      transfer.replies.add(done);
-    });
+    const inquiry = this.#leading();
+    if (timeoutMs === 0 || inquiry === undefined) return undefined;
+    const wish = { reason: "shutting-down" } as const;
+    const successors = successorsFor(inquiry, wish);
+    const running = this.#isHandingOver ? this.#handover : undefined;
+    if (running?.hasBegun !== true && successors.length === 0) return undefined;
+    const handover = running ?? this.#keep(this.#newHandover(inquiry, wish.reason));
+    handover.reason = wish.reason;
+    if (handover.hasBegun) this.#reason = wish.reason;
+    else if (successors.length === 1) handover.begin(successors);
+    else handover.ask(wish, askingShare * Math.min(timeoutMs, this.#timeoutMs));
+    return this.#awaitEnd(handover, timeoutMs);
   }
+
+  /** Stops being leader, if it is one: the group has removed this node. */
+  retire(): void {
+    if (this.#leading() === undefined) return;
+    this.#reason = "removed";
+    this.#deps.node.stepDown();
+    this.#deps.wake();
+  }
+
+  /**
+   * Returns the `messages` of the core as they are to be sent. A leader that a change has removed steps down
+   * by itself, and asks a voter to campaign of which it knows only the log. The rule may know a better one.
+   */
+  redirect(messages: readonly Message[]): readonly Message[] {
+    if (this.#retirement === undefined || this.#inquiry !== undefined) return messages;
+    const { term, successors } = this.#retirement;
+    this.#retirement = undefined;
+    return messages.map((message) =>
+      message.kind === "timeout-now" && message.term === term && !successors.includes(message.to)
+        ? { ...message, to: successors[0] ?? message.to }
+        : message,
+    );
+  }
+
+  // Events of the replica.
 
   /**
    * `count` ticks have passed, late by `lateMs`. Called even if `isFrozen`, but not while the disk is full:
    * a leader with a full disk falls silent instead.
    */
   onTicks(count: Ticks, lateMs: number): void {
-    const { node } = this.#deps;
-    const isLeader = node.role === "leader";
-    this.#diskMonitor.onTicks(count);
-    if (this.#deps.sharesLoop !== true) this.#eventLoopMonitor.onTicks(lateMs);
-    this.#priority.onTicks(count, isLeader);
-    const ahead = this.#deps.applyMonitor?.onTicks(count) ?? none;
-    if (!isLeader) return;
-    if (this.#diskMonitor.isStuck) this.#onStuck();
-    else if (this.#eventLoopMonitor.takeLag()) this.#giveUp("event-loop-lag", none);
-    else if (ahead !== none) this.#makeWayFor(ahead);
-    else if (this.#priority.isDue && this.#transfer === undefined) this.#prefer();
+    const inquiry = this.#leading();
+    this.health.onTicks(count, lateMs);
+    this.#priority.onTicks(count, inquiry !== undefined);
+    const apply = this.#deps.applyMonitor?.onTicks(count);
+    if (inquiry === undefined) return;
+    if (this.#isHandingOver) this.#handover?.onTicks(count);
+    const isPriorityDue = this.#priority.isDue && this.#isOutranked;
+    const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
+    inquiry.onTicks(count, hasCause);
+    if (hasCause || inquiry.isSurveying) this.#consult({ apply, isPriorityDue });
   }
 
   /** The core may have changed. Call this before reporting a new role. */
   observe(): void {
+    this.#handover?.observe();
+    if (this.#handover?.isOver === true) this.#handover = undefined;
+    const inquiry = this.#leading();
     const { node } = this.#deps;
-    if (node.role === "leader") this.#ledTerm = node.term;
-    const transfer = this.#transfer;
-    if (transfer === undefined) return;
-    if (node.term > transfer.term) {
-      if (node.leader !== none) this.#finish(transfer, node.leader);
-      return;
+    if (inquiry === undefined || node.confState.voters.includes(node.id)) return;
+    if (this.#retirement?.term !== node.term) inquiry.askAll();
+    this.#planRetirement(inquiry);
+  }
+
+  /** This node is sending `messages`. */
+  onSent(messages: readonly Message[]): void {
+    this.#inquiry?.followers.onSent(messages);
+  }
+
+  /** The core has taken `message`. */
+  onMessage(message: Message): void {
+    if (message.kind === "pre-vote") this.health.onCampaign(message.from);
+    else this.#inquiry?.followers.onMessage(message);
+  }
+
+  onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
+    const { node } = this.#deps;
+    if (!isMember(node.confState, from) && from !== node.leader) return undefined;
+    const { notice, pings = [], suspect } = decodeHealthQuestion(question);
+    if (suspect !== undefined) {
+      this.#leading()?.onSuspect(from, suspect);
+      this.#deps.wake();
+      return undefined;
     }
-    if (node.role === "leader" && node.status().transferTarget === none) this.#onGivenUp(transfer);
+    if (notice !== undefined && notice.term <= node.term) this.history.onNotice(notice);
+    this.health.ping(pings);
+    return encodeHealth(this.health.report());
+  }
+
+  onRoundTrip(from: NodeId, ms: number): void {
+    this.health.process.onRoundTrip(from, ms);
+  }
+
+  onAnswer(from: NodeId, answer: ApplyAnswer): void {
+    const inquiry = this.#leading();
+    if (inquiry === undefined) return;
+    inquiry.onAnswer(from, answer);
+    if (this.#retirement?.term === inquiry.term) this.#planRetirement(inquiry);
+    if (this.#isHandingOver) this.#handover?.review();
+    // The next tick may be far: a group on a host goes idle, and a loop that lags is blocked again.
+    else if (this.#deps.host !== undefined || this.health.isBlocked) this.#consult({});
   }
 
   /** The connection to `peer` was lost. */
   onDisconnected(peer: NodeId): void {
-    // A leader that is closing need not wait for it. Otherwise, the peer may come back in time.
-    if (this.#reason?.end !== "shutting-down" || this.#transfer?.target !== peer) return;
-    this.#finish(this.#transfer, failed(`the connection to node ${peer} was lost`));
-  }
-
-  /** Whether this node leads a group of one: nobody relies on it to go on. */
-  get isAlone(): boolean {
-    const { role, confState } = this.#deps.node;
-    const { voters, votersOutgoing, learners } = confState;
-    return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
-  }
-
-  /** Why this node last stopped being leader; undefined if it never was one. */
-  get lastEnd(): LeadershipEnd | undefined {
-    return this.#lastEnd;
+    this.#inquiry?.onDisconnected(peer);
+    this.#handover?.review();
   }
 
   /**
@@ -277,149 +268,124 @@ export class Leadership {
    * whether its disk is full.
    */
   onEnded(isFull: boolean): LeadershipEnd | undefined {
-    this.#declined = [];
-    this.#lastEnd = this.#endOf(isFull);
+    this.#lastEnd = endOf(this.#deps.node.status().stepDownReason, this.#reason, isFull);
     return this.#lastEnd;
-  }
-
-  /** Stops being leader, if it is one: the group has removed this node. */
-  retire(): void {
-    const { node } = this.#deps;
-    if (node.role !== "leader") return;
-    this.#reason = { term: node.term, end: "removed" };
-    node.stepDown();
-    this.#deps.wake();
   }
 
   /** Tells everyone who is waiting that it is over. */
   stop(error: RaftError): void {
-    if (this.#transfer !== undefined) this.#finish(this.#transfer, error);
+    this.#handover?.end(error);
   }
 
-  #endOf(isFull: boolean): LeadershipEnd | undefined {
-    const end = this.#deps.node.status().stepDownReason;
-    if (end === "no-quorum" || end === "removed") return end;
-    if (this.#reason?.term === this.#ledTerm) return this.#reason.end;
-    return end === "newer-term" && isFull ? "disk-full" : end;
+  get #timeoutMs(): number {
+    return this.#options.tickMs * this.#options.electionTimeoutTicks;
   }
 
-  /**
-   * The disk of this leader is stuck. That matters only if the disks of a majority work without it. If they
-   * do not, no other leader could be elected, and this one still serves reads.
-   */
-  #onStuck(): void {
-    const { commitIndex, persistedIndex } = this.#deps.node.status();
-    if (commitIndex > persistedIndex) this.#giveUp("disk-stuck", commitIndex);
+  get #isHandingOver(): boolean {
+    return this.#handover?.isOver === false && this.#handover.term === this.#deps.node.term;
   }
 
-  /**
-   * Transfers leadership to a voter that has the log up to `leastIndex`, and then stops leading in any case.
-   */
-  #giveUp(end: LeadershipEnd, leastIndex: LogIndex): void {
-    const transfer = this.#beginFor(end, leastIndex);
-    if (transfer !== undefined) transfer.stepsDown = true;
-  }
-
-  /**
-   * Hands over to a voter that has applied further. If this node has yet to apply the promotion of that
-   * voter, it can only step down. It does not campaign before it has applied that change, so the others
-   * elect a leader.
-   */
-  #makeWayFor(to: NodeId): void {
-    const { node } = this.#deps;
-    if (node.confState.voters.includes(to)) this.#tryBegin(to, "transferred");
-    else node.stepDown();
-  }
-
-  /** Transfers leadership to a member with a higher priority, if there is one that can take over. */
-  #prefer(): void {
-    const to = this.#priority.choose(this.#deps.node.status());
-    if (to === none) return;
-    this.#priority.onAttempt();
-    this.#tryBegin(to, "transferred");
-  }
-
-  /**
-   * Starts a transfer for the reason `end` to a voter that has the log up to `leastIndex`, or gives this
-   * reason to a transfer in progress. Undefined if nobody can take over.
-   */
-  #beginFor(end: LeadershipEnd, leastIndex: LogIndex): Transfer | undefined {
-    const { node } = this.#deps;
-    const transfer = this.#transfer;
-    if (transfer?.term === node.term) {
-      this.#reason = { term: node.term, end };
-      return transfer;
-    }
-    const to = this.#successor(leastIndex);
-    return to === none ? undefined : this.#tryBegin(to, end);
-  }
-
-  #tryBegin(to: NodeId, end: LeadershipEnd): Transfer | undefined {
-    try {
-      return this.#begin(to, end);
-    } catch (error) {
-      if (!(error instanceof RaftError)) throw error;
-      return undefined;
-    }
-  }
-
-  #begin(to: NodeId, end: LeadershipEnd): Transfer {
-    const { node } = this.#deps;
-    const target = node.transferLeadership(to);
-    const { term } = node;
-    const transfer: Transfer = { term, target, replies: new Set(), stepsDown: false };
-    if (this.#transfer !== undefined) {
-      this.#finish(this.#transfer, failed("another transfer was started in a newer term"));
-    }
-    this.#transfer = transfer;
-    this.#transferTerm = term;
-    this.#reason = { term, end };
-    this.#deps.wake();
-    return transfer;
-  }
-
-  /**
-   * The most up-to-date connected voter and, among several, the most active and preferred; `none` if none
-   * has the log up to `leastIndex`. A voter that has declined comes last.
-   */
-  #successor(leastIndex: LogIndex): NodeId {
+  /** Whether a voter that is there has a higher priority than this node. */
+  get #isOutranked(): boolean {
     const deps = this.#deps;
-    const [best] = deps.node
-      .status()
-      .progress.filter(
-        ({ id, isVoter, kind, matchIndex }) =>
-          isVoter && kind === "replicate" && matchIndex >= leastIndex && deps.isConnected(id),
-      )
-      .toSorted(
-        (a, b) =>
-          Number(this.#declined.includes(a.id)) - Number(this.#declined.includes(b.id)) ||
-          b.matchIndex - a.matchIndex ||
-          Number(b.recentlyActive) - Number(a.recentlyActive) ||
-          deps.priorityOf(b.id) - deps.priorityOf(a.id),
-      );
-    return best?.id ?? none;
+    const own = deps.priorityOf(deps.node.id);
+    return deps.node.confState.voters.some(
+      (id) => deps.priorityOf(id) > own && deps.isConnected(id) && !deps.isAway(id),
+    );
   }
 
-  #onGivenUp(transfer: Transfer): void {
-    const { target, stepsDown } = transfer;
-    if (!this.#declined.includes(target)) this.#declined = [...this.#declined, target];
-    if (stepsDown) {
-      this.#deps.node.stepDown();
-      this.#deps.wake();
-    } else {
+  /** Returns the inquiry of the current term, or undefined if this node does not lead. */
+  #leading(): Inquiry | undefined {
+    const { role, term } = this.#deps.node;
+    if (role !== "leader") this.#inquiry = undefined;
+    else if (this.#inquiry?.term !== term) {
+      this.#inquiry = new Inquiry(this.#options, this.#deps, this.health, this.history);
       this.#reason = undefined;
     }
-    this.#finish(transfer, failed(`node ${target} did not take over`));
+    return this.#inquiry;
   }
 
-  #finish(transfer: Transfer, result: NodeId | RaftError): void {
-    if (this.#transfer === transfer) this.#transfer = undefined;
-    const { id } = this.#deps.node;
-    const told = result === id ? failed("this node was elected again") : result;
-    for (const reply of transfer.replies) reply(told);
+  /** Asks the rule whether this leader should hand over, and does so. */
+  #consult(occasion: Occasion): void {
+    const inquiry = this.#leading();
+    if (inquiry === undefined || this.#isHandingOver) return;
+    const situation = inquiry.situation(occasion);
+    inquiry.record(situation);
+    const decision = chooseLeader(situation);
+    if (decision !== undefined) this.#carryOut(inquiry, decision);
+  }
+
+  #carryOut(inquiry: Inquiry, { reason, successors }: Decision): void {
+    const { node, applyMonitor } = this.#deps;
+    const [first = none] = successors;
+    if ((reason === "slow" || reason === "unreachable") && !this.health.process.takeTurn()) return;
+    if (reason === "priority") this.#priority.onAttempt();
+    if (reason === "state-machine") applyMonitor?.onHandover();
+    if (reason === "state-machine" && !node.confState.voters.includes(first)) {
+      // This node has yet to apply the promotion of that voter, so it can only step down. It does not
+      // campaign before it has applied that change, and the others elect a leader.
+      node.stepDown();
+      return;
+    }
+    this.#keep(this.#newHandover(inquiry, reason)).begin(successors);
+  }
+
+  #planRetirement(inquiry: Inquiry): void {
+    this.#retirement = {
+      term: inquiry.term,
+      successors: successorsFor(inquiry, { reason: "removed" }),
+    };
+  }
+
+  #newHandover(inquiry: Inquiry, reason: HandoverReason): Handover {
+    const handover: Handover = new Handover(reason, this.#deps, {
+      inquiry,
+      history: this.history,
+      electionTimeoutTicks: this.#options.electionTimeoutTicks,
+      onAttempt: () => {
+        this.#transferTerm = handover.term;
+        this.#reason = handover.reason;
+      },
+      onGivenUp: () => (this.#reason = undefined),
+    });
+    return handover;
+  }
+
+  #keep(handover: Handover): Handover {
+    this.#handover?.end(failed("another transfer was started in a newer term"));
+    this.#handover = handover;
+    return handover;
+  }
+
+  #awaitEnd({ replies }: Handover, timeoutMs: number): Promise<void> {
+    return new Scope(this.#deps.clock).within<void>(timeoutMs, (resolve) => {
+      const reply = (): void => resolve();
+      replies.add(reply);
+      return () => replies.delete(reply);
+    });
   }
 }
 
-function failed(message: string): RaftError {
-  return new RaftError("transfer_failed", message);
+function successorsFor(inquiry: Inquiry, wish: Wish): readonly NodeId[] {
+  return chooseLeader(inquiry.situation({ wish }))?.successors ?? [];
+}
+
+/** Why a leadership has ended, given what the core says and why the leader has handed over, if it has. */
+function endOf(
+  end: LeadershipEnd | undefined,
+  reason: HandoverReason | undefined,
+  isFull: boolean,
+): LeadershipEnd | undefined {
+  if (end === "no-quorum" || end === "removed") return end;
+  switch (reason) {
+    case undefined:
+      return end === "newer-term" && isFull ? "disk-full" : end;
+    case "shutting-down":
+    case "removed":
+    case "disk-stuck":
+    case "event-loop-lag":
+      return reason;
+    default:
+      return "transferred";
+  }
 }

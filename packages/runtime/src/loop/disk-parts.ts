@@ -95,7 +95,7 @@ export function newDiskGuard<Query, Answer>(wiring: Wiring<Query, Answer, Neighb
     log,
     reserve,
     budget: newDiskBudget(wiring),
-    append: (append, how) => parts.leadership.duringWrite(log.append(append, how)),
+    append: (append, how) => parts.leadership.health.disk.during(log.append(append, how)),
     compact: (extent) => parts.snapshotter.freeSpace(extent),
     isAlone: () => node.status().voters.length < 2,
     isLoyal: () => {

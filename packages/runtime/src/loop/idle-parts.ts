@@ -50,7 +50,7 @@ export function newIdleGroup<Query, Answer>({
         parts.admission.waitingMs > 0 ||
         parts.members.isBusy ||
         parts.gate?.isBusy === true ||
-        parts.leadership.isBusy((peer) => liveness.isAway(peer))
+        parts.leadership.needsTicks
       );
     },
     wake: () => loop.wake(),

@@ -2,6 +2,7 @@
 import type { MemoryGuard } from "../admission/memory-guard.ts";
 import type { Reads } from "../calls/reads.ts";
 import type { DiskQueue } from "../disk/queue.ts";
+import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import type { Observer } from "../observe/observer.ts";
 import { isBacklogFull } from "../admission/follower-backlog.ts";
@@ -25,6 +26,7 @@ interface Neighbours extends Pick<
   Recipient | "sender" | "receiver" | "runs" | "buffers"
 > {
   readonly state: StateParts;
+  readonly leadership: Leadership;
   readonly observer: Observer;
   readonly diskQueue: DiskQueue;
   readonly applyBacklog: ApplyBacklog;
@@ -49,11 +51,13 @@ export function newInbox<Query, Answer>(
     companions: parts.companions,
     gate: parts.gate,
     survey: parts.state.survey,
+    leadership: parts.leadership,
     digests: parts.digests,
     sender: parts.sender,
     receiver: parts.receiver,
     onMessage: (message) => {
       parts.observer.onMessage(message);
+      parts.leadership.onMessage(message);
       if (message.kind === "read-index-response") parts.reads.onResponse(message);
       schedule?.onMessage?.(message);
     },

@@ -23,7 +23,7 @@ import {
   readBatch,
   type Runs,
 } from "@quorate/wire";
-import type { ApplySurvey } from "../calls/apply-survey.ts";
+import type { ApplySurvey, SurveyListener } from "../calls/apply-survey.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import type { CompanionLink } from "../calls/companion-link.ts";
 import type { Digests } from "../digests/digests.ts";
@@ -62,6 +62,7 @@ export interface InboxDeps {
   readonly companions: readonly Pick<CompanionLink<never, unknown>, "onCall" | "onResult">[];
   readonly gate: CommandGate | undefined;
   readonly survey: ApplySurvey;
+  readonly leadership: SurveyListener;
   readonly digests: Digests;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
@@ -147,7 +148,7 @@ export class Inbox {
       case "call-result": {
         const result = decodeCallResult(frame.payload);
         calls.onResult(from, result);
-        if (this.#deps.survey.onResult(from, result)) this.#deps.wake();
+        if (this.#deps.survey.onResult(from, result, this.#deps.leadership)) this.#deps.wake();
         for (const companion of this.#deps.companions) companion.onResult(from, result);
         gate?.onResult(from, result);
         break;
@@ -260,7 +261,7 @@ export class Inbox {
     // A joining node is asked three things before it knows the members: any node may ask how far it
     // has applied and which commands it has, and its leader may ask its companion.
     if (call.method === methods.askApplied) {
-      this.#deps.survey.onCall(from, call);
+      this.#deps.survey.onCall(from, call, this.#deps.leadership);
       return;
     }
     if (call.method === methods.listCommands && this.#deps.gate !== undefined) {

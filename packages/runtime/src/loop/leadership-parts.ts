@@ -1,4 +1,5 @@
 // This file creates the parts of `leadership/`, and connects them to the other parts.
+import { membersOf } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import { FastFailover } from "../leadership/fast-failover.ts";
@@ -7,7 +8,9 @@ import { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import { memberOf } from "../members/table.ts";
+import { smallFrameBytesMax } from "../network/overtaking.ts";
 import type { Observer } from "../observe/observer.ts";
+import type { SnapshotSender } from "../snapshots/sender.ts";
 import { leaderStride } from "../time/idle.ts";
 import type { StateParts } from "./state-parts.ts";
 import type { Wiring } from "./wiring.ts";
@@ -17,27 +20,41 @@ interface Neighbours {
   readonly state: StateParts;
   readonly failover: FastFailover;
   readonly members: Members;
+  readonly admission: { readonly waitingMs: number };
+  readonly sender: Pick<SnapshotSender, "sending">;
   readonly observer: Observer;
   readonly diskGuard: DiskGuard;
   readonly pending: ReplicaStatus["pending"];
 }
 
+/** A leader is loaded once commands have had to wait for this long, in milliseconds. */
+const loadedMsMin = 3000;
+
 /** Creates the part that transfers leadership, or gives it up. */
 export function newLeadership<Query, Answer>({
   options,
-  opened,
+  opened: { node },
   loop,
   parts,
 }: Wiring<Query, Answer, Neighbours>): Leadership {
-  const { clock } = options;
+  const { clock, network, liveness, instance } = options;
   return new Leadership(options, {
-    node: opened.node,
+    node,
     clock,
-    sharesLoop: options.liveness !== undefined,
+    host: options.hostHealth,
+    survey: parts.state.survey,
+    lag: parts.state.lag,
     applyMonitor: parts.state.monitor,
     priorityOf: (id) => memberOf(parts.members.membership.table, id)?.priority ?? 0,
     isConnected: (id) => parts.observer.contacts.isConnected(id),
+    isAway: (id) => liveness?.isAway(id) === true,
     isChangingMembers: () => parts.members.change !== undefined,
+    isLeaving: () => instance?.isLeaving?.() === true,
+    isDiskFull: () => loop.isDiskFull(),
+    isLoaded: () =>
+      parts.admission.waitingMs >= loadedMsMin ||
+      parts.sender.sending.length > 0 ||
+      membersOf(node.confState).some((id) => (network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax),
     wake: () => loop.wake(),
     resume: (work) => loop.resume(work),
   });

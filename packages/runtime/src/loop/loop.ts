@@ -192,6 +192,10 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     return transferLeadership(this.#parts.calls, to, options, this.#options.callTimeoutMs);
   }
 
+  async offerLeadership(to: NodeId): Promise<void> {
+    if (!isOver(this.#state)) await this.#context(() => this.#parts.leadership.offer(to));
+  }
+
   forgetLeader(): NodeId {
     const refusal = refusalIn(this.#state);
     if (refusal !== undefined) throw refusal;
@@ -228,7 +232,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
   }
 
   get mayBeStrained(): boolean {
-    const { applyQueue, state, background, admission } = this.#parts;
+    const { applyQueue, state, background, admission, leadership } = this.#parts;
+    if (leadership.history.shownSlow !== undefined) return true;
     const isSlow = admission.waitingMs > 0 || state.pace.repeatedBlockMs > 0;
     return isSlow || applyQueue.running !== undefined || background.failing() !== undefined;
   }
@@ -397,7 +402,7 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
     this.#pumping = "hands out";
     this.#parts.proposals.startDeadline();
     const { members, outbox, diskQueue, applyQueue, applyBacklog, reads } = this.#parts;
-    if (this.#state.kind === "running") this.#parts.leadership.leadEarly();
+    if (this.#state.kind === "running") this.#parts.firstCampaign.observe();
     members.observe();
     if (!this.#isSilent()) reads.request();
     this.#observe();
@@ -426,7 +431,8 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
 
   #handOut(ready: Ready): void {
     const { outbox, sender, diskQueue, applyQueue, logReader, receiver, reads } = this.#parts;
-    const selected = this.#parts.heartbeats?.select(ready.messages) ?? ready.messages;
+    const addressed = this.#parts.leadership.redirect(ready.messages);
+    const selected = this.#parts.heartbeats?.select(addressed) ?? addressed;
     const needed = this.#parts.probes.select(selected);
     const messages = logReader.sendable(withShortProbes(needed, this.#node));
     outbox.add(messages.some(isInstall) ? sender.sendInstalls(messages) : messages);

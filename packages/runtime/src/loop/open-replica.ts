@@ -23,6 +23,7 @@ import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
+import type { ProcessHealth } from "../health/process.ts";
 import type { Random } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
@@ -124,13 +125,14 @@ export async function openInstanceReplica<Query, Answer>(
 
 /**
  * Opens a replica as `openReplica` does, for a copy on a host. The replica takes no ticks while
- * `liveness` stands in for its heartbeats.
+ * `liveness` stands in for its heartbeats, and `hostHealth` measures for all replicas of the host.
  */
 export async function openHostedReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
   liveness: Liveness,
+  hostHealth: ProcessHealth,
 ): Promise<Replica<Query, Answer>> {
-  return open({ ...validateReplicaOptions(options), liveness });
+  return open({ ...validateReplicaOptions(options), liveness, hostHealth });
 }
 
 async function open<Query, Answer>(

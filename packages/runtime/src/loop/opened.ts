@@ -3,17 +3,19 @@ import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
 import type { MemoryGuardDeps } from "../admission/memory-guard.ts";
+import type { ProcessHealth } from "../health/process.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
 
 /**
  * The options of a replica, with the additions for a member of a group that forms itself
- * (`instance`) and for a copy on a host (`liveness`).
+ * (`instance`) and for a copy on a host (`liveness` and `hostHealth`).
  */
 export interface LoopOptions<Query, Answer> extends CompleteReplicaOptions<Query, Answer> {
   readonly instance?: InnerCompanion<Query, Answer> | undefined;
   readonly liveness?: Liveness | undefined;
+  readonly hostHealth?: ProcessHealth | undefined;
   /** Releases the lock that `lockDisk` took. Never rejects. */
   readonly unlockDisk?: (() => Promise<void>) | undefined;
 }

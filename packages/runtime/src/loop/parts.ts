@@ -6,6 +6,7 @@ import type { DiskGuard } from "../disk/guard.ts";
 import { CommitNotifier } from "../leadership/commit-notifier.ts";
 import type { LeaderMonitor } from "../leadership/leader-monitor.ts";
 import type { FastFailover } from "../leadership/fast-failover.ts";
+import { FirstCampaign } from "../leadership/first-campaign.ts";
 import type { Bootstrap } from "../members/bootstrap.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
 import type { SnapshotReceiver } from "../snapshots/receiver.ts";
@@ -88,6 +89,7 @@ export class ReplicaParts<Query, Answer> {
   /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
   readonly commitNotifier: CommitNotifier | undefined;
   readonly leadership: Leadership;
+  readonly firstCampaign: FirstCampaign;
   readonly failover: FastFailover;
   readonly leaderMonitor: LeaderMonitor;
   readonly shutdown: GracefulShutdown;
@@ -163,6 +165,7 @@ export class ReplicaParts<Query, Answer> {
     this.idleGroup = newIdleGroup(wiring);
     this.#schedule = options.instance ? new IdleTicks(options, opened.node) : this.idleGroup;
     this.leadership = newLeadership(wiring);
+    this.firstCampaign = new FirstCampaign(options, opened.node, loop);
     this.failover = newFastFailover(wiring);
     this.leaderMonitor = newLeaderMonitor(wiring);
     this.shutdown = newGracefulShutdown(wiring);
@@ -254,8 +257,8 @@ export class ReplicaParts<Query, Answer> {
     this.#schedule?.onConnected?.();
     this.events.emit({ kind: "peer-connected", peer });
     if (this.outbox.makeUp(peer, this.#opened.node)) this.#loop.wake();
-    if (this.#options.instance !== undefined) this.leadership.leadIfFirst();
-    this.leadership.onConnected();
+    if (this.#options.instance !== undefined) this.firstCampaign.leadIfFirst();
+    this.firstCampaign.onConnected();
     this.sender.onConnected(peer);
     this.digests.onConnected(peer);
     this.gate?.onConnected(peer);
@@ -320,6 +323,7 @@ export class ReplicaParts<Query, Answer> {
       (peer) => this.#opened.node.reportUnreachable(peer),
       (messages) => {
         this.observer.onSent(messages);
+        this.leadership.onSent(messages);
         this.failover.onSent(messages);
       },
       (message) => this.members.isFutile(message),

@@ -4,6 +4,7 @@ import type { Clock } from "../api/ports.ts";
 import { type ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallsDeps } from "../calls/calls.ts";
 import { ApplyMonitor } from "../leadership/apply-monitor.ts";
+import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import type { BottleneckMonitor } from "../observe/bottleneck.ts";
 import type { ApplyQueue } from "../state/apply-queue.ts";
@@ -24,6 +25,7 @@ const hostDivisor = 4;
 
 interface Neighbours {
   readonly members: Members;
+  readonly leadership: Pick<Leadership, "health">;
   readonly proposals: { readonly count: number };
   readonly bottlenecks: Pick<BottleneckMonitor, "lateMs" | "applyOverloadedMs">;
   readonly applyQueue: Pick<ApplyQueue<never, unknown>, "running">;
@@ -46,7 +48,12 @@ export function newStateParts<Query, Answer>(
   const { clock, tickMs, electionTimeoutTicks, liveness } = options;
   const ownSliceMs = Math.min(sliceMsMax, (tickMs * electionTimeoutTicks) / slicesPerTimeout);
   const sliceMs = liveness === undefined ? ownSliceMs : ownSliceMs / hostDivisor;
-  const pace = new ApplyPace(clock, sliceMs, () => loop.wake());
+  const pace = new ApplyPace(
+    clock,
+    sliceMs,
+    () => loop.wake(),
+    (ms, now) => parts.leadership.health.onApplied(ms, now),
+  );
   const lag = new ApplyLag(electionTimeoutTicks, node);
   const ownReport = (): ApplyReport => reportOf(node, lag, pace, parts);
   const survey = new ApplySurvey(calls, tickMs / 2, ownReport);

@@ -41,6 +41,8 @@ export function replicaStatusOf(
     state: state.kind,
     failure: state.kind === "failed" ? state.error.message : undefined,
     leadershipEnd: leadership.lastEnd,
+    slowMembers: leadership.history.shownSlow,
+    lastHandover: leadership.history.lastHandover,
     connected: observer.contacts.connected,
     pending,
     snapshots: { sending: sender.sending, receiving: receiver.receiving },

@@ -1,11 +1,10 @@
 import type { LoadSample } from "../api/group-update.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
+import { Durations } from "../time/durations.ts";
 
 /** How many seconds of load are kept. */
 export const sampleCountMax = 300;
 
-/** How many durations of one second are kept for their median. */
-const durationCountMax = 256;
 /** A second in the ring: its number, the count, and the median and the longest of writes and of syncs. */
 const slotLength = 6;
 
@@ -40,8 +39,8 @@ export class LoadRing {
   /** The second that is being measured. It is not in the ring yet. */
   #second: number;
   #appliedCount = 0;
-  readonly #writes = new Durations();
-  readonly #syncs = new Durations();
+  #writes = new Durations();
+  #syncs = new Durations();
 
   /** `now` gives milliseconds of at least 0, and never goes back. */
   constructor(now: () => number) {
@@ -92,11 +91,13 @@ export class LoadRing {
     const second = Math.floor(this.#now() / 1000);
     if (second === this.#second) return;
     this.#slots.set(
-      [this.#second, this.#appliedCount, ...this.#writes.take(), ...this.#syncs.take()],
+      [this.#second, this.#appliedCount, ...summaryOf(this.#writes), ...summaryOf(this.#syncs)],
       offsetOf(this.#second),
     );
     this.#second = second;
     this.#appliedCount = 0;
+    this.#writes = new Durations();
+    this.#syncs = new Durations();
   }
 }
 
@@ -104,33 +105,7 @@ function offsetOf(second: number): number {
   return (second % sampleCountMax) * slotLength;
 }
 
-/** The durations of one second. Of many, it keeps every second one, then every fourth, and so on. */
-class Durations {
-  readonly #kept = new Float64Array(durationCountMax);
-  #keptCount = 0;
-  #count = 0;
-  #stride = 1;
-  #longest = 0;
-
-  add(ms: number): void {
-    if (ms > this.#longest) this.#longest = ms;
-    if (this.#count++ % this.#stride !== 0) return;
-    if (this.#keptCount === durationCountMax) {
-      this.#keptCount /= 2;
-      this.#stride *= 2;
-      for (let at = 1; at < this.#keptCount; at++) this.#kept[at] = this.#kept[2 * at] ?? 0;
-    }
-    this.#kept[this.#keptCount++] = ms;
-  }
-
-  /** The median and the longest, both NaN if there were none. Begins anew. */
-  take(): readonly [number, number] {
-    const median = this.#kept.subarray(0, this.#keptCount).sort()[(this.#keptCount - 1) >> 1];
-    const longest = this.#longest;
-    this.#keptCount = 0;
-    this.#count = 0;
-    this.#stride = 1;
-    this.#longest = 0;
-    return median === undefined ? [Number.NaN, Number.NaN] : [median, longest];
-  }
+/** The median and the longest of `durations`, both NaN if there are none. */
+function summaryOf(durations: Durations): readonly [number, number] {
+  return [durations.quantile(0.5), durations.longest];
 }

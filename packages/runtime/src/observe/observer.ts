@@ -31,7 +31,7 @@ export interface ObserverDeps {
 
 /** The parts of a replica, as far as an observer uses them. */
 export interface ObservedParts {
-  readonly leadership: Pick<Leadership, "disk">;
+  readonly leadership: Pick<Leadership, "health">;
   readonly applyQueue: { readonly running: string | undefined };
   readonly state: { readonly pace: ApplyPace };
   readonly admission: { readonly isCongested: boolean };
@@ -194,7 +194,7 @@ export class Observer {
 
   #strain(now: number): Strain {
     const { leadership, applyQueue, state, admission, bottlenecks } = this.#deps.parts;
-    const { writingTicks, isStuck } = leadership.disk;
+    const { writingTicks, isStuck } = leadership.health.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),

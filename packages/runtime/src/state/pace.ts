@@ -35,6 +35,7 @@ export class ApplyPace {
   readonly #clock: Clock;
   readonly #sliceMs: number;
   readonly #onResumed: () => void;
+  readonly #onTimed: ((ms: number, now: number) => void) | undefined;
   /** When the latest call began or ended. */
   #markMs = 0;
   /** For how long recent calls have blocked the loop, less what the time between them has made up for. */
@@ -51,12 +52,18 @@ export class ApplyPace {
     this.#hasLoopTurned = true;
   };
 
-  /** `onResumed` is called at the end of each pause. */
-  constructor(clock: Clock, sliceMs: number, onResumed: () => void) {
+  /** `onResumed` is called at the end of each pause, and `onTimed` at the end of each call of `apply`. */
+  constructor(
+    clock: Clock,
+    sliceMs: number,
+    onResumed: () => void,
+    onTimed?: (ms: number, now: number) => void,
+  ) {
     this.batchSize = new BatchSize(sliceMs);
     this.#clock = clock;
     this.#sliceMs = sliceMs;
     this.#onResumed = onResumed;
+    this.#onTimed = onTimed;
   }
 
   /** Whether the state machine must not be called now. */
@@ -116,6 +123,7 @@ export class ApplyPace {
     this.#calls.count++;
     this.#calls.commandCount += count;
     this.#calls.ms += ms;
+    this.#onTimed?.(ms, now);
     this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
     // A full call takes a little less than a slice.

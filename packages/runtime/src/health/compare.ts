@@ -1,0 +1,191 @@
+// Pure functions that compare the reports of voters.
+import { type NodeId, quorum } from "@quorate/core";
+import type { Bottleneck } from "../api/observations.ts";
+import type { SlowMember } from "../api/slowness.ts";
+import type { Figure } from "./gauge.ts";
+import type { HealthReport, LinkReport } from "./messages.ts";
+
+/** A difference matters if it is at least this factor, and this many milliseconds. */
+const gainFactor = 3;
+const gainMsMin = 50;
+
+/** A voter, with its report unless it has not answered or runs 0.6.0 or older. */
+export interface Voter {
+  readonly id: NodeId;
+  readonly priority: number;
+  readonly health: HealthReport | undefined;
+}
+
+/** The voters of a group, as its leader sees them. */
+export interface Voters {
+  readonly leader: Voter;
+  /** Those that the leader reaches, and the leader itself. */
+  readonly reached: readonly Voter[];
+  readonly count: number;
+}
+
+/**
+ * Which end of each figure is used. Noise cannot make one voter's `lowMs` exceed another's `highMs` by much.
+ */
+export type Bound = keyof Figure;
+
+/** What is left out of a time: the distance of links, or all that a load adds to, which is links and loop. */
+export type Excuse = "nothing" | "distance" | "load";
+
+/** What a write would take if a certain voter led, in milliseconds. */
+export interface WriteTimes {
+  /** For a caller at that voter: the time to store the entry on a majority, and to apply it. */
+  readonly ownMs: number;
+  /** For callers at a majority of the voters. */
+  readonly typicalMs: number;
+  /** For a caller at the voter that has the slowest link to it. */
+  readonly farthestMs: number;
+}
+
+/** Whether `ms` is so much less than `thanMs` that the difference matters. */
+export function isMuchLess(ms: number, thanMs: number): boolean {
+  return thanMs >= gainFactor * ms && thanMs - ms >= gainMsMin;
+}
+
+/** What `voter` reports about its link to `id`. */
+export function linkOf({ health }: Voter, id: NodeId): LinkReport | undefined {
+  return health?.links.find((link) => link.id === id);
+}
+
+/** Estimates the times of a write under the leadership of `voter`. What was not measured counts as 0. */
+export function writeTimesOf(
+  voter: Voter,
+  voters: Voters,
+  bound: Bound,
+  excuse: Excuse,
+): WriteTimes {
+  const others = othersOf(voter, voters);
+  const tripMs = (other: Voter): number => roundTripMs(voter, other, bound, excuse);
+  const diskMs = ({ health }: Voter): number => health?.disk[bound] ?? 0;
+  const majorityMs = ofMajority(
+    others.map((other) => tripMs(other) + diskMs(other)),
+    voters,
+  );
+  const loopMs = excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
+  // A leader applies only what its own disk has. A late loop is already part of the other times.
+  const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + (voter.health?.apply[bound] ?? 0);
+  const trips = others.map(tripMs);
+  return {
+    ownMs,
+    typicalMs: ownMs + ofMajority(trips, voters),
+    farthestMs: ownMs + Math.max(0, ...trips),
+  };
+}
+
+/** A state machine that blocks delays the loop, and a late loop delays all else, so the first one counts. */
+const causes: readonly Bottleneck[] = ["state-machine", "processor", "disk", "network"];
+
+/** A late loop explains a time of up to this many of its delays. */
+const turnCountMax = 4;
+
+/**
+ * Finds the voters and links that are much slower than the others. A voter has the benefit of the doubt,
+ * unless it `isSuspect`: then it stays slow until its figures clear it.
+ */
+export function findSlowMembers(
+  voters: Voters,
+  isLeaderLoaded: boolean,
+  isSuspect: (id: NodeId, peer?: NodeId) => boolean,
+): SlowMember[] {
+  const known = voters.reached.filter(({ health }) => health !== undefined);
+  const slow = known.flatMap((voter) => {
+    const [own, theirs] = boundsOf(isSuspect(voter.id));
+    const others = known.filter((other) => other !== voter);
+    // A person who has given a distant voter a lower priority knows where it is.
+    let excuse: Excuse = voter.priority < voters.leader.priority ? "distance" : "nothing";
+    if (voter === voters.leader && isLeaderLoaded) excuse = "load";
+    const found = causes.flatMap((cause) => {
+      const theirMs = (bound: Bound): number =>
+        medianOf(others.map((other) => timeOf(other, cause, voters, bound, "nothing")));
+      const ms = timeOf(voter, cause, voters, "highMs", "nothing");
+      const othersMs = theirMs("highMs");
+      const isSlow = isMuchLess(theirMs(theirs), timeOf(voter, cause, voters, own, excuse));
+      return isSlow && ms > othersMs ? { id: voter.id, cause, ms, othersMs } : [];
+    });
+    return found.find(({ ms }) => found.every((other) => other.ms <= turnCountMax * ms)) ?? [];
+  });
+  const sound = known.filter(
+    (voter) =>
+      !slow.some(({ id }) => id === voter.id) && !(voter === voters.leader && isLeaderLoaded),
+  );
+  const links = sound.flatMap((voter) =>
+    sound
+      .filter(({ id }) => id > voter.id)
+      .flatMap((peer) => slowLinkOf(voter, peer, voters, isSuspect(voter.id, peer.id)) ?? []),
+  );
+  return [...slow, ...links];
+}
+
+/** The bound for a voter that is judged, and that for the voters with which it is compared. */
+export function boundsOf(isSuspect: boolean): readonly [own: Bound, theirs: Bound] {
+  return isSuspect ? ["highMs", "lowMs"] : ["lowMs", "highMs"];
+}
+
+/** A link is slow if a detour through a third voter would be much faster. Distance cannot explain that. */
+function slowLinkOf(
+  a: Voter,
+  b: Voter,
+  voters: Voters,
+  isSuspect: boolean,
+): SlowMember | undefined {
+  const [own, theirs] = boundsOf(isSuspect);
+  const tripMs = (from: Voter, to: Voter, bound: Bound): number =>
+    roundTripMs(from, to, bound, "nothing");
+  const third = voters.reached.find(
+    (c) =>
+      linkOf(a, c.id) !== undefined &&
+      linkOf(b, c.id) !== undefined &&
+      isMuchLess(tripMs(a, c, theirs) + tripMs(b, c, theirs), tripMs(a, b, own)),
+  );
+  if (third === undefined) return undefined;
+  const othersMs = Math.max(tripMs(a, third, "highMs"), tripMs(b, third, "highMs"));
+  const ms = tripMs(a, b, "highMs");
+  return ms > othersMs ? { id: a.id, cause: "network", peer: b.id, ms, othersMs } : undefined;
+}
+
+function timeOf(
+  voter: Voter,
+  cause: Bottleneck,
+  voters: Voters,
+  bound: Bound,
+  excuse: Excuse,
+): number {
+  switch (cause) {
+    case "disk":
+      return voter.health?.disk[bound] ?? 0;
+    case "state-machine":
+      return voter.health?.apply[bound] ?? 0;
+    case "processor":
+      return excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
+    case "network":
+      return ofMajority(
+        othersOf(voter, voters).map((other) => roundTripMs(voter, other, bound, excuse)),
+        voters,
+      );
+  }
+}
+
+function roundTripMs(from: Voter, to: Voter, bound: Bound, excuse: Excuse): number {
+  const link = linkOf(from, to.id) ?? linkOf(to, from.id);
+  if (link === undefined || excuse === "load") return 0;
+  return Math.max(0, link[bound] - (excuse === "distance" ? link.distanceMs : 0));
+}
+
+function othersOf(voter: Voter, { reached }: Voters): readonly Voter[] {
+  return reached.filter(({ id }) => id !== voter.id);
+}
+
+/** The time by which enough of a voter's peers have answered to make a majority with it. */
+function ofMajority(times: readonly number[], { count }: Voters): number {
+  return times.toSorted((a, b) => a - b)[quorum(count) - 2] ?? 0;
+}
+
+/** The lower median, or infinity if there is nothing to compare with. */
+function medianOf(times: readonly number[]): number {
+  return times.toSorted((a, b) => a - b)[(times.length - 1) >> 1] ?? Infinity;
+}

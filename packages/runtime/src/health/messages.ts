@@ -1,0 +1,120 @@
+// What voters tell one another about their health. It travels as JSON in the calls of `ApplySurvey`.
+import { type NodeId, RaftError, type Term } from "@quorate/core";
+import {
+  decodeJson,
+  decodeUtf8,
+  encodeUtf8,
+  figure,
+  flag,
+  objectOf,
+  optional,
+  type Shape,
+  whole,
+} from "@quorate/wire";
+import type { HandoverNews, SlowMember } from "../api/slowness.ts";
+import { handoverShape, shortListOf, slowMembersShape } from "../api/status-shape.ts";
+import type { Figure } from "./gauge.ts";
+
+/** The round trips to a member that has lately answered. */
+export interface LinkReport extends Figure {
+  readonly id: NodeId;
+  /** The part of a round trip that is not due to lost packets or passing delays. */
+  readonly distanceMs: number;
+  /** For how long the member has been answering, and how long ago it last did. */
+  readonly reachedMs: number;
+  readonly silentMs: number;
+}
+
+/** How a voter fares. */
+export interface HealthReport {
+  /** The time of a write to the log, of a call of `apply`, and by which ticks are late. */
+  readonly disk: Figure;
+  readonly apply: Figure;
+  readonly loop: Figure;
+  readonly links: readonly LinkReport[];
+  /** The members to which the voter has no connection. */
+  readonly unconnected: readonly NodeId[];
+  /** For how long an entry has been waiting for the state machine. */
+  readonly applyWaitMs: number;
+  /** How often the event loop has lately been later than followers wait. */
+  readonly lateCount: number;
+  /** Whether the disk is full, or a write has been running for an election timeout. */
+  readonly isDiskBlocked: boolean;
+  readonly isLeaving: boolean;
+}
+
+/** What the leader of `term` knows, and the next leader needs. */
+export interface Notice {
+  readonly term: Term;
+  readonly slow: readonly SlowMember[];
+  readonly handover?: HandoverNews | undefined;
+  /** How many handovers in a row are not known to have helped, and how long ago the last of them began. */
+  readonly futileCount: number;
+  readonly futileAgoMs: number;
+}
+
+/** A leader's request for a `HealthReport`, or a follower's request that the leader look into something. */
+export interface HealthQuestion {
+  readonly notice?: Notice | undefined;
+  /** The members to which the receiver is to measure a round trip. */
+  readonly pings?: readonly NodeId[] | undefined;
+  /** From a follower: itself, if its figures have changed, or a member that has lost the leader. */
+  readonly suspect?: NodeId | undefined;
+}
+
+const ids = shortListOf(whole);
+const figureShape: Shape<Figure> = objectOf({ lowMs: figure, highMs: figure });
+
+const reportShape: Shape<HealthReport> = objectOf({
+  disk: figureShape,
+  apply: figureShape,
+  loop: figureShape,
+  links: shortListOf(
+    objectOf({
+      id: whole,
+      lowMs: figure,
+      highMs: figure,
+      distanceMs: figure,
+      reachedMs: figure,
+      silentMs: figure,
+    }),
+  ),
+  unconnected: ids,
+  applyWaitMs: figure,
+  lateCount: whole,
+  isDiskBlocked: flag,
+  isLeaving: flag,
+});
+
+const questionShape: Shape<HealthQuestion> = objectOf({
+  notice: optional(
+    objectOf({
+      term: whole,
+      slow: slowMembersShape,
+      handover: optional(handoverShape),
+      futileCount: whole,
+      futileAgoMs: figure,
+    }),
+  ),
+  pings: optional(ids),
+  suspect: optional(whole),
+});
+
+/** Encodes a report or a question. */
+export function encodeHealth(message: HealthReport | HealthQuestion): Uint8Array {
+  return encodeUtf8(JSON.stringify(message), Infinity);
+}
+
+/** Decodes a report. Throws `malformed`. */
+export function decodeHealthReport(bytes: Uint8Array): HealthReport {
+  return decodeJson(decodeUtf8(bytes), "a report on health", reportShape, refuse);
+}
+
+/** Decodes a question. Throws `malformed`. */
+export function decodeHealthQuestion(bytes: Uint8Array): HealthQuestion {
+  return decodeJson(decodeUtf8(bytes), "a question about health", questionShape, refuse);
+}
+
+function refuse(problem: string): never {
+  throw new RaftError("malformed", problem);
+}

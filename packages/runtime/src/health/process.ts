@@ -1,0 +1,131 @@
+import type { NodeId, Ticks } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import { Gauge, memoryMs, windowMs } from "./gauge.ts";
+import type { LinkReport } from "./messages.ts";
+
+/** How time is counted. */
+export interface HealthTiming {
+  readonly tickMs: number;
+  readonly electionTimeoutTicks: Ticks;
+}
+
+/** After how long without an answer a member is out of reach, in milliseconds. */
+export function reachMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): number {
+  return 3 * Math.max(1000, tickMs * electionTimeoutTicks);
+}
+
+/** A load shows in the figures until a whole window has passed without it. */
+const loadMemoryMs = 2 * windowMs;
+
+/** How many groups of a process may hand over in one tick for a cause that they share. */
+const turnCountMax = 8;
+
+/** What is known about the link to another process. */
+class Link {
+  readonly roundTrips = new Gauge();
+  readonly acknowledgements = new Gauge();
+  usedAt = 0;
+  pingedAt = -Infinity;
+  answeredAt = -Infinity;
+  answersSince = -Infinity;
+}
+
+/** The measurements that hold for a whole process. A host has one of these for all its groups. */
+export class ProcessHealth {
+  readonly disk: Gauge = new Gauge();
+  readonly loop: Gauge = new Gauge();
+  readonly #clock: Clock;
+  readonly #timing: HealthTiming;
+  readonly #processOf: (id: NodeId) => number;
+  readonly #links = new Map<number, Link>();
+  #loadedSince = -Infinity;
+  #loadedAt = -Infinity;
+  #turns = { since: -Infinity, count: 0 };
+  #handoverCount = 0;
+
+  /** `processOf` gives the same number for all nodes that run in one process. */
+  constructor(clock: Clock, timing: HealthTiming, processOf: (id: NodeId) => number = (id) => id) {
+    this.#clock = clock;
+    this.#timing = timing;
+    this.#processOf = processOf;
+  }
+
+  /** For how long this process has had more to do than it can; undefined if it has not. */
+  get loadedMs(): number | undefined {
+    const isLoaded = this.#clock.now() - this.#loadedAt <= loadMemoryMs;
+    return isLoaded ? this.#loadedAt - this.#loadedSince : undefined;
+  }
+
+  /** How many turns `takeTurn` has given. */
+  get handoverCount(): number {
+    return this.#handoverCount;
+  }
+
+  /** A leader in this process has commands or frames waiting. */
+  onLoaded(): void {
+    const now = this.#clock.now();
+    if (this.loadedMs === undefined) this.#loadedSince = now;
+    this.#loadedAt = now;
+  }
+
+  /** Returns whether another group may hand over now, and if so counts it. */
+  takeTurn(): boolean {
+    const now = this.#clock.now();
+    if (now - this.#turns.since >= this.#timing.tickMs) this.#turns = { since: now, count: 0 };
+    if (this.#turns.count === turnCountMax) return false;
+    this.#turns.count++;
+    this.#handoverCount++;
+    return true;
+  }
+
+  /** The times that the follower `id` takes to acknowledge entries and reads. */
+  acknowledgementsOf(id: NodeId): Gauge {
+    return this.#linkTo(id).acknowledgements;
+  }
+
+  /** Returns whether a round trip to `id` is due. If so, the caller must begin it. */
+  takePing(id: NodeId): boolean {
+    const link = this.#linkTo(id);
+    if (link.usedAt - link.pingedAt < this.#timing.tickMs / 2) return false;
+    link.pingedAt = link.usedAt;
+    return true;
+  }
+
+  /** A round trip to `id` has just ended after `ms`. */
+  onRoundTrip(id: NodeId, ms: number): void {
+    const link = this.#linkTo(id);
+    const now = link.usedAt;
+    link.roundTrips.add(ms, now);
+    if (now - link.answeredAt > reachMsOf(this.#timing) / 2) link.answersSince = now;
+    link.answeredAt = now;
+  }
+
+  /** The round trips to `id`; undefined unless it has lately answered. */
+  reportOn(id: NodeId): LinkReport | undefined {
+    const link = this.#links.get(this.#processOf(id));
+    const now = this.#clock.now();
+    if (link === undefined || now - link.answeredAt >= reachMsOf(this.#timing)) return undefined;
+    return {
+      id,
+      ...link.roundTrips.figure(now),
+      distanceMs: link.roundTrips.fixedMs(now),
+      reachedMs: Math.max(0, Math.round(link.answeredAt - link.answersSince)),
+      silentMs: Math.max(0, Math.round(now - link.answeredAt)),
+    };
+  }
+
+  #linkTo(id: NodeId): Link {
+    const now = this.#clock.now();
+    const key = this.#processOf(id);
+    let link = this.#links.get(key);
+    if (link === undefined) {
+      for (const [other, { usedAt }] of this.#links) {
+        if (now - usedAt > memoryMs) this.#links.delete(other);
+      }
+      link = new Link();
+      this.#links.set(key, link);
+    }
+    link.usedAt = now;
+    return link;
+  }
+}

@@ -1,0 +1,227 @@
+import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
+import type { Clock, Timer } from "../api/ports.ts";
+import type { HandoverReason } from "../api/slowness.ts";
+import type { LeadershipHistory } from "./history.ts";
+import type { Inquiry } from "./inquiry.ts";
+import { chooseLeader } from "./rule.ts";
+import type { Wish } from "./situation.ts";
+
+/** Receives the new leader, or the reason why nobody took over. Called once. */
+export type TransferReply = (result: NodeId | RaftError) => void;
+
+/** What a handover works with. */
+export interface HandoverDeps {
+  readonly node: RaftNode;
+  readonly clock: Clock;
+  isConnected(id: NodeId): boolean;
+  /** The core has new work. */
+  wake(): void;
+  /** Runs `work`, which a timer delayed, as a separate event. */
+  resume(work: () => void): void;
+}
+
+/** What a handover knows of its leader. */
+export interface HandoverContext {
+  readonly inquiry: Inquiry;
+  readonly history: LeadershipHistory;
+  readonly electionTimeoutTicks: Ticks;
+  /** Called before a request to campaign can leave, and when the handover has given up on all of them. */
+  onAttempt(): void;
+  onGivenUp(): void;
+}
+
+/** The wait for the reports from which the rule chooses a successor. */
+interface Asking {
+  readonly wish: Wish;
+  readonly since: number;
+  readonly timer: Timer;
+  isOverdue: boolean;
+}
+
+/** The request to one voter to take over. */
+interface Attempt {
+  readonly to: NodeId;
+  readonly since: number;
+  ticks: Ticks;
+}
+
+/**
+ * Carries out one handover, whatever its reason.
+ *
+ *     asks the voters ──► transfers to a successor ──another leads a newer term──► done
+ *                           ▲     │          │
+ *                           └─────┘          ▼ the core gives up after an election timeout
+ *                 it declines or is silent   failed: the leader leads on, or steps down
+ *
+ * Commands go on while it asks, and wait while it transfers. A handover belongs to one term: once the term is
+ * over, it has no further effect, whoever leads.
+ */
+export class Handover {
+  readonly term: Term;
+  readonly replies: Set<TransferReply> = new Set();
+  reason: HandoverReason;
+  readonly #deps: HandoverDeps;
+  readonly #context: HandoverContext;
+  #asking: Asking | undefined;
+  #attempt: Attempt | undefined;
+  #successors: readonly NodeId[] = [];
+  readonly #tried: NodeId[] = [];
+  #isOver = false;
+
+  constructor(reason: HandoverReason, deps: HandoverDeps, context: HandoverContext) {
+    this.term = deps.node.term;
+    this.reason = reason;
+    this.#deps = deps;
+    this.#context = context;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Whether a successor has been asked to take over. */
+  get hasBegun(): boolean {
+    return this.#attempt !== undefined;
+  }
+
+  /** Asks the voters how they fare, waits at most `patienceMs` for them, and then lets the rule choose. */
+  ask(wish: Wish, patienceMs: number): void {
+    const { clock } = this.#deps;
+    this.#asking?.timer.cancel();
+    const timer = clock.setTimer(patienceMs, () =>
+      this.#deps.resume(() => {
+        asking.isOverdue = true;
+        this.review();
+      }),
+    );
+    const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
+    this.#asking = asking;
+    this.#context.inquiry.askAll(wish.reason === "placement");
+    this.#deps.wake();
+  }
+
+  /**
+   * Transfers to the first of `successors`, or to the core's choice if there is none. Throws as
+   * `RaftNode.transferLeadership` does.
+   */
+  begin(successors: readonly NodeId[]): void {
+    this.#successors = successors;
+    this.#transferTo(successors[0] ?? none);
+  }
+
+  onTicks(count: Ticks): void {
+    if (!this.#leads) return;
+    if (this.#attempt !== undefined) this.#attempt.ticks += count;
+    this.#context.inquiry.askAll(this.#asking?.wish.reason === "placement");
+    this.review();
+  }
+
+  /** Goes on after an answer, a tick or a lost connection. */
+  review(): void {
+    this.observe();
+    if (this.#isOver || !this.#leads) return;
+    if (this.#attempt !== undefined) this.#reviewAttempt(this.#attempt);
+    else if (this.#asking !== undefined) this.#choose(this.#asking);
+  }
+
+  /** The core may have changed. */
+  observe(): void {
+    const { node } = this.#deps;
+    if (this.#isOver) return;
+    if (node.term > this.term) {
+      if (node.leader === node.id) this.end(failed("this node was elected again"));
+      else if (node.leader !== none) this.end(node.leader);
+    } else if (
+      this.#leads &&
+      this.#attempt !== undefined &&
+      node.status().transferTarget === none
+    ) {
+      this.#giveUp(this.#attempt.to);
+    } else if (!this.#leads && this.reason === "placement") {
+      this.end(failed("this node no longer leads"));
+    }
+  }
+
+  /** Gives `result` to all who wait. */
+  end(result: NodeId | RaftError): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#asking?.timer.cancel();
+    for (const reply of this.replies) reply(result);
+  }
+
+  get #leads(): boolean {
+    const { role, term } = this.#deps.node;
+    return role === "leader" && term === this.term;
+  }
+
+  #choose({ wish, since, isOverdue }: Asking): void {
+    const situation = this.#context.inquiry.situation({ wish }, since);
+    const { successors = [] } = chooseLeader(situation) ?? {};
+    const isAnswerDue = situation.followers.some(
+      ({ id, role, isReached, reportAgeMs }) =>
+        successors.includes(id) && role === "voter" && isReached && reportAgeMs === undefined,
+    );
+    // A later report may show that the voter which a placement names is sound after all.
+    const mayChange = successors.length === 0 && wish.reason === "placement";
+    if ((isAnswerDue || mayChange) && !isOverdue) return;
+    if (successors.length === 0) this.end(failed("no voter can take over now"));
+    else this.begin(successors);
+  }
+
+  #reviewAttempt({ to, since, ticks }: Attempt): void {
+    const deps = this.#deps;
+    const { inquiry, electionTimeoutTicks } = this.#context;
+    const isOverdue = 3 * ticks >= electionTimeoutTicks;
+    const isWilling = (id: NodeId): boolean =>
+      deps.isConnected(id) &&
+      !inquiry.declines(id) &&
+      (!isOverdue || inquiry.hasAnswered(id, since));
+    if (isWilling(to)) return;
+    const next = this.#successors.find(
+      (id) => !this.#tried.includes(id) && deps.node.confState.voters.includes(id) && isWilling(id),
+    );
+    if (next !== undefined) {
+      deps.node.abandonTransfer();
+      this.#transferTo(next);
+    } else if (this.reason === "shutting-down" && !deps.isConnected(to)) {
+      // A leader that is closing need not wait for it. Otherwise, the peer may come back in time.
+      deps.node.abandonTransfer();
+      this.end(failed(`the connection to node ${to} was lost`));
+    }
+  }
+
+  #transferTo(wanted: NodeId): void {
+    const { node, clock } = this.#deps;
+    const { inquiry, history } = this.#context;
+    const to = node.transferLeadership(wanted);
+    this.#asking?.timer.cancel();
+    this.#asking = undefined;
+    this.#attempt = { to, since: clock.now(), ticks: 0 };
+    this.#tried.push(to);
+    this.#context.onAttempt();
+    history.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
+    inquiry.askAll();
+    this.#deps.wake();
+  }
+
+  #giveUp(target: NodeId): void {
+    const { inquiry, history } = this.#context;
+    if (this.reason === "disk-stuck" || this.reason === "event-loop-lag") {
+      this.#deps.node.stepDown();
+      this.#deps.wake();
+    } else {
+      inquiry.onFailed(this.#tried, this.reason === "slow" || this.reason === "unreachable");
+      history.onFailed(this.term);
+      inquiry.askAll();
+      this.#context.onGivenUp();
+    }
+    const why = inquiry.declines(target) ? ": its state machine is too far behind" : "";
+    this.end(failed(`node ${target} did not take over${why}`));
+  }
+}
+
+/** The error of a handover after which nobody else leads. */
+export function failed(message: string): RaftError {
+  return new RaftError("transfer_failed", message);
+}

@@ -1,0 +1,146 @@
+import { type NodeId, none, type Term } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import type { HandoverNews, HandoverReason, SlowMember } from "../api/slowness.ts";
+import { windowMs } from "../health/gauge.ts";
+import type { Notice } from "../health/messages.ts";
+import { type Backoff, backoffMs } from "../time/backoff.ts";
+
+/** How long a group waits after two handovers that did not help, and at most after more. */
+const waits: Backoff = { firstMs: 600_000, longestMs: 16 * 600_000 };
+
+/** After this long, no figure is from before a handover, in milliseconds. */
+const trialMs = 4 * windowMs;
+
+/** For how long the slow members are shown without news, in milliseconds. */
+const shownMs = 180_000;
+
+/** The reasons for which a handover is made in the hope of a gain. */
+const hopeful: readonly HandoverReason[] = ["event-loop-lag", "unreachable", "slow"];
+
+interface Handovers {
+  readonly last: HandoverNews | undefined;
+  /** How many in a row are not known to have helped, and when the last of those began. */
+  readonly futileCount: number;
+  readonly futileAt: number;
+}
+
+const noHandovers: Handovers = { last: undefined, futileCount: 0, futileAt: 0 };
+const nobody: readonly SlowMember[] = [];
+
+/**
+ * What a group remembers beyond a term: its slow members, and whether its handovers have helped. A leader
+ * sends this to its voters with each question, so the next leader has it. It is not stored.
+ */
+export class LeadershipHistory {
+  readonly #clock: Clock;
+  /** The term of the leader from which this knowledge comes. */
+  #term: Term = none;
+  #slow = nobody;
+  #slowAt = 0;
+  #handovers = noHandovers;
+  /** What holds again if the handover that this leader has begun fails. */
+  #before: Handovers | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get slow(): readonly SlowMember[] {
+    return this.#slow;
+  }
+
+  /** The slow members for a status. An idle group on a host learns nothing new, so old ones are left out. */
+  get shownSlow(): readonly SlowMember[] | undefined {
+    return this.#slow.length > 0 && this.#clock.now() - this.#slowAt < shownMs
+      ? this.#slow
+      : undefined;
+  }
+
+  get lastHandover(): HandoverNews | undefined {
+    return this.#handovers.last;
+  }
+
+  /** Whether the group must wait before it tries another leader. */
+  get isBackingOff(): boolean {
+    return this.#futileAgoMs < this.#backoffMs;
+  }
+
+  /** Whether a handover of the last few hours is not known to have helped. */
+  get hasLatelyFailedToHelp(): boolean {
+    return this.#handovers.futileCount > 0 && this.#futileAgoMs < waits.longestMs;
+  }
+
+  /** Whether the effect of the latest handover shows in the figures by now. */
+  get isTrialOver(): boolean {
+    return this.#futileAgoMs >= trialMs;
+  }
+
+  /** The handover that has led to `term`, if it has yet to prove that it helped. */
+  unprovenIn(term: Term): HandoverNews | undefined {
+    const { last, futileCount } = this.#handovers;
+    return futileCount > 0 && last?.term === term - 1 && hopeful.includes(last.reason)
+      ? last
+      : undefined;
+  }
+
+  /** Whether a call of `transferLeadership` has made `id` the leader of `term`. */
+  wasChosen(id: NodeId, term: Term): boolean {
+    const { last } = this.#handovers;
+    return last?.reason === "requested" && last.to === id && last.term === term - 1;
+  }
+
+  /** What the leader of `term`, which is this node, tells its voters. */
+  noticeOf(term: Term): Notice {
+    const { last: handover, futileCount } = this.#handovers;
+    const futileAgoMs = futileCount === 0 ? 0 : Math.round(this.#futileAgoMs);
+    return { term, slow: this.#slow, handover, futileCount, futileAgoMs };
+  }
+
+  onNotice({ term, slow, handover, futileCount, futileAgoMs }: Notice): void {
+    if (term < this.#term) return;
+    this.#term = term;
+    this.setSlow(slow);
+    this.#before = undefined;
+    this.#handovers = { last: handover, futileCount, futileAt: this.#clock.now() - futileAgoMs };
+  }
+
+  setSlow(slow: readonly SlowMember[]): void {
+    this.#slow = slow.length === 0 ? nobody : slow;
+    this.#slowAt = this.#clock.now();
+  }
+
+  /** This leader asks a successor to take over. That replaces an earlier attempt of the same term. */
+  onAttempt(news: HandoverNews): void {
+    this.onFailed(news.term);
+    const before = this.#handovers;
+    const isRecent = this.#futileAgoMs < this.#backoffMs + waits.firstMs;
+    const count = isRecent ? before.futileCount : 0;
+    // A preferred member that is slow only while it leads would otherwise double the number of handovers.
+    const isReturn = count > 0 && (news.reason === "priority" || news.reason === "placement");
+    this.#term = news.term;
+    this.#before = before;
+    this.#handovers =
+      hopeful.includes(news.reason) || isReturn
+        ? { last: news, futileCount: count + 1, futileAt: this.#clock.now() }
+        : { ...before, last: news };
+  }
+
+  /** This node goes on leading `term`, although it has tried to hand over. */
+  onFailed(term: Term): void {
+    if (this.#handovers.last?.term === term) this.#handovers = this.#before ?? this.#handovers;
+  }
+
+  onHelped(): void {
+    this.#handovers = { ...noHandovers, last: this.#handovers.last };
+  }
+
+  get #futileAgoMs(): number {
+    return Math.max(0, this.#clock.now() - this.#handovers.futileAt);
+  }
+
+  /** One handover without a proven gain costs nothing, since the former leader may simply have recovered. */
+  get #backoffMs(): number {
+    const { futileCount } = this.#handovers;
+    return futileCount < 2 ? 0 : backoffMs(futileCount - 1, waits);
+  }
+}

@@ -1,0 +1,312 @@
+import {
+  isJoint,
+  type LogIndex,
+  type NodeId,
+  none,
+  type PeerStatus,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
+import type { ApplyAnswer } from "../calls/apply-survey.ts";
+import { findSlowMembers, type Voters } from "../health/compare.ts";
+import { FollowerMonitor } from "../health/followers.ts";
+import { windowMs } from "../health/gauge.ts";
+import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/messages.ts";
+import type { HealthDeps, HealthMonitor } from "../health/monitor.ts";
+import { type HealthTiming, reachMsOf } from "../health/process.ts";
+import { SurveySchedule } from "../health/schedule.ts";
+import { type Backoff, backoffMs } from "../time/backoff.ts";
+import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
+import type { LeadershipHistory } from "./history.ts";
+import { hasHelped, haveAllReported } from "./rule.ts";
+import type { Follower, Situation } from "./situation.ts";
+
+/** After how many members out of its reach a leader asks at a time. */
+const lostCountMax = 8;
+
+/** The pauses after handovers for a gain that nobody has accepted. */
+const retries: Backoff = { firstMs: 2000, longestMs: 600_000 };
+
+/** The options that an inquiry needs. */
+export interface InquiryOptions extends HealthTiming {
+  readonly handOverWhenSlow: boolean;
+}
+
+/** What an inquiry works with. */
+export interface InquiryDeps extends HealthDeps {
+  /** The priority of a member for becoming leader; 0 if it is unknown. */
+  priorityOf(id: NodeId): number;
+  /** Whether this leader is making a membership change, which the next leader would not continue. */
+  isChangingMembers(): boolean;
+  /** Whether commands or frames are waiting, because this leader has more to do than it can. */
+  isLoaded(): boolean;
+  /** Whether the host of `id` does not answer. False if this replica does not run on a host. */
+  isAway(id: NodeId): boolean;
+}
+
+/** The part of a situation that the leader does not get from its followers. */
+export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
+
+interface Answer {
+  readonly askedAt: number;
+  readonly declines: boolean;
+  readonly health: HealthReport | undefined;
+}
+
+/**
+ * Gathers the `Situation` for the leader of one term. It asks the voters for reports only while there is a
+ * cause: something is slow, a member is silent, or a handover is due.
+ */
+export class Inquiry {
+  readonly term: Term;
+  readonly followers: FollowerMonitor;
+  readonly #options: InquiryOptions;
+  readonly #deps: InquiryDeps;
+  readonly #health: HealthMonitor;
+  readonly #history: LeadershipHistory;
+  readonly #schedule = new SurveySchedule();
+  readonly #answers = new LazyMap<NodeId, Answer>();
+  /** The ticks since the last `#look`. */
+  #ticks: Ticks = 0;
+  #askedAt = -Infinity;
+  /** What was committed at the last tick, and at the one before. */
+  #tickIndex: LogIndex;
+  #recentIndex: LogIndex;
+  /** The voters that have not taken over, how many handovers have failed, and when the next may begin. */
+  #failed:
+    | { readonly ids: readonly NodeId[]; readonly count: number; readonly retryAt: number }
+    | undefined;
+  /** A member that has lost this leader, as a follower says, and until when that keeps the ticks going. */
+  #missed: { readonly id: NodeId; readonly until: number } | undefined;
+  #isOnTrial = false;
+  #wasChosen = false;
+
+  constructor(
+    options: InquiryOptions,
+    deps: InquiryDeps,
+    health: HealthMonitor,
+    history: LeadershipHistory,
+  ) {
+    const { node, clock } = deps;
+    this.term = node.term;
+    this.followers = new FollowerMonitor(node, clock, health.process);
+    this.#options = options;
+    this.#deps = deps;
+    this.#health = health;
+    this.#history = history;
+    this.#tickIndex = node.commitIndex;
+    this.#recentIndex = node.commitIndex;
+  }
+
+  /** Whether the voters are being compared. */
+  get isSurveying(): boolean {
+    return this.#schedule.isRunning;
+  }
+
+  /** Whether a group on a host must not go idle. */
+  get needsTicks(): boolean {
+    const missed = this.#missed;
+    return (
+      missed !== undefined && this.#deps.clock.now() < missed.until && this.#deps.isAway(missed.id)
+    );
+  }
+
+  /** `count` ticks have passed. With `needsReports`, the voters are asked even if no survey is running. */
+  onTicks(count: Ticks, needsReports: boolean): void {
+    const { node, clock } = this.#deps;
+    this.#recentIndex = this.#tickIndex;
+    this.#tickIndex = node.commitIndex;
+    this.followers.onTicks(count);
+    this.#ticks += count;
+    const isLookDue = this.#ticks >= this.#options.electionTimeoutTicks;
+    if (isLookDue) this.#look();
+    if (this.isSurveying && this.#deps.isLoaded()) this.#health.process.onLoaded();
+    if (this.isSurveying || needsReports) {
+      const isReportDue = clock.now() - this.#askedAt >= reachMsOf(this.#options) / 3;
+      this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
+    } else if (isLookDue) {
+      const lost = this.#lost();
+      if (lost.length > 0) this.#ask(lost, true);
+      else this.#answers.clear();
+    }
+  }
+
+  /** Asks all voters now, which also tells them the history. With `measures`, they measure their links. */
+  askAll(measures = false): void {
+    this.#ask(measures ? this.#deps.node.confState.voters : [], true);
+  }
+
+  /** `from` has answered a question of this node. Throws `malformed`. */
+  onAnswer(from: NodeId, { askedAt, report }: ApplyAnswer): void {
+    const health = report?.health && decodeHealthReport(report.health);
+    this.followers.onAnswer(from, none, none);
+    this.#answers.set(from, { askedAt, declines: report?.canLead === false, health });
+    const lost = this.#lost();
+    if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(windowMs);
+  }
+
+  /** The follower `from` asks this leader to look at `suspect`. */
+  onSuspect(from: NodeId, suspect: NodeId): void {
+    if (suspect === from) this.#schedule.run();
+    else if (this.#options.handOverWhenSlow) {
+      this.#missed = { id: suspect, until: this.#deps.clock.now() + 3 * reachMsOf(this.#options) };
+    }
+  }
+
+  onDisconnected(id: NodeId): void {
+    this.#answers.delete(id);
+    this.followers.onDisconnected(id);
+  }
+
+  /** Somebody has asked that this node lead. */
+  onChosen(): void {
+    this.#wasChosen = true;
+  }
+
+  /** None of `ids` has taken over. Commands wait during an attempt, so one that `isOptional` must be rare. */
+  onFailed(ids: readonly NodeId[], isOptional: boolean): void {
+    const { ids: earlier = [], count = 0, retryAt = -Infinity } = this.#failed ?? {};
+    this.#failed = {
+      ids: [...new Set([...earlier, ...ids])],
+      count: isOptional ? count + 1 : count,
+      retryAt: isOptional ? this.#deps.clock.now() + backoffMs(count + 1, retries) : retryAt,
+    };
+  }
+
+  /** Whether `id` has answered a question that was asked at `since` or later. */
+  hasAnswered(id: NodeId, since: number): boolean {
+    return (this.#answers.get(id)?.askedAt ?? -Infinity) >= since;
+  }
+
+  /** Whether `id` has said that it would ignore a request to take over. */
+  declines(id: NodeId): boolean {
+    return this.#answers.get(id)?.declines === true;
+  }
+
+  /** The situation now. Answers to questions from before `since` are left out. */
+  situation(
+    { wish, apply, isPriorityDue = false }: Occasion,
+    since: number = -Infinity,
+  ): Situation {
+    const deps = this.#deps;
+    const { tickMs, electionTimeoutTicks, handOverWhenSlow } = this.#options;
+    const { id, progress, confState, commitIndex, persistedIndex } = deps.node.status();
+    const { process, disk } = this.#health;
+    const all = progress.map((peer) => this.#followerOf(peer, since));
+    // The groups that leave a slow host take turns in choosing among equals, so that they spread.
+    const first = process.handoverCount % Math.max(1, all.length);
+    const followers = [...all.slice(first), ...all.slice(0, first)];
+    const leader = { id, priority: deps.priorityOf(id), health: this.#health.report() };
+    const reached = all.filter(({ role, isReached }) => role === "voter" && isReached);
+    const isRetryDue = deps.clock.now() >= (this.#failed?.retryAt ?? -Infinity);
+    return {
+      voters: { leader, reached: [leader, ...reached], count: confState.voters.length },
+      followers,
+      wish,
+      slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
+      commitIndex,
+      recentIndex: wish === undefined ? this.#recentIndex : commitIndex,
+      // If the other disks are stuck too, nobody could be elected, and this leader still serves reads.
+      isDiskStuck: disk.isStuck && commitIndex > persistedIndex,
+      apply,
+      loadedMs: process.loadedMs,
+      isLoadExplained: deps.host !== undefined || this.#history.hasLatelyFailedToHelp,
+      wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
+      isChangingMembers: isJoint(confState) || deps.isChangingMembers(),
+      isBackingOff: this.#history.isBackingOff || !isRetryDue,
+      isPriorityDue,
+      handOverWhenSlow,
+      electionTimeoutMs: tickMs * electionTimeoutTicks,
+      reachMs: reachMsOf(this.#options),
+    };
+  }
+
+  /** Records in the history who is slow, and whether the handover to this leader has helped. */
+  record(situation: Situation): void {
+    const { voters, followers, loadedMs } = situation;
+    if (!this.isSurveying || !haveAllReported(followers)) return;
+    this.#recordSlow(voters, loadedMs !== undefined);
+    const handover = this.#history.unprovenIn(this.term);
+    const former = followers.find(({ id }) => id === handover?.from);
+    if (handover === undefined || former === undefined || !this.#history.isTrialOver) return;
+    if (hasHelped(situation, former, handover.reason)) this.#history.onHelped();
+  }
+
+  #recordSlow(voters: Voters, isLoaded: boolean): void {
+    const before = this.#history.slow;
+    // The first reports of a survey have no links yet.
+    const hasLinks = voters.reached.every(({ health }) => health?.links.length !== 0);
+    if (!hasLinks && voters.reached.length > 1) return;
+    const slow = findSlowMembers(voters, isLoaded, (id, peer) =>
+      before.some((one) => one.id === id && one.peer === peer),
+    );
+    this.#history.setSlow(slow);
+    const isInDoubt = findSlowMembers(voters, false, () => true).length > slow.length;
+    if (isInDoubt || slow.length !== before.length) this.#schedule.run(windowMs);
+  }
+
+  /** Decides whether a survey is needed. */
+  #look(): void {
+    const { node, clock } = this.#deps;
+    const now = clock.now();
+    const others = node.confState.voters.filter((id) => id !== node.id);
+    const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
+    const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
+    this.#schedule.look(this.#ticks * this.#options.tickMs, times, this.#history.slow.length > 0);
+    this.#ticks = 0;
+    if (this.#isOnTrial || this.#history.unprovenIn(this.term) === undefined) return;
+    this.#isOnTrial = true;
+    this.#schedule.run();
+  }
+
+  /**
+   * Asks the voters for their reports, and for round trips to `pings`. The question is a round trip itself.
+   * Unless `isReportDue`, it is left out if another group of this host has just measured that link.
+   */
+  #ask(pings: readonly NodeId[], isReportDue: boolean): void {
+    const { node, clock, survey } = this.#deps;
+    let question: Uint8Array | undefined;
+    for (const id of node.confState.voters) {
+      if (id === node.id || !this.#deps.isConnected(id)) continue;
+      if (!this.#health.process.takePing(id) && !isReportDue) continue;
+      question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings });
+      survey.ask(id, question);
+    }
+    if (isReportDue) this.#askedAt = clock.now();
+    this.#health.ping(pings);
+  }
+
+  /** The members that another voter might reach although this leader does not. Voters come first. */
+  #lost(): readonly NodeId[] {
+    if (!this.#options.handOverWhenSlow) return [];
+    const { voters, learners } = this.#deps.node.confState;
+    return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
+  }
+
+  #isSilent(id: NodeId): boolean {
+    const timeoutCount = isOneOfMany(this.#deps.node.confState, id) ? idleLearnerTimeouts + 1 : 1;
+    return this.followers.silentTicks(id) > timeoutCount * this.#options.electionTimeoutTicks;
+  }
+
+  #followerOf({ id, isVoter, kind, matchIndex }: PeerStatus, since: number): Follower {
+    const deps = this.#deps;
+    const now = deps.clock.now();
+    const isFresh = this.hasAnswered(id, Math.max(since, now - reachMsOf(this.#options)));
+    const answer = isFresh ? this.#answers.get(id) : undefined;
+    const otherRole = isVoter ? "outgoing" : "learner";
+    return {
+      id,
+      priority: deps.priorityOf(id),
+      health: answer?.health,
+      role: deps.node.confState.voters.includes(id) ? "voter" : otherRole,
+      isReached: deps.isConnected(id) && !deps.isAway(id) && !this.#isSilent(id),
+      silentMs: this.followers.silentTicks(id) * this.#options.tickMs,
+      isReplicating: kind === "replicate" && deps.isConnected(id),
+      matchIndex,
+      reportAgeMs: answer && now - answer.askedAt,
+      declines: answer?.declines === true,
+      hasFailed: this.#failed?.ids.includes(id) === true,
+    };
+  }
+}

@@ -1,0 +1,263 @@
+// Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
+import type { NodeId } from "@quorate/core";
+import type { HandoverReason } from "../api/slowness.ts";
+import {
+  boundsOf,
+  type Excuse,
+  isMuchLess,
+  linkOf,
+  type Voter,
+  type WriteTimes,
+  writeTimesOf,
+} from "../health/compare.ts";
+import type { Follower, Situation, Wish } from "./situation.ts";
+
+/** An event loop lags if it was late this often. A single delay may be a pause that does not recur. */
+const lagCount = 3;
+
+/** A state machine is faster if the leader's takes this many times as long for an entry. */
+const fasterFactor = 4;
+
+/** A state machine is behind once an entry has waited for this share of an election timeout. */
+const behindShare = 0.3;
+
+/** For how long a load excuses a leader's slow links and event loop, in milliseconds. */
+const loadExcuseMs = 60_000;
+
+/** The leader should hand over to the first of `successors` that takes over. */
+export interface Decision {
+  readonly reason: HandoverReason;
+  readonly successors: readonly NodeId[];
+}
+
+type Followers = readonly Follower[];
+
+/** Why a leader hands over unasked, the most urgent reason first, and to whom. */
+const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Followers])[] = [
+  ["disk-stuck", withWorkingDisk],
+  ["event-loop-lag", withPunctualLoop],
+  ["state-machine", withBetterStateMachine],
+  ["unreachable", withWiderReach],
+  ["slow", withFasterWrites],
+  ["priority", withHigherPriority],
+];
+
+/** Says who should lead instead of the present leader. Returns undefined if nobody should, or can. */
+export function chooseLeader(situation: Situation): Decision | undefined {
+  const { wish } = situation;
+  if (wish !== undefined) return decide(situation, wish.reason, wishedFor(situation, wish));
+  for (const [reason, find] of reasons) {
+    const decision = decide(situation, reason, find(situation));
+    if (decision !== undefined) return decision;
+  }
+  return undefined;
+}
+
+/**
+ * Whether the handover from `former` has helped: its trouble has stayed with it. A leader may be slow because
+ * it leads, and is then well as soon as it follows.
+ */
+export function hasHelped(situation: Situation, former: Follower, reason: HandoverReason): boolean {
+  const { leader } = situation.voters;
+  if (former.health === undefined) return false;
+  if (reason === "unreachable") return !losesNobody(situation, former);
+  if (lateCountOf(former) >= lagCount && lateCountOf(leader) === 0) return true;
+  return isFaster(situation, leader, former, "nothing");
+}
+
+// The reasons. Each returns the followers that would do.
+
+function wishedFor(situation: Situation, wish: Wish): Followers {
+  const all = candidatesOf(situation);
+  switch (wish.reason) {
+    case "requested":
+    case "shutting-down":
+      return all;
+    case "removed":
+      return all.filter(
+        (one) =>
+          one.role === "voter" && !isBehind(situation, one) && !situation.slow.includes(one.id),
+      );
+    case "placement":
+      return all.filter((one) => one.id === wish.to && mayBePreferred(situation, one, "nothing"));
+  }
+}
+
+function withWorkingDisk(situation: Situation): Followers {
+  if (!situation.isDiskStuck) return [];
+  return candidatesOf(situation).filter(({ matchIndex }) => matchIndex >= situation.commitIndex);
+}
+
+function withPunctualLoop(situation: Situation): Followers {
+  const lateCount = lateCountOf(situation.voters.leader);
+  if (lateCount < lagCount || situation.isBackingOff) return [];
+  return candidatesOf(situation).filter(
+    (one) => isAble(one) && lagCount * lateCountOf(one) <= lateCount,
+  );
+}
+
+/** The successor must have applied further, so a command that hangs everywhere moves nothing. */
+function withBetterStateMachine({ apply, followers }: Situation): Followers {
+  if (apply === undefined) return [];
+  return apply.ahead
+    .filter(({ wasAhead, entryMs }) => {
+      const isFarAhead = apply.isStalled && wasAhead;
+      return isFarAhead || (apply.isOverloaded && fasterFactor * entryMs < apply.entryMs);
+    })
+    .flatMap(({ id }) => followers.filter((one) => one.id === id));
+}
+
+function withWiderReach(situation: Situation): Followers {
+  const { followers, voters, reachMs } = situation;
+  const lost = followers.filter(
+    ({ id, isReached, silentMs }) =>
+      !isReached && silentMs >= reachMs && linkOf(voters.leader, id) === undefined,
+  );
+  return alternativesOf(situation).filter((one) =>
+    lost.some(({ id }) => {
+      const { reachedMs = 0, silentMs = 0 } = linkOf(one, id) ?? {};
+      // A member that has just died, or just returned, answers one voter a little longer than another.
+      return reachedMs >= (2 / 3) * reachMs && silentMs + (one.reportAgeMs ?? 0) < reachMs / 2;
+    }),
+  );
+}
+
+function withFasterWrites(situation: Situation): Followers {
+  const { voters, wasChosen, loadedMs, isLoadExplained } = situation;
+  const { leader } = voters;
+  return alternativesOf(situation).filter((one) => {
+    const excuses: Excuse[] = ["nothing"];
+    if (wasChosen || leader.priority > one.priority) excuses.push("distance");
+    if (loadedMs !== undefined && (loadedMs < loadExcuseMs || isLoadExplained))
+      excuses.push("load");
+    return excuses.every((excuse) => isFaster(situation, one, leader, excuse));
+  });
+}
+
+function withHigherPriority(situation: Situation): Followers {
+  const { voters, recentIndex, isPriorityDue, isChangingMembers } = situation;
+  if (!isPriorityDue || isChangingMembers) return [];
+  const preferred = candidatesOf(situation).filter(
+    (one) =>
+      one.priority > voters.leader.priority &&
+      one.matchIndex >= recentIndex &&
+      mayBePreferred(situation, one, "distance"),
+  );
+  return preferred.toSorted((a, b) => b.priority - a.priority).slice(0, 1);
+}
+
+// What the reasons have in common.
+
+/**
+ * Puts the followers that would do in order. Each row below counts only among those equal in the rows above.
+ */
+function decide(
+  situation: Situation,
+  reason: HandoverReason,
+  found: Followers,
+): Decision | undefined {
+  if (found.length === 0) return undefined;
+  const flaws: readonly ((one: Follower) => boolean | number)[] = [
+    (one) => !one.isReached,
+    (one) => one.declines || one.health?.isDiskBlocked === true,
+    (one) => one.reportAgeMs === undefined,
+    (one) => one.hasFailed,
+    (one) => isBehind(situation, one),
+    (one) => one.role !== "voter" || one.health?.isLeaving === true,
+    (one) => situation.slow.includes(one.id) || lateCountOf(one) >= lagCount,
+    (one) => one.health?.applyWaitMs ?? 0,
+    (one) => -Math.min(one.matchIndex, situation.recentIndex),
+    (one) => -one.priority,
+  ];
+  const sorted = found.toSorted((a, b) =>
+    flaws.reduce((order, flaw) => order || Number(flaw(a)) - Number(flaw(b)), 0),
+  );
+  return { reason, successors: sorted.map(({ id }) => id) };
+}
+
+/** The followers that can be asked to take over at all. */
+function candidatesOf({ followers }: Situation): Followers {
+  return followers.filter(({ role, isReplicating }) => role !== "learner" && isReplicating);
+}
+
+/** The followers to which a leader that works may hand over for a gain. */
+function alternativesOf(situation: Situation): Followers {
+  const { handOverWhenSlow, isChangingMembers, isBackingOff, followers } = situation;
+  if (!handOverWhenSlow || isChangingMembers || isBackingOff) return [];
+  if (!haveAllReported(followers)) return [];
+  return candidatesOf(situation).filter(
+    (one) => one.health !== undefined && isSound(situation, one) && losesNobody(situation, one),
+  );
+}
+
+/** Whether every voter that the leader reaches has answered, so that voters can be compared. */
+export function haveAllReported(followers: Followers): boolean {
+  return followers.every(
+    ({ role, isReached, reportAgeMs }) =>
+      role !== "voter" || !isReached || reportAgeMs !== undefined,
+  );
+}
+
+/** Whether a priority or a placement may choose `one`: it must have no reason to hand the leadership back. */
+function mayBePreferred(situation: Situation, one: Follower, excuse: Excuse): boolean {
+  const { voters, slow, handOverWhenSlow, isBackingOff } = situation;
+  if (!isSound(situation, one)) return false;
+  if (!handOverWhenSlow || one.health === undefined) return true;
+  if (isBackingOff || !losesNobody(situation, one)) return false;
+  const excuses: readonly Excuse[] = ["nothing", excuse];
+  return !excuses.every((each) =>
+    isFaster(situation, voters.leader, one, each, slow.includes(one.id)),
+  );
+}
+
+/** Whether writes would be much faster under `fast` than under `slow`. */
+function isFaster(
+  { voters, loadedMs }: Situation,
+  fast: Voter,
+  slow: Voter,
+  excuse: Excuse,
+  isSuspect = false,
+): boolean {
+  const [slowBound, fastBound] = boundsOf(isSuspect);
+  const before = writeTimesOf(slow, voters, slowBound, excuse);
+  const after = writeTimesOf(fast, voters, fastBound, excuse);
+  if (isGain(after, before)) return true;
+  // One slow link counts too, unless it may be full of what the next leader would have to send as well.
+  if (loadedMs !== undefined && slow === voters.leader) return false;
+  // A voter that stays far behind has the trouble on all its links, and most on the one that carries the
+  // load.
+  if (isMuchLess(after.typicalMs, after.farthestMs)) return false;
+  return isMuchLess(after.farthestMs, before.farthestMs) && !isGain(before, after);
+}
+
+function isGain(after: WriteTimes, before: WriteTimes): boolean {
+  return isMuchLess(after.ownMs, before.ownMs) || isMuchLess(after.typicalMs, before.typicalMs);
+}
+
+/** Whether `one` reaches every member that the leader reaches. */
+function losesNobody({ followers }: Situation, one: Follower): boolean {
+  return followers.every(({ id, role, isReached }) => {
+    if (id === one.id || !isReached) return true;
+    if (role === "voter") return linkOf(one, id) !== undefined;
+    return one.health?.unconnected.includes(id) === false;
+  });
+}
+
+function isSound(situation: Situation, one: Follower): boolean {
+  const { leader } = situation.voters;
+  const isLagging = lateCountOf(one) >= lagCount * Math.max(1, lateCountOf(leader));
+  const isLast = isBehind(situation, one) && !isBehind(situation, leader);
+  return isAble(one) && one.health?.isLeaving !== true && !isLagging && !isLast;
+}
+
+function isAble({ isReached, reportAgeMs, declines, health }: Follower): boolean {
+  return isReached && reportAgeMs !== undefined && !declines && health?.isDiskBlocked !== true;
+}
+
+function isBehind({ electionTimeoutMs }: Situation, { health }: Voter): boolean {
+  return (health?.applyWaitMs ?? 0) >= behindShare * electionTimeoutMs;
+}
+
+function lateCountOf({ health }: Voter): number {
+  return health?.lateCount ?? 0;
+}
