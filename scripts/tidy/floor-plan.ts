@@ -95,6 +95,7 @@ export const floorPlan: FloorPlan = {
     "whole/hosts/",
     "whole/state-machines/",
     "whole/overload/",
+    "whole/slowness/",
     "whole/",
   ],
   node: [

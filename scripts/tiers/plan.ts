@@ -135,6 +135,7 @@ function campaigns(): readonly TierStage[] {
     "hosts",
     "state-machines",
     "overload",
+    "slowness",
   ];
   return [
     stage("etcd-compare", "alone", 20, ["node", "conformance/dist/etcd-compare/main.js"], ["go"]),

@@ -2,14 +2,16 @@ import { hostsSimulation } from "./hosts/simulate.ts";
 import { overloadSimulation } from "./overload/simulate.ts";
 import { platformSimulation } from "./platform/episodes/simulate.ts";
 import type { ScriptedSimulation } from "./scripted/simulation.ts";
+import { slownessSimulation } from "./slowness/simulate.ts";
 import { stateMachinesSimulation } from "./state-machines/simulate.ts";
 
 /** The simulation of a service whose runs are a few episodes. */
 export function simulationOf(
-  service: "deploys" | "forming" | "hosts" | "state-machines" | "overload",
+  service: "deploys" | "forming" | "hosts" | "state-machines" | "overload" | "slowness",
 ): ScriptedSimulation {
   if (service === "hosts") return hostsSimulation();
   if (service === "state-machines") return stateMachinesSimulation();
   if (service === "overload") return overloadSimulation();
+  if (service === "slowness") return slownessSimulation();
   return platformSimulation(service, service === "deploys" ? "fixed" : "forming");
 }

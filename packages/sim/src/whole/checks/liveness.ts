@@ -39,8 +39,12 @@ export type WholeStall =
   | "lease-lost"
   /** A member calls for an election, although only the thread of an application was blocked. */
   | "needless-election"
-  /** Leadership moves although no other state machine does better than the leader's. */
+  /** Leadership moves although no other voter does better than the leader. */
   | "leader-not-kept"
+  /** A voter that a priority, a transfer or the placement has chosen does not lead, although it is sound. */
+  | "leader-not-chosen"
+  /** A member is reported as slow although it is not, or with the wrong cause. */
+  | "wrongly-reported"
   /** Under overload, much less succeeds than the bottleneck could serve. */
   | "capacity-not-used"
   /** Under overload, many writes end with an unknown outcome, instead of being refused. */
@@ -49,7 +53,7 @@ export type WholeStall =
   | "queue-not-bounded"
   /** Calls fail or are slow, although a load has been gone for seconds. */
   | "slow-after-load"
-  /** Calls fail or are slow, although a majority with the leader is as fast as before. */
+  /** Calls fail or are slow, although a majority is as fast as before. */
   | "slowed-by-minority"
   /** A name has candidates, and no leader. */
   | "nobody-leads"

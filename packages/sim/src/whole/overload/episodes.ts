@@ -1,4 +1,4 @@
-import { asError, at, type NodeId, quorum } from "@quorate/core";
+import { at, type NodeId, quorum } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
 import type { KvQuery } from "../apps/kv-app.ts";
 import { between } from "../faults/partition.ts";
@@ -199,14 +199,8 @@ export class LoadEpisodes {
 
   async #openSessions(nodes: readonly NodeId[]): Promise<void> {
     const driver = this.#driver;
-    let end: "done" | Error | undefined;
-    Promise.all(nodes.map((node) => driver.clients.openSession(node))).then(
-      () => (end = "done"),
-      (error: unknown) => (end = asError(error)),
-    );
-    const what = "a session is not opened";
-    const outcome = await driver.until("call-not-settled", what, () => end);
-    if (outcome !== "done") throw driver.failure("not-serving", `${what}: ${outcome.message}`);
+    const opened = Promise.all(nodes.map((node) => driver.clients.openSession(node)));
+    await driver.untilDone("a session is not opened", opened);
   }
 }
 

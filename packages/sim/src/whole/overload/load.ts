@@ -47,9 +47,12 @@ export class Load {
   act(nowMs: number): void {
     if (nowMs < this.#readAtMs) return;
     this.#readAtMs = nowMs + readEveryMs;
-    for (const node of this.#testbed.world.born) {
-      this.#call(node, { call: { kind: "read", query: { key: this.#draw.below(keyCount) } } });
-    }
+    for (const node of this.#testbed.world.born) this.read(node);
+  }
+
+  read(node: NodeId, consistency: "linearizable" | "lease" = "linearizable"): AnyCall {
+    const query = { key: this.#draw.below(keyCount) };
+    return this.#call(node, { call: { kind: "read", query, consistency } });
   }
 
   async openSession(node: NodeId): Promise<void> {

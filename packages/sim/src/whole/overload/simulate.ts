@@ -11,6 +11,7 @@ import { Injector } from "../state-machines/injector.ts";
 import { InjectedCluster, testbedOnHosts } from "../state-machines/on-hosts.ts";
 import { testbedOnReplicas } from "../state-machines/on-replicas.ts";
 import { machinesFormat, wholePlanOf } from "../state-machines/plan.ts";
+import type { Testbed } from "../state-machines/testbed.ts";
 import { summaryOf } from "../world/summary.ts";
 import { WholeWorld } from "../world/world.ts";
 import { LoadEpisodes } from "./episodes.ts";
@@ -20,12 +21,18 @@ import { drawOverloadPlan, overloadFormat, type OverloadPlan } from "./plan.ts";
 /** The free space of each disk. Only on a disk that reports plenty does a log leave its files sparse. */
 const roomBytes = 100e9;
 
+/** Takes a group through episodes in which a `Load` makes the calls. */
+export type Play = (testbed: Testbed<KvQuery>, injector: Injector) => Promise<void>;
+
 /** Runs registers through the loads of `plan`. Throws what the checkers find. */
 export function runOverload(plan: OverloadPlan, writer?: Writer): Promise<RunReport> {
   writer?.(JSON.stringify(plan));
   const { seed, nodes } = plan;
   const whole = wholePlanOf({ ...machinesFormat().calmPlan, seed, nodes, hasDefaults: true });
-  return (plan.onHosts ? onHosts : onReplicas)(plan, whole, writer);
+  const play: Play = (testbed, injector) => new LoadEpisodes(testbed, injector, plan).play();
+  if (!plan.onHosts) return loadReplicas(whole, play, writer);
+  const hostCount = nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
+  return loadHosts({ ...whole, nodes: hostCount }, nodes, play, writer);
 }
 
 /** The simulation of groups with a bottleneck, under more and less load than it carries. */
@@ -38,9 +45,10 @@ export function overloadSimulation(): ScriptedSimulation {
   });
 }
 
-async function onReplicas(
-  plan: OverloadPlan,
+/** Runs `play` on replicas with a process each, and then checks their disks and the history. */
+export async function loadReplicas(
   whole: WholePlan,
+  play: Play,
   writer: Writer,
 ): Promise<RunReport> {
   const injector = new Injector();
@@ -49,21 +57,26 @@ async function onReplicas(
     interceptorOf: (life) => injector.interceptorOf(life),
   });
   for (const computer of world.hosts) computer.setFull(true, roomBytes);
-  await new LoadEpisodes(testbedOnReplicas(world), injector, plan).play();
+  await play(testbedOnReplicas(world), injector);
   await checkDisks(world);
   await checkHistoryOf(world);
   const { simulatedMs, ...summary } = summaryOf(world);
   return { ...summary, tickCount: Math.floor(simulatedMs / whole.tickMs) };
 }
 
-async function onHosts(plan: OverloadPlan, whole: WholePlan, writer: Writer): Promise<RunReport> {
-  const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
-  const nodes = plan.nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
-  const cluster = new InjectedCluster(calmClusterPlan(wishes, { ...whole, nodes }), writer);
+/** Like `loadReplicas`, for one of three groups on hosts. */
+export async function loadHosts(
+  whole: WholePlan,
+  copies: number,
+  play: Play,
+  writer: Writer,
+): Promise<RunReport> {
+  const wishes = [{ name: "a", count: 3, copies }];
+  const cluster = new InjectedCluster(calmClusterPlan(wishes, whole), writer);
   for (const computer of cluster.computers) computer.setFull(true, roomBytes);
   const groups = await demandRecovery(cluster);
   for (const node of cluster.born) cluster.injector.victims.add(node);
-  await new LoadEpisodes(testbedOnHosts(cluster), cluster.injector, plan).play();
+  await play(testbedOnHosts(cluster), cluster.injector);
   checkFindings(cluster);
   await checkLogs(cluster);
   await closeAll(cluster);

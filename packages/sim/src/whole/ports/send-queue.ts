@@ -6,6 +6,8 @@ export interface LinkSpeed {
   readonly bytesPerSecond: number;
   /** How long a byte travels, in addition to the world's usual delay. */
   readonly distanceUs: Microseconds;
+  /** Draws how long a frame waits for its lost packets to be sent again. Later frames wait behind it. */
+  readonly retransmissionUs?: (() => Microseconds) | undefined;
 }
 
 /** How many bytes may wait in the process: the default of `sendQueueBytesMax` over TCP. */
@@ -84,7 +86,8 @@ export class SendQueue {
       this.#takenCount -= 1;
       this.#takenBytes -= frame.bytes;
       this.#bytes -= frame.bytes;
-      const arrival = timeline.now + speed.distanceUs + frame.delayUs;
+      const arrival =
+        timeline.now + speed.distanceUs + frame.delayUs + (speed.retransmissionUs?.() ?? 0);
       this.#lastArrival = Math.max(this.#lastArrival, arrival);
       timeline.add(this.#lastArrival - timeline.now, "frame", frame.arrive);
       this.#sendFirst();

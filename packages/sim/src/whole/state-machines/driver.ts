@@ -1,8 +1,8 @@
-import { describeStatus, isJoint, membersOf, type NodeId, type Term } from "@quorate/core";
+import { asError, describeStatus, isJoint, membersOf, type NodeId, type Term } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import type { AnyCall, Clients } from "./clients.ts";
+import type { Clients } from "./clients.ts";
 import { callTimeoutMs } from "./plan.ts";
 import type { Testbed } from "./testbed.ts";
 
@@ -12,16 +12,22 @@ const stepMs = 50;
 /** How long anything may take that must happen in the end. */
 const boundMs = 180_000;
 
+/** What a driver needs of a testbed. */
+export type DrivenTestbed = Pick<Testbed, "world" | "pass" | "tell" | "replicaOn" | "computerOf">;
+
 /** Lets time pass while clients call a group, and says what state the group is in. */
-export class Driver<Callers extends Pick<Clients, "act"> = Clients> {
-  readonly testbed: Testbed;
+export class Driver<
+  Callers extends Pick<Clients, "act"> = Clients,
+  Bed extends DrivenTestbed = Testbed,
+> {
+  readonly testbed: Bed;
   readonly clients: Callers;
   /** Whether an earlier fault may have displaced a leader that is still to get its leadership back. */
   mayLeaderReturn = false;
   /** Called after every step. */
   onStep: (() => void) | undefined;
 
-  constructor(testbed: Testbed, clients: Callers) {
+  constructor(testbed: Bed, clients: Callers) {
     this.testbed = testbed;
     this.clients = clients;
   }
@@ -73,8 +79,21 @@ export class Driver<Callers extends Pick<Clients, "act"> = Clients> {
     throw this.failure(stall, what);
   }
 
+  /** Runs until `request` has succeeded. Throws a failure with the text `what` if it does not. */
+  async untilDone(what: string, request: Promise<unknown>): Promise<void> {
+    let end: "done" | Error | undefined;
+    request.then(
+      () => (end = "done"),
+      (error: unknown) => (end = asError(error)),
+    );
+    const outcome = await this.until("call-not-settled", what, () => end);
+    if (outcome !== "done") throw this.failure("not-serving", `${what}: ${outcome.message}`);
+  }
+
   /** Runs until the calls have ended that are in `calls` now. */
-  async untilEnded(calls: readonly AnyCall[]): Promise<void> {
+  async untilEnded(
+    calls: readonly { readonly ending: { readonly kind: string } }[],
+  ): Promise<void> {
     const pending = calls.filter(({ ending }) => ending.kind === "pending");
     await this.until(
       "call-not-settled",
