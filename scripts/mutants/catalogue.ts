@@ -21,6 +21,7 @@ import { voterMutants } from "./forming/voters.ts";
 import { fullDiskMutants } from "./full-disk-mutants.ts";
 import { hostMutants } from "./hosts/hosts.ts";
 import { identityMutants } from "./identity-mutants.ts";
+import { leadershipMutants } from "./leadership-mutants.ts";
 import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -89,6 +90,7 @@ export const catalogue: readonly Mutant[] = [
   ...digestMutants,
   ...stuckMutants,
   ...stateMachineMutants,
+  ...leadershipMutants,
   ...overloadMutants,
   ...fullDiskMutants,
   ...spotMutants,

@@ -40,7 +40,7 @@ const elections: readonly Row[] = [
   row("E24", "a group of one does not elect itself"),
   row("E25", "a candidate's time is up before it has asked anybody"),
   row("E26", "a rumor that the leader is gone does harm"),
-  row("E27", "an overload, or a slow or hanging state machine, stops a group"),
+  row("E27", "an overload, or a slow or hanging member, stops a group"),
 ];
 
 const replication: readonly Row[] = [

@@ -92,8 +92,9 @@ export class ApplySurvey {
   poll(id: NodeId, since: number): ApplyAnswer | undefined {
     const peer = this.#peerOf(id);
     peer.isPolled = true;
-    if (peer.askedAt < since || this.#deps.clock.now() - peer.askedAt >= this.#pauseMs)
+    if (peer.askedAt < since || this.#deps.clock.now() - peer.askedAt >= this.#pauseMs) {
       this.ask(id);
+    }
     return peer.answer !== undefined && peer.answer.askedAt >= since ? peer.answer : undefined;
   }
 

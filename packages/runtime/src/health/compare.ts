@@ -90,16 +90,16 @@ const turnCountMax = 4;
 export function findSlowMembers(
   voters: Voters,
   isLeaderLoaded: boolean,
-  isSuspect: (id: NodeId, peer?: NodeId) => boolean,
+  isSuspect: (id: NodeId, cause: Bottleneck, peer?: NodeId) => boolean,
 ): SlowMember[] {
   const known = voters.reached.filter(({ health }) => health !== undefined);
   const slow = known.flatMap((voter) => {
-    const [own, theirs] = boundsOf(isSuspect(voter.id));
     const others = known.filter((other) => other !== voter);
     // A person who has given a distant voter a lower priority knows where it is.
     let excuse: Excuse = voter.priority < voters.leader.priority ? "distance" : "nothing";
     if (voter === voters.leader && isLeaderLoaded) excuse = "load";
     const found = causes.flatMap((cause) => {
+      const [own, theirs] = boundsOf(isSuspect(voter.id, cause));
       const theirMs = (bound: Bound): number =>
         medianOf(others.map((other) => timeOf(other, cause, voters, bound, "nothing")));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
@@ -116,7 +116,9 @@ export function findSlowMembers(
   const links = sound.flatMap((voter) =>
     sound
       .filter(({ id }) => id > voter.id)
-      .flatMap((peer) => slowLinkOf(voter, peer, voters, isSuspect(voter.id, peer.id)) ?? []),
+      .flatMap(
+        (peer) => slowLinkOf(voter, peer, voters, isSuspect(voter.id, "network", peer.id)) ?? [],
+      ),
   );
   return [...slow, ...links];
 }
@@ -164,7 +166,9 @@ function timeOf(
       return excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
     case "network":
       return ofMajority(
-        othersOf(voter, voters).map((other) => roundTripMs(voter, other, bound, excuse)),
+        othersOf(voter, voters)
+          .filter(({ id }) => linkOf(voter, id) !== undefined)
+          .map((other) => roundTripMs(voter, other, bound, excuse)),
         voters,
       );
   }

@@ -1,4 +1,4 @@
-import { type NodeId, type RaftNode, type Ticks } from "@quorate/core";
+import type { NodeId, RaftNode, Ticks } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { RunningCall } from "../state/apply-queue.ts";

@@ -238,8 +238,8 @@ export class Inquiry {
     // The first reports of a survey have no links yet.
     const hasLinks = voters.reached.every(({ health }) => health?.links.length !== 0);
     if (!hasLinks && voters.reached.length > 1) return;
-    const slow = findSlowMembers(voters, isLoaded, (id, peer) =>
-      before.some((one) => one.id === id && one.peer === peer),
+    const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
+      before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
     this.#history.setSlow(slow);
     const isInDoubt = findSlowMembers(voters, false, () => true).length > slow.length;

@@ -128,8 +128,9 @@ function withFasterWrites(situation: Situation): Followers {
   return alternativesOf(situation).filter((one) => {
     const excuses: Excuse[] = ["nothing"];
     if (wasChosen || leader.priority > one.priority) excuses.push("distance");
-    if (loadedMs !== undefined && (loadedMs < loadExcuseMs || isLoadExplained))
+    if (loadedMs !== undefined && (loadedMs < loadExcuseMs || isLoadExplained)) {
       excuses.push("load");
+    }
     return excuses.every((excuse) => isFaster(situation, one, leader, excuse));
   });
 }

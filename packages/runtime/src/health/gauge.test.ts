@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { Gauge, memoryMs, noFigure, windowMs } from "./gauge.ts";
+
+/**
+ * A gauge that has had fifty measurements in each window. A window's list of times is repeated to fill it.
+ */
+function gaugeOf(windows: readonly (readonly number[])[]): Gauge {
+  const gauge = new Gauge();
+  for (const [place, times] of windows.entries()) {
+    for (let step = 0; step < 50; step++) {
+      gauge.add(times[step % times.length] ?? 0, place * windowMs + 100 * step);
+    }
+  }
+  return gauge;
+}
+
+const lossy = [2, 2, 2, 2, 200];
+const paused = [...Array<number>(24).fill(2), 900];
+
+test.each([
+  ["three slow windows", [[2], [300], [300], [300]], 300, 300],
+  ["only two windows", [[300], [300]], 0, 300],
+  ["a slow window at the end", [[3], [3], [300]], 3, 300],
+  ["a slow window at the beginning", [[300], [3], [3]], 3, 102],
+  ["lost packets", [lossy, lossy, lossy], 200, 200],
+  ["rare pauses", [paused, paused, paused], 2, 2],
+])("the figure after %s", (_, windows, lowMs, highMs) => {
+  expect(gaugeOf(windows).figure(windows.length * windowMs)).toEqual({ lowMs, highMs });
+});
+
+test("old measurements no longer accuse, and are forgotten later", () => {
+  const gauge = gaugeOf([[300], [300], [300]]);
+  expect(gauge.figure(120_000)).toEqual({ lowMs: 0, highMs: 300 });
+  expect(gauge.figure(2 * memoryMs)).toEqual(noFigure);
+});
+
+test("the fixed part of a time leaves out lost packets", () => {
+  expect(gaugeOf([[150, 400]]).fixedMs(windowMs)).toBe(150);
+});

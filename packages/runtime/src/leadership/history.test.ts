@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { ManualClock } from "../testing.ts";
+import { LeadershipHistory } from "./history.ts";
+
+test("the wait after handovers that did not help grows, and travels from leader to leader", () => {
+  const clock = new ManualClock();
+  let history = new LeadershipHistory(clock);
+  const waits = [1, 2, 3, 4].map((term) => {
+    history.onAttempt({ from: term, to: term + 1, term, reason: "slow" });
+    const notice = history.noticeOf(term);
+    history = new LeadershipHistory(clock);
+    history.onNotice(notice);
+    let minutes = 0;
+    for (; history.isBackingOff; minutes++) clock.advance(60_000);
+    return minutes;
+  });
+  expect(waits).toEqual([0, 10, 20, 40]);
+});
+
+test("a handover does not count if it has failed or helped, and counts once for several successors", () => {
+  const history = new LeadershipHistory(new ManualClock());
+  const attempt = (term: number, to: number): number => {
+    history.onAttempt({ from: 1, to, term, reason: "slow" });
+    return history.noticeOf(term).futileCount;
+  };
+  expect([attempt(1, 2), attempt(1, 3)]).toEqual([1, 1]);
+  history.onFailed(1);
+  expect([history.lastHandover, attempt(2, 2)]).toEqual([undefined, 1]);
+  history.onHelped();
+  expect(attempt(3, 2)).toBe(1);
+});

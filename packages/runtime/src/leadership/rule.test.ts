@@ -1,0 +1,251 @@
+import { at, type NodeId } from "@quorate/core";
+import { expect, test } from "vitest";
+import { findSlowMembers } from "../health/compare.ts";
+import type { Figure } from "../health/gauge.ts";
+import type { HealthReport, LinkReport } from "../health/messages.ts";
+import { chooseLeader, hasHelped } from "./rule.ts";
+import type { Follower, Situation } from "./situation.ts";
+
+type Link = Partial<LinkReport> | "cut";
+
+/** How a group differs from a sound one, in which node 1 leads and everything takes 2 ms. */
+interface Scene extends Partial<Situation> {
+  readonly size?: number;
+  readonly nodes?: Record<NodeId, Partial<HealthReport & Follower>>;
+  /** The key "1-2" stands for one link, "1" for all links of a node, and "all" for the rest. */
+  readonly links?: Record<string, Link>;
+}
+
+const ms = (lowMs: number, highMs = lowMs): Figure => ({ lowMs, highMs });
+const far = (distanceMs: number): Link => ({ ...ms(distanceMs), distanceMs });
+const lossy = ms(200, 400);
+const slowDisk = { disk: ms(300) };
+const old = { health: undefined };
+const mute = { ...old, reportAgeMs: undefined };
+const lost = { ...mute, isReached: false, silentMs: 3000 };
+
+function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situation {
+  const ids = Array.from({ length: size }, (_, place) => place + 1);
+  const linkOf = (a: NodeId, b: NodeId): LinkReport[] => {
+    const link = links[`${a}-${b}`] ?? links[`${b}-${a}`] ?? links[a] ?? links[b] ?? links["all"];
+    if (a === b || link === "cut") return [];
+    return [{ id: b, ...ms(2), distanceMs: 2, reachedMs: 9000, silentMs: 0, ...link }];
+  };
+  const all = ids.map((id): Follower => ({
+    id,
+    priority: 0,
+    role: "voter",
+    isReached: true,
+    silentMs: 0,
+    isReplicating: true,
+    matchIndex: 7,
+    reportAgeMs: 0,
+    declines: false,
+    hasFailed: false,
+    health: {
+      disk: ms(2),
+      apply: ms(0),
+      loop: ms(1),
+      links: ids.flatMap((peer) => linkOf(id, peer)),
+      unconnected: [],
+      applyWaitMs: 0,
+      lateCount: 0,
+      isDiskBlocked: false,
+      isLeaving: false,
+      ...nodes[id],
+    },
+    ...nodes[id],
+  }));
+  const voters = all.filter(({ role }) => role === "voter");
+  const reached = voters.filter(({ isReached }) => isReached);
+  return {
+    voters: { leader: at(all, 0), reached, count: voters.length },
+    followers: all.slice(1),
+    wish: undefined,
+    slow: [],
+    commitIndex: 7,
+    recentIndex: 7,
+    isDiskStuck: false,
+    apply: undefined,
+    loadedMs: undefined,
+    isLoadExplained: false,
+    wasChosen: false,
+    isChangingMembers: false,
+    isBackingOff: false,
+    isPriorityDue: true,
+    handOverWhenSlow: true,
+    electionTimeoutMs: 1000,
+    reachMs: 3000,
+    ...rest,
+  };
+}
+
+function expectDecision(_: string, scene: Scene, expected: string): void {
+  const decision = chooseLeader(situationOf(scene));
+  expect(
+    decision === undefined ? "stays" : `${decision.reason} ${decision.successors.join()}`,
+  ).toBe(expected);
+}
+
+type Row = [string, Scene, string];
+
+const badDisk = { nodes: { 1: slowDisk } };
+const distant = { links: { 1: far(150) } };
+
+test.each<Row>([
+  ["all are sound", {}, "stays"],
+  ["its disk is slow", badDisk, "slow 2,3"],
+  ["its state machine is slow", { nodes: { 1: { apply: ms(200) } } }, "slow 2,3"],
+  ["its loop is late", { nodes: { 1: { loop: ms(200) } } }, "slow 2,3"],
+  ["it is far away", { ...distant, size: 5 }, "slow 2,3,4,5"],
+  ["one of its links is slow", { links: { "1-2": far(200) } }, "slow 3"],
+  ["that link may be full", { links: { "1-2": far(200) }, loadedMs: 90_000 }, "stays"],
+  ["a follower loses packets", { links: { "1-2": ms(900), 2: ms(200) } }, "stays"],
+  ["it was slow in one window", { nodes: { 1: { disk: ms(2, 900) } } }, "stays"],
+  ["the gain is below 50 ms", { nodes: { 1: { disk: ms(45) } } }, "stays"],
+  ["the gain is below three times", { ...badDisk, links: { all: far(120) } }, "stays"],
+  ["all are equally far apart", { links: { all: far(150) } }, "stays"],
+  ["all have just become slow", { links: { 1: far(150), all: ms(2, 150) } }, "stays"],
+  ["a majority is slow", { nodes: { 1: slowDisk, 2: slowDisk } }, "stays"],
+  ["two of five are slow", { size: 5, nodes: { 1: slowDisk, 2: slowDisk } }, "slow 3,4,5"],
+  ["a majority needs its disk", { nodes: { 1: slowDisk, 2: lost }, links: { 2: "cut" } }, "stays"],
+  ["a voter has yet to report", { nodes: { 1: slowDisk, 2: mute } }, "stays"],
+  ["a voter runs 0.6.0", { nodes: { 1: slowDisk, 2: old } }, "slow 3"],
+  ["a voter is leaving", { nodes: { 1: slowDisk, 2: { isLeaving: true } } }, "slow 3"],
+  ["a voter's disk is full", { nodes: { 1: slowDisk, 2: { isDiskBlocked: true } } }, "slow 3"],
+  ["two voters miss each other", { ...badDisk, size: 5, links: { "2-3": "cut" } }, "slow 4,5"],
+  ["members are changing", { ...badDisk, isChangingMembers: true }, "stays"],
+  ["handovers have not helped", { ...badDisk, isBackingOff: true }, "stays"],
+  ["the option is off", { ...badDisk, handOverWhenSlow: false }, "stays"],
+  ["a load explains its links", { ...distant, loadedMs: 59_000 }, "stays"],
+  ["that load lasts", { ...distant, loadedMs: 60_000 }, "slow 2,3"],
+  [
+    "that load follows the leader",
+    { ...distant, loadedMs: 60_000, isLoadExplained: true },
+    "stays",
+  ],
+  ["a load does not explain its disk", { ...badDisk, loadedMs: 0 }, "slow 2,3"],
+  ["it is far away and chosen", { ...distant, wasChosen: true }, "stays"],
+  ["it is far away and preferred", { ...distant, nodes: { 1: { priority: 1 } } }, "stays"],
+  ["it is chosen but loses packets", { links: { 1: lossy }, wasChosen: true }, "slow 2,3"],
+])("a leader's speed, when %s", expectDecision);
+
+const missing = (links: Record<string, Link>, size = 3): Scene => ({
+  size,
+  nodes: { 2: lost },
+  links: { "1-2": "cut", ...links },
+});
+const learner = { role: "learner" } as const;
+
+test.each<Row>([
+  ["one link is cut", missing({}), "unreachable 3"],
+  ["it was cut just now", { ...missing({}), nodes: { 2: { ...lost, silentMs: 2900 } } }, "stays"],
+  ["the member is dead", missing({ 2: "cut" }), "stays"],
+  ["the member has just died", missing({ 2: { silentMs: 2900 } }), "stays"],
+  ["the member has just returned", missing({ 2: { reachedMs: 500 } }), "stays"],
+  ["the member's host answers for other groups", missing({ "1-2": {} }), "stays"],
+  ["some voters would lose another", missing({ "3-4": "cut" }, 5), "unreachable 5"],
+  [
+    "it misses a learner",
+    { ...missing({}, 4), nodes: { 2: { ...lost, ...learner } } },
+    "unreachable 3,4",
+  ],
+  [
+    "a learner would be lost",
+    { ...missing({}, 4), nodes: { 2: lost, 3: { unconnected: [4] }, 4: learner } },
+    "stays",
+  ],
+])("a leader's reach, when %s", expectDecision);
+
+const lags = { lateCount: 3 };
+const applying = (isStalled: boolean, wasAhead: boolean, entryMs: number): Scene => ({
+  apply: { isStalled, isOverloaded: !isStalled, entryMs, ahead: [{ id: 3, wasAhead, entryMs: 1 }] },
+});
+
+test.each<Row>([
+  ["its disk is stuck", { isDiskStuck: true, nodes: { 2: { matchIndex: 6 } } }, "disk-stuck 3"],
+  ["the option is off", { isDiskStuck: true, handOverWhenSlow: false }, "disk-stuck 2,3"],
+  ["its loop lags", { nodes: { 1: lags, 2: { lateCount: 2 }, 3: old } }, "event-loop-lag 3"],
+  ["all loops lag", { nodes: { 1: lags, 2: lags, 3: lags } }, "stays"],
+  ["its state machine is stalled", applying(true, true, Number.NaN), "state-machine 3"],
+  ["the others have only just passed it", applying(true, false, Number.NaN), "stays"],
+  ["another applies much faster", applying(false, false, 5), "state-machine 3"],
+  ["another applies a little faster", applying(false, false, 3), "stays"],
+])("a leader that hangs, when %s", expectDecision);
+
+const preferred = (node: Partial<HealthReport & Follower>, rest: Scene = {}): Scene => ({
+  nodes: { 2: { priority: 1, ...node } },
+  ...rest,
+});
+const placed = { wish: { reason: "placement", to: 2 } } as const;
+
+test.each<Row>([
+  ["has the highest priority", { nodes: { 2: { priority: 1 }, 3: { priority: 2 } } }, "priority 3"],
+  ["runs 0.6.0", preferred(old), "priority 2"],
+  ["is far away", preferred({}, { links: { 2: far(150) }, slow: [2] }), "priority 2"],
+  ["is not due", preferred({}, { isPriorityDue: false }), "stays"],
+  ["would end a change", preferred({}, { isChangingMembers: true }), "stays"],
+  ["is no voter", preferred(learner), "stays"],
+  ["is probed or not connected", preferred({ isReplicating: false }), "stays"],
+  ["was not heard from", preferred({ isReached: false }), "stays"],
+  ["lacks what was committed a tick ago", preferred({ matchIndex: 6 }), "stays"],
+  ["lacks only what was committed since", preferred({}, { commitIndex: 20 }), "priority 2"],
+  ["replays its log", preferred({ applyWaitMs: 500 }), "stays"],
+  ["has a loop that lags", preferred(lags), "stays"],
+  ["has a slow disk", preferred(slowDisk), "stays"],
+  [
+    "has one, but the option is off",
+    preferred(slowDisk, { handOverWhenSlow: false }),
+    "priority 2",
+  ],
+  ["had one slow window", preferred({ disk: ms(2, 300) }), "priority 2"],
+  ["is not cleared yet", preferred({ disk: ms(2, 300) }, { slow: [2] }), "stays"],
+  ["would lose a member", preferred({}, { links: { "2-3": "cut" } }), "stays"],
+  ["is placed", placed, "placement 2"],
+  ["is placed, but far away", { ...placed, links: { 2: far(150) } }, "stays"],
+])("a preferred member that %s", expectDecision);
+
+test.each<[string, Partial<HealthReport & Follower>]>([
+  ["is out of reach", { isReached: false }],
+  ["declines", { declines: true }],
+  ["has not answered", mute],
+  ["has failed before", { hasFailed: true }],
+  ["replays its log", { applyWaitMs: 100 }],
+  ["is leaving", { isLeaving: true }],
+  ["is being removed", { role: "outgoing" }],
+  ["has a shorter log", { matchIndex: 6 }],
+])("a leader that shuts down asks a voter last that %s", (name, node) => {
+  expectDecision(name, preferred(node, { wish: { reason: "shutting-down" } }), "shutting-down 3,2");
+});
+
+test.each<[Scene, "slow" | "unreachable" | "event-loop-lag", boolean]>([
+  [{ nodes: { 2: slowDisk } }, "slow", true],
+  [{}, "slow", false],
+  [{ links: { "2-3": "cut" } }, "unreachable", true],
+  [{}, "unreachable", false],
+  [{ nodes: { 2: lags } }, "event-loop-lag", true],
+  [{ nodes: { 1: { lateCount: 1 }, 2: lags } }, "event-loop-lag", false],
+])("a handover has helped only if the trouble stays behind (%j, %s)", (scene, reason, expected) => {
+  const situation = situationOf(scene);
+  expect(hasHelped(situation, at(situation.followers, 0), reason)).toBe(expected);
+});
+
+test.each<Row>([
+  ["a slow disk", { nodes: { 2: slowDisk } }, "2 disk 300 2"],
+  ["a distant leader", distant, "1 network 150 2"],
+  ["a loaded leader", { ...distant, loadedMs: 0 }, ""],
+  ["a late loop", { nodes: { 2: { ...slowDisk, loop: ms(150) } } }, "2 processor 150 1"],
+  ["one slow link", { links: { "2-3": far(200) } }, "2 network 3 200 2"],
+  ["equal regions", { links: { all: far(150) } }, ""],
+  [
+    "a distant voter of lower priority",
+    { nodes: { 1: { priority: 1 } }, links: { 3: far(150) } },
+    "",
+  ],
+  ["one slow window", { nodes: { 2: { disk: ms(2, 300) } } }, ""],
+  ["one fast window", { nodes: { 2: { disk: ms(2, 300) } }, slow: [2] }, "2 disk 300 2"],
+])("the slow members, given %s", (_, scene, expected) => {
+  const { voters, loadedMs, slow } = situationOf(scene);
+  const found = findSlowMembers(voters, loadedMs !== undefined, (id) => slow.includes(id));
+  expect(found.map((one) => Object.values(one).join(" ")).join()).toBe(expected);
+});
