@@ -223,6 +223,7 @@ async function begin<Query, Answer>(
   { wal: log, snapshots: store, reserve, storage, members }: OpenedWal,
 ): Promise<Omit<Opened, "network">> {
   const { id, stateMachine, raft, random } = options;
+  checkWanted(options.signal);
   const appliedIndex = await restoreAtStart(
     stateMachine,
     store,
