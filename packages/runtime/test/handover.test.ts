@@ -85,3 +85,24 @@ test("a sound group asks no questions", async () => {
   }
   expect([...types].sort()).toEqual(["forward", "forward-result", "raft"]);
 });
+
+test("a leader that shuts down during a transfer to a voter that hangs asks another", async () => {
+  const { cluster, leader, first, second } = await newGroup();
+  cluster.clockOf(first.id).pause();
+  const transfer = new Watched(leader.replica.transferLeadership(first.id));
+  await cluster.settle();
+  await cluster.stop(leader.id);
+  expect(transfer.value).toBe(second.id);
+});
+
+test("the next voter is asked if the successor answers, but does not store the log", async () => {
+  const { cluster, leader, first, second } = await newGroup();
+  first.disk.holdsSyncs = true;
+  second.disk.holdsSyncs = true;
+  cluster.propose(leader, "a");
+  const transfer = new Watched(leader.replica.transferLeadership());
+  await cluster.until(() => leader.replica.status().transferTarget === first.id);
+  second.disk.release();
+  await cluster.within(600, () => transfer.isSettled);
+  expect(transfer.value).toBe(second.id);
+});

@@ -112,7 +112,7 @@ export class ApplySurvey {
       payload: question,
       timeoutMs: Math.min(forwardTimeoutMsMax, Math.ceil(openCountMax * this.#pauseMs)),
     };
-    this.#deps.send(id, encodeFrame("call", encodeCall(call)));
+    if (!this.#deps.send(id, encodeFrame("call", encodeCall(call)))) peer.open.delete(requestId);
   }
 
   /** Answers the question of a peer. Throws `malformed`. */

@@ -81,7 +81,7 @@ export function writeTimesOf(
 const causes: readonly Bottleneck[] = ["state-machine", "processor", "disk", "network"];
 
 /** A late loop explains a time of up to this many of its delays. */
-const turnCountMax = 4;
+const delayCountMax = 4;
 
 /**
  * Finds the voters and links that are much slower than the others. A voter has the benefit of the doubt,
@@ -107,7 +107,7 @@ export function findSlowMembers(
       const isSlow = isMuchLess(theirMs(theirs), timeOf(voter, cause, voters, own, excuse));
       return isSlow && ms > othersMs ? { id: voter.id, cause, ms, othersMs } : [];
     });
-    return found.find(({ ms }) => found.every((other) => other.ms <= turnCountMax * ms)) ?? [];
+    return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });
   const sound = known.filter(
     (voter) =>

@@ -128,7 +128,10 @@ export class HealthMonitor {
     if (hasChanged(ms, this.#toldMs)) this.#tell(node.id, ms);
   }
 
-  /** `id` campaigns. The leader of an idle group on a host takes no ticks, and would never miss it. */
+  /**
+   * `id` campaigns. The leader of an idle group on a host takes no ticks, and would not notice that it has
+   * lost `id`.
+   */
   onCampaign(id: NodeId): void {
     if (this.#deps.host !== undefined) this.#tell(id, this.#toldMs);
   }

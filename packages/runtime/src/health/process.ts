@@ -56,7 +56,7 @@ export class ProcessHealth {
     return isLoaded ? this.#loadedAt - this.#loadedSince : undefined;
   }
 
-  /** How many turns `takeTurn` has given. */
+  /** How many handovers `takeTurn` has allowed. */
   get handoverCount(): number {
     return this.#handoverCount;
   }

@@ -25,6 +25,8 @@ export class SurveySchedule {
   #baseline: readonly number[] | undefined;
   /** Negative after the survey has ended. */
   #leftMs = -Infinity;
+  /** For how long the survey has been running. */
+  #ranMs = 0;
 
   get isRunning(): boolean {
     return this.#leftMs > 0;
@@ -35,9 +37,17 @@ export class SurveySchedule {
     this.#leftMs = Math.max(this.#leftMs, ms);
   }
 
+  /**
+   * Lets a survey go on whose result is not clear yet, unless it has already run four times as long as usual.
+   */
+  prolong(): void {
+    if (this.#ranMs < 4 * surveyMs) this.run(windowMs);
+  }
+
   /** `ms` have passed. `times` are all that the leader measures without a message, in a fixed order. */
   look(ms: number, times: readonly number[], hasSlowMembers: boolean): void {
     this.#leftMs -= ms;
+    this.#ranMs = this.isRunning ? this.#ranMs + ms : 0;
     if (!hasSlowMembers && times.every((time) => time < notableMs)) {
       this.#baseline = undefined;
       return;
@@ -47,6 +57,7 @@ export class SurveySchedule {
       baseline === undefined || times.some((time, place) => hasChanged(time, baseline[place] ?? 0));
     if (!isNew && -this.#leftMs < (hasSlowMembers ? restMs.slow : restMs.even)) return;
     this.#baseline = times;
+    this.#ranMs = 0;
     this.run();
   }
 }

@@ -25,8 +25,9 @@ export interface HandoverContext {
   readonly inquiry: Inquiry;
   readonly history: LeadershipHistory;
   readonly electionTimeoutTicks: Ticks;
-  /** Called before a request to campaign can leave, and when the handover has given up on all of them. */
+  /** Called before a request to campaign can leave. */
   onAttempt(): void;
+  /** Called if nobody has taken over, and the leader leads on. */
   onGivenUp(): void;
 }
 
@@ -109,6 +110,11 @@ export class Handover {
     this.#transferTo(successors[0] ?? none);
   }
 
+  /** Adds voters to ask if those from `begin` do not take over. */
+  fallBackOn(successors: readonly NodeId[]): void {
+    this.#successors = [...this.#successors, ...successors];
+  }
+
   onTicks(count: Ticks): void {
     if (!this.#leads) return;
     if (this.#attempt !== undefined) this.#attempt.ticks += count;
@@ -173,10 +179,12 @@ export class Handover {
     const deps = this.#deps;
     const { inquiry, electionTimeoutTicks } = this.#context;
     const isOverdue = 3 * ticks >= electionTimeoutTicks;
+    const { progress, last } = deps.node.status();
+    const isReady = (id: NodeId): boolean =>
+      inquiry.hasAnswered(id, since) &&
+      progress.some((peer) => peer.id === id && peer.matchIndex >= last.index);
     const isWilling = (id: NodeId): boolean =>
-      deps.isConnected(id) &&
-      !inquiry.declines(id) &&
-      (!isOverdue || inquiry.hasAnswered(id, since));
+      deps.isConnected(id) && !inquiry.declines(id) && (!isOverdue || isReady(id));
     if (isWilling(to)) return;
     const next = this.#successors.find(
       (id) => !this.#tried.includes(id) && deps.node.confState.voters.includes(id) && isWilling(id),
@@ -216,7 +224,9 @@ export class Handover {
       inquiry.askAll();
       this.#context.onGivenUp();
     }
-    const why = inquiry.declines(target) ? ": its state machine is too far behind" : "";
+    const why = inquiry.declines(target)
+      ? ": it has yet to apply its log, or to restore a snapshot"
+      : "";
     this.end(failed(`node ${target} did not take over${why}`));
   }
 }

@@ -29,3 +29,13 @@ test("a handover does not count if it has failed or helped, and counts once for 
   history.onHelped();
   expect(attempt(3, 2)).toBe(1);
 });
+
+test("the restarts of a preferred member do not lengthen the wait", () => {
+  const history = new LeadershipHistory(new ManualClock());
+  history.onAttempt({ from: 1, to: 2, term: 1, reason: "slow" });
+  history.onAttempt({ from: 2, to: 1, term: 2, reason: "priority" });
+  history.onAttempt({ from: 1, to: 2, term: 3, reason: "shutting-down" });
+  expect([history.isBackingOff, history.mustReturnWait]).toEqual([true, false]);
+  history.onAttempt({ from: 2, to: 1, term: 4, reason: "priority" });
+  expect(history.noticeOf(4).futileCount).toBe(2);
+});

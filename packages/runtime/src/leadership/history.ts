@@ -65,6 +65,11 @@ export class LeadershipHistory {
     return this.#futileAgoMs < this.#backoffMs;
   }
 
+  /** Whether a preferred member must wait too. It need not if it has lost the leadership by a restart. */
+  get mustReturnWait(): boolean {
+    return this.isBackingOff && this.#lastHopeful !== undefined;
+  }
+
   /** Whether a handover of the last few hours is not known to have helped. */
   get hasLatelyFailedToHelp(): boolean {
     return this.#handovers.futileCount > 0 && this.#futileAgoMs < waits.longestMs;
@@ -77,10 +82,8 @@ export class LeadershipHistory {
 
   /** The handover that has led to `term`, if it has yet to prove that it helped. */
   unprovenIn(term: Term): HandoverNews | undefined {
-    const { last, futileCount } = this.#handovers;
-    return futileCount > 0 && last?.term === term - 1 && hopeful.includes(last.reason)
-      ? last
-      : undefined;
+    const last = this.#lastHopeful;
+    return this.#handovers.futileCount > 0 && last?.term === term - 1 ? last : undefined;
   }
 
   /** Whether a call of `transferLeadership` has made `id` the leader of `term`. */
@@ -115,8 +118,9 @@ export class LeadershipHistory {
     const before = this.#handovers;
     const isRecent = this.#futileAgoMs < this.#backoffMs + waits.firstMs;
     const count = isRecent ? before.futileCount : 0;
-    // A preferred member that is slow only while it leads would otherwise double the number of handovers.
-    const isReturn = count > 0 && (news.reason === "priority" || news.reason === "placement");
+    // The return to a member that has just handed over counts too, since it may be slow only while it leads.
+    const isPreferred = news.reason === "priority" || news.reason === "placement";
+    const isReturn = count > 0 && isPreferred && this.#lastHopeful?.from === news.to;
     this.#term = news.term;
     this.#before = before;
     this.#handovers =
@@ -132,6 +136,11 @@ export class LeadershipHistory {
 
   onHelped(): void {
     this.#handovers = { ...noHandovers, last: this.#handovers.last };
+  }
+
+  get #lastHopeful(): HandoverNews | undefined {
+    const { last } = this.#handovers;
+    return last !== undefined && hopeful.includes(last.reason) ? last : undefined;
   }
 
   get #futileAgoMs(): number {

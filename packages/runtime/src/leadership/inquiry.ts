@@ -22,7 +22,7 @@ import type { LeadershipHistory } from "./history.ts";
 import { hasHelped, haveAllReported } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
 
-/** After how many members out of its reach a leader asks at a time. */
+/** The most unreachable members that one question names. */
 const lostCountMax = 8;
 
 /** The pauses after handovers for a gain that nobody has accepted. */
@@ -50,6 +50,7 @@ export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue
 
 interface Answer {
   readonly askedAt: number;
+  readonly arrivedAt: number;
   readonly declines: boolean;
   readonly health: HealthReport | undefined;
 }
@@ -79,6 +80,8 @@ export class Inquiry {
     | undefined;
   /** A member that has lost this leader, as a follower says, and until when that keeps the ticks going. */
   #missed: { readonly id: NodeId; readonly until: number } | undefined;
+  /** Since when the reports have cleared a member that the history has as slow. */
+  #clearedAt = Infinity;
   #isOnTrial = false;
   #wasChosen = false;
 
@@ -141,7 +144,12 @@ export class Inquiry {
   onAnswer(from: NodeId, { askedAt, report }: ApplyAnswer): void {
     const health = report?.health && decodeHealthReport(report.health);
     this.followers.onAnswer(from, none, none);
-    this.#answers.set(from, { askedAt, declines: report?.canLead === false, health });
+    this.#answers.set(from, {
+      askedAt,
+      arrivedAt: this.#deps.clock.now(),
+      declines: report?.canLead === false,
+      health,
+    });
     const lost = this.#lost();
     if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(windowMs);
   }
@@ -164,7 +172,10 @@ export class Inquiry {
     this.#wasChosen = true;
   }
 
-  /** None of `ids` has taken over. Commands wait during an attempt, so one that `isOptional` must be rare. */
+  /**
+   * None of `ids` has taken over. Commands wait during an attempt, so the next one waits if this one
+   * `isOptional`, which means that the leader still works.
+   */
   onFailed(ids: readonly NodeId[], isOptional: boolean): void {
     const { ids: earlier = [], count = 0, retryAt = -Infinity } = this.#failed ?? {};
     this.#failed = {
@@ -206,7 +217,7 @@ export class Inquiry {
       wish,
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
       commitIndex,
-      recentIndex: wish === undefined ? this.#recentIndex : commitIndex,
+      recentIndex: this.#recentIndex,
       // If the other disks are stuck too, nobody could be elected, and this leader still serves reads.
       isDiskStuck: disk.isStuck && commitIndex > persistedIndex,
       apply,
@@ -215,6 +226,7 @@ export class Inquiry {
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
       isChangingMembers: isJoint(confState) || deps.isChangingMembers(),
       isBackingOff: this.#history.isBackingOff || !isRetryDue,
+      mustReturnWait: this.#history.mustReturnWait,
       isPriorityDue,
       handOverWhenSlow,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
@@ -241,9 +253,17 @@ export class Inquiry {
     const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
-    this.#history.setSlow(slow);
+    // A member stays named for one more window. A slow member may miss a report, a slow link is measured last
+    // when a survey begins, and the figures of a member that has recovered fall one after another.
+    const now = this.#deps.clock.now();
+    const isAnyCleared = before.some(
+      ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
+    );
+    this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
+    if (!isAnyCleared || now - this.#clearedAt >= windowMs) this.#history.setSlow(slow);
     const isInDoubt = findSlowMembers(voters, false, () => true).length > slow.length;
-    if (isInDoubt || slow.length !== before.length) this.#schedule.run(windowMs);
+    if (isInDoubt) this.#schedule.prolong();
+    if (isAnyCleared || slow.length !== before.length) this.#schedule.run(windowMs);
   }
 
   /** Decides whether a survey is needed. */
@@ -292,8 +312,9 @@ export class Inquiry {
   #followerOf({ id, isVoter, kind, matchIndex }: PeerStatus, since: number): Follower {
     const deps = this.#deps;
     const now = deps.clock.now();
-    const isFresh = this.hasAnswered(id, Math.max(since, now - reachMsOf(this.#options)));
-    const answer = isFresh ? this.#answers.get(id) : undefined;
+    const latest = this.hasAnswered(id, since) ? this.#answers.get(id) : undefined;
+    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(this.#options);
+    const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
     return {
       id,

@@ -34,7 +34,8 @@ const askingShare = 0.25;
  *
  *     HealthMonitor of each voter ──► Inquiry ──situation──► chooseLeader ──decision──► Handover ──► core
  *
- * This class decides nothing. The reasons are in `rule.ts`.
+ * `rule.ts` says who should lead. This class says when the rule is asked, and remembers why a leadership
+ * ended.
  */
 export class Leadership implements SurveyListener {
   readonly health: HealthMonitor;
@@ -117,6 +118,8 @@ export class Leadership implements SurveyListener {
     }
     if (to === id) {
       inquiry.onChosen();
+      const offer = this.#handover?.reason === "placement" ? this.#handover : undefined;
+      if (offer?.hasBegun === false) offer.end(failed("this node was asked to lead"));
       reply(to);
       return () => {};
     }
@@ -159,8 +162,10 @@ export class Leadership implements SurveyListener {
     if (running?.hasBegun !== true && successors.length === 0) return undefined;
     const handover = running ?? this.#keep(this.#newHandover(inquiry, wish.reason));
     handover.reason = wish.reason;
-    if (handover.hasBegun) this.#reason = wish.reason;
-    else if (successors.length === 1) handover.begin(successors);
+    if (handover.hasBegun) {
+      this.#reason = wish.reason;
+      handover.fallBackOn(successors);
+    } else if (successors.length === 1) handover.begin(successors);
     else handover.ask(wish, askingShare * Math.min(timeoutMs, this.#timeoutMs));
     return this.#awaitEnd(handover, timeoutMs);
   }

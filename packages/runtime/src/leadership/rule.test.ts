@@ -72,6 +72,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     wasChosen: false,
     isChangingMembers: false,
     isBackingOff: false,
+    mustReturnWait: false,
     isPriorityDue: true,
     handOverWhenSlow: true,
     electionTimeoutMs: 1000,
@@ -183,6 +184,9 @@ test.each<Row>([
   ["has the highest priority", { nodes: { 2: { priority: 1 }, 3: { priority: 2 } } }, "priority 3"],
   ["runs 0.6.0", preferred(old), "priority 2"],
   ["is far away", preferred({}, { links: { 2: far(150) }, slow: [2] }), "priority 2"],
+  ["has yet to report", { nodes: { 2: { priority: 1 }, 3: { priority: 2, ...mute } } }, "stays"],
+  ["must wait with its group", preferred({}, { mustReturnWait: true }), "stays"],
+  ["has restarted during that wait", preferred({}, { isBackingOff: true }), "priority 2"],
   ["is not due", preferred({}, { isPriorityDue: false }), "stays"],
   ["would end a change", preferred({}, { isChangingMembers: true }), "stays"],
   ["is no voter", preferred(learner), "stays"],
@@ -217,6 +221,19 @@ test.each<[string, Partial<HealthReport & Follower>]>([
 ])("a leader that shuts down asks a voter last that %s", (name, node) => {
   expectDecision(name, preferred(node, { wish: { reason: "shutting-down" } }), "shutting-down 3,2");
 });
+
+test.each<Row>([
+  [
+    "a short wait to a short log",
+    { wish: { reason: "requested" }, nodes: { 2: { matchIndex: 6 }, 3: { applyWaitMs: 100 } } },
+    "requested 3,2",
+  ],
+  [
+    "the core's choice to a silent voter",
+    { wish: { reason: "removed" }, nodes: { 2: { applyWaitMs: 300 }, 3: mute } },
+    "stays",
+  ],
+])("a leader that must go prefers %s", expectDecision);
 
 test.each<[Scene, "slow" | "unreachable" | "event-loop-lag", boolean]>([
   [{ nodes: { 2: slowDisk } }, "slow", true],

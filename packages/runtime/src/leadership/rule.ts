@@ -73,11 +73,16 @@ function wishedFor(situation: Situation, wish: Wish): Followers {
     case "requested":
     case "shutting-down":
       return all;
-    case "removed":
-      return all.filter(
-        (one) =>
-          one.role === "voter" && !isBehind(situation, one) && !situation.slow.includes(one.id),
+    case "removed": {
+      // The core knows best which voter has learnt of the change, so its choice stands if all are well.
+      const well = all.filter(
+        (one) => !isBehind(situation, one) && !situation.slow.includes(one.id),
       );
+      if (well.length === all.length) return [];
+      return well.filter(
+        (one) => one.role === "voter" && isAble(one) && one.matchIndex >= situation.recentIndex,
+      );
+    }
     case "placement":
       return all.filter((one) => one.id === wish.to && mayBePreferred(situation, one, "nothing"));
   }
@@ -116,7 +121,8 @@ function withWiderReach(situation: Situation): Followers {
   return alternativesOf(situation).filter((one) =>
     lost.some(({ id }) => {
       const { reachedMs = 0, silentMs = 0 } = linkOf(one, id) ?? {};
-      // A member that has just died, or just returned, answers one voter a little longer than another.
+      // A member that has just returned, or just died, answers one voter and not another for a moment. So it
+      // must have answered this voter for most of `reachMs`, and until well after the leader lost it.
       return reachedMs >= (2 / 3) * reachMs && silentMs + (one.reportAgeMs ?? 0) < reachMs / 2;
     }),
   );
@@ -136,15 +142,16 @@ function withFasterWrites(situation: Situation): Followers {
 }
 
 function withHigherPriority(situation: Situation): Followers {
-  const { voters, recentIndex, isPriorityDue, isChangingMembers } = situation;
-  if (!isPriorityDue || isChangingMembers) return [];
-  const preferred = candidatesOf(situation).filter(
-    (one) =>
-      one.priority > voters.leader.priority &&
-      one.matchIndex >= recentIndex &&
-      mayBePreferred(situation, one, "distance"),
-  );
-  return preferred.toSorted((a, b) => b.priority - a.priority).slice(0, 1);
+  const { voters, recentIndex, isPriorityDue } = situation;
+  if (!isPriorityDue) return [];
+  // A voter that has yet to report, or to measure its links, is not passed over for a lower priority.
+  const isAwaited = (one: Follower): boolean =>
+    one.isReached && (one.reportAgeMs === undefined || one.health?.links.length === 0);
+  const best = candidatesOf(situation)
+    .filter((one) => one.priority > voters.leader.priority && one.matchIndex >= recentIndex)
+    .toSorted((a, b) => b.priority - a.priority)
+    .find((one) => isAwaited(one) || mayBePreferred(situation, one, "distance"));
+  return best === undefined || isAwaited(best) ? [] : [best];
 }
 
 // What the reasons have in common.
@@ -166,8 +173,9 @@ function decide(
     (one) => isBehind(situation, one),
     (one) => one.role !== "voter" || one.health?.isLeaving === true,
     (one) => situation.slow.includes(one.id) || lateCountOf(one) >= lagCount,
+    (one) => one.matchIndex < situation.recentIndex,
     (one) => one.health?.applyWaitMs ?? 0,
-    (one) => -Math.min(one.matchIndex, situation.recentIndex),
+    (one) => -Math.min(one.matchIndex, situation.commitIndex),
     (one) => -one.priority,
   ];
   const sorted = found.toSorted((a, b) =>
@@ -201,10 +209,10 @@ export function haveAllReported(followers: Followers): boolean {
 
 /** Whether a priority or a placement may choose `one`: it must have no reason to hand the leadership back. */
 function mayBePreferred(situation: Situation, one: Follower, excuse: Excuse): boolean {
-  const { voters, slow, handOverWhenSlow, isBackingOff } = situation;
-  if (!isSound(situation, one)) return false;
+  const { voters, slow, handOverWhenSlow, isChangingMembers, mustReturnWait } = situation;
+  if (isChangingMembers || !isSound(situation, one)) return false;
   if (!handOverWhenSlow || one.health === undefined) return true;
-  if (isBackingOff || !losesNobody(situation, one)) return false;
+  if (mustReturnWait || !losesNobody(situation, one)) return false;
   const excuses: readonly Excuse[] = ["nothing", excuse];
   return !excuses.every((each) =>
     isFaster(situation, voters.leader, one, each, slow.includes(one.id)),
@@ -223,10 +231,9 @@ function isFaster(
   const before = writeTimesOf(slow, voters, slowBound, excuse);
   const after = writeTimesOf(fast, voters, fastBound, excuse);
   if (isGain(after, before)) return true;
-  // One slow link counts too, unless it may be full of what the next leader would have to send as well.
+  // One slow link counts too. Under a load it may only be full, and the next leader would fill its own.
   if (loadedMs !== undefined && slow === voters.leader) return false;
-  // A voter that stays far behind has the trouble on all its links, and most on the one that carries the
-  // load.
+  // If that voter is far from the next leader too, the fault is in all its links, and no leader helps.
   if (isMuchLess(after.typicalMs, after.farthestMs)) return false;
   return isMuchLess(after.farthestMs, before.farthestMs) && !isGain(before, after);
 }

@@ -67,6 +67,8 @@ export interface Situation {
   readonly isChangingMembers: boolean;
   /** Whether the group waits, because its last handovers have failed or have not helped. */
   readonly isBackingOff: boolean;
+  /** Whether that wait also keeps the leadership from returning to a preferred member. */
+  readonly mustReturnWait: boolean;
   /** Whether the leader has led long enough to make way for a higher priority. */
   readonly isPriorityDue: boolean;
   /** The option of that name. */

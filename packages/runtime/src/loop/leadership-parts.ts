@@ -1,11 +1,11 @@
 // This file creates the parts of `leadership/`, and connects them to the other parts.
-import { membersOf } from "@quorate/core";
+import { membersOf, type NodeId } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import type { DiskGuard } from "../disk/guard.ts";
 import { FastFailover } from "../leadership/fast-failover.ts";
 import { GracefulShutdown } from "../leadership/graceful-shutdown.ts";
 import { LeaderMonitor } from "../leadership/leader-monitor.ts";
-import { Leadership } from "../leadership/leadership.ts";
+import { Leadership, type LeadershipDeps } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
 import { memberOf } from "../members/table.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
@@ -31,33 +31,72 @@ interface Neighbours {
 const loadedMsMin = 3000;
 
 /** Creates the part that transfers leadership, or gives it up. */
-export function newLeadership<Query, Answer>({
-  options,
-  opened: { node },
-  loop,
-  parts,
-}: Wiring<Query, Answer, Neighbours>): Leadership {
-  const { clock, network, liveness, instance } = options;
-  return new Leadership(options, {
-    node,
-    clock,
-    host: options.hostHealth,
-    survey: parts.state.survey,
-    lag: parts.state.lag,
-    applyMonitor: parts.state.monitor,
-    priorityOf: (id) => memberOf(parts.members.membership.table, id)?.priority ?? 0,
-    isConnected: (id) => parts.observer.contacts.isConnected(id),
-    isAway: (id) => liveness?.isAway(id) === true,
-    isChangingMembers: () => parts.members.change !== undefined,
-    isLeaving: () => instance?.isLeaving?.() === true,
-    isDiskFull: () => loop.isDiskFull(),
-    isLoaded: () =>
-      parts.admission.waitingMs >= loadedMsMin ||
-      parts.sender.sending.length > 0 ||
-      membersOf(node.confState).some((id) => (network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax),
-    wake: () => loop.wake(),
-    resume: (work) => loop.resume(work),
-  });
+export function newLeadership<Query, Answer>(
+  wiring: Wiring<Query, Answer, Neighbours>,
+): Leadership {
+  return new Leadership(wiring.options, new WiredLeadershipDeps(wiring));
+}
+
+/** This is a class, since closures would cost each of the thousands of replicas on a host half a kilobyte. */
+class WiredLeadershipDeps<Query, Answer> implements LeadershipDeps {
+  readonly node: LeadershipDeps["node"];
+  readonly clock: LeadershipDeps["clock"];
+  readonly host: LeadershipDeps["host"];
+  readonly survey: StateParts["survey"];
+  readonly lag: StateParts["lag"];
+  readonly applyMonitor: StateParts["monitor"];
+  readonly #wiring: Wiring<Query, Answer, Neighbours>;
+
+  constructor(wiring: Wiring<Query, Answer, Neighbours>) {
+    const { options, opened, parts } = wiring;
+    this.node = opened.node;
+    this.clock = options.clock;
+    this.host = options.hostHealth;
+    this.survey = parts.state.survey;
+    this.lag = parts.state.lag;
+    this.applyMonitor = parts.state.monitor;
+    this.#wiring = wiring;
+  }
+
+  priorityOf(id: NodeId): number {
+    return memberOf(this.#wiring.parts.members.membership.table, id)?.priority ?? 0;
+  }
+
+  isConnected(id: NodeId): boolean {
+    return this.#wiring.parts.observer.contacts.isConnected(id);
+  }
+
+  isAway(id: NodeId): boolean {
+    return this.#wiring.options.liveness?.isAway(id) === true;
+  }
+
+  isChangingMembers(): boolean {
+    return this.#wiring.parts.members.change !== undefined;
+  }
+
+  isLeaving(): boolean {
+    return this.#wiring.options.instance?.isLeaving?.() === true;
+  }
+
+  isDiskFull(): boolean {
+    return this.#wiring.loop.isDiskFull();
+  }
+
+  isLoaded(): boolean {
+    const { options, parts } = this.#wiring;
+    if (parts.admission.waitingMs >= loadedMsMin || parts.sender.sending.length > 0) return true;
+    return membersOf(this.node.confState).some(
+      (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,
+    );
+  }
+
+  wake(): void {
+    this.#wiring.loop.wake();
+  }
+
+  resume(work: () => void): void {
+    this.#wiring.loop.resume(work);
+  }
 }
 
 /** Creates the part that holds an election as soon as the leader is gone. */
