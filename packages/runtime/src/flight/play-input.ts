@@ -61,9 +61,7 @@ function tell(node: RaftNode, input: Told): unknown {
     case "read-index":
       return node.readIndex();
     case "transfer-leadership":
-      return node.transferLeadership(input.node);
-    case "abandon-transfer":
-      return node.abandonTransfer();
+      return input.abandons === true ? node.abandonTransfer() : node.transferLeadership(input.node);
     case "step-down":
       return node.stepDown();
     case "forget-leader":

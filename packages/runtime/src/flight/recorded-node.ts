@@ -63,6 +63,7 @@ export class RecordedNode extends RaftNode {
     return super.transferLeadership(to);
   }
 
+  /** @internal */
   override abandonTransfer(): void {
     this.#recorder.plain(codes.abandonTransfer);
     super.abandonTransfer();
