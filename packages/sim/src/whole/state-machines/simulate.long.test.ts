@@ -60,8 +60,11 @@ describe.for(["replicas", "hosts"])("on %s", (where) => {
 
 test("a leader that hangs does not come back by its priority", async () => {
   const episodes = [{ fault: "apply-hangs", on: "leader", isLeaderPreferred: true }] as const;
-  const { coverage } = await runMachines({ ...machinesFormat().calmPlan, episodes });
-  expect(coverage.get("leader-elected")).toBe(2);
+  const lines: string[] = [];
+  await runMachines({ ...machinesFormat().calmPlan, episodes }, (line) => lines.push(line));
+  const [untilRecovery = ""] = lines.join("\n").split("the fault ends");
+  const terms = new Set(untilRecovery.match(/(?<=append-entries of term )\d+/g));
+  expect([...terms]).toEqual(["1", "2"]);
 });
 
 test("a group of one serves beside a joiner that cannot restore, as a scenario", async () => {
