@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { FlightReplay } from "../src/flight/replay.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 
 /** A group, with the follower that the leader would choose among equals, and the other one. */
@@ -46,6 +47,10 @@ test("the next voter is asked if the successor falls silent after its report", a
   expect(leader.replica.status().transferTarget).toBe(first.id);
   await cluster.within(500, () => transfer.isSettled);
   expect(transfer.value).toBe(second.id);
+  const replay = new FlightReplay(leader.replica.flightRecord() ?? new Uint8Array(0));
+  const inputs: string[] = [];
+  for (let step = replay.next(); step !== undefined; step = replay.next()) inputs.push(step.input);
+  expect(inputs).toContain("abandon-transfer");
 });
 
 test("a leader that is removed passes over a follower that is behind in applying", async () => {
@@ -105,4 +110,28 @@ test("the next voter is asked if the successor answers, but does not store the l
   second.disk.release();
   await cluster.within(600, () => transfer.isSettled);
   expect(transfer.value).toBe(second.id);
+});
+
+test("a group stops asking soon after its last slow writes", async () => {
+  const { cluster, leader } = await newGroup();
+  await cluster.run(5000, 25);
+  for (let count = 0; count < 5; count++) {
+    for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
+    cluster.propose(leader, "a");
+    await cluster.run(200, 10);
+    for (const { disk } of cluster.nodes) {
+      disk.release();
+      await cluster.run(10, 10);
+    }
+  }
+  let callCount = 0;
+  cluster.hub.meddle(({ frame }) => {
+    if (frame.type === "call") callCount++;
+    return 1;
+  });
+  await cluster.run(40_000, 25);
+  expect(callCount).toBeGreaterThan(0);
+  callCount = 0;
+  await cluster.run(30_000, 25);
+  expect(callCount).toBe(0);
 });

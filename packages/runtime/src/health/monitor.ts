@@ -71,12 +71,13 @@ export class HealthMonitor {
     return ticks >= this.#timing.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1;
   }
 
-  /** The latest times of the disk, the state machine and the event loop. */
+  /** The latest times of the disk, the state machine and the event loop, and those that have lasted. */
   latestTimes(): number[] {
     const now = this.#deps.clock.now();
-    return [this.process.disk, this.#apply, this.process.loop].map(
-      (gauge) => gauge?.latestMs(now) ?? 0,
-    );
+    return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {
+      const latestMs = gauge?.latestMs(now) ?? 0;
+      return [latestMs, latestMs < notableMs ? 0 : (gauge?.figure(now).lowMs ?? 0)];
+    });
   }
 
   report(): HealthReport {
@@ -115,8 +116,10 @@ export class HealthMonitor {
     this.#apply?.add(ms, now);
   }
 
-  /** `count` ticks have passed, late by `lateMs`. */
-  onTicks(count: Ticks, lateMs: number): void {
+  /**
+   * `count` ticks have passed, late by `lateMs`. `isNamed` says whether this node is among the slow members.
+   */
+  onTicks(count: Ticks, lateMs: number, isNamed: boolean): void {
     const { node, clock, host } = this.#deps;
     this.disk.onTicks(count);
     this.#eventLoop?.onTicks(lateMs);
@@ -125,7 +128,10 @@ export class HealthMonitor {
     if (this.#uncheckedTicks < this.#timing.electionTimeoutTicks) return;
     this.#uncheckedTicks = 0;
     const ms = Math.max(...this.latestTimes());
-    if (hasChanged(ms, this.#toldMs)) this.#tell(node.id, ms);
+    if (!hasChanged(ms, this.#toldMs)) return;
+    // A recovery is news only if the leader has found this node slow.
+    if (ms < this.#toldMs && !isNamed) this.#told = undefined;
+    else this.#tell(node.id, ms);
   }
 
   /**

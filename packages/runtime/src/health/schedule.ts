@@ -44,7 +44,10 @@ export class SurveySchedule {
     if (this.#ranMs < 4 * surveyMs) this.run(windowMs);
   }
 
-  /** `ms` have passed. `times` are all that the leader measures without a message, in a fixed order. */
+  /**
+   * `ms` have passed. `times` are all that the leader measures without a message, in a fixed order, with 0
+   * for what it has not measured lately.
+   */
   look(ms: number, times: readonly number[], hasSlowMembers: boolean): void {
     this.#leftMs -= ms;
     this.#ranMs = this.isRunning ? this.#ranMs + ms : 0;
@@ -54,7 +57,8 @@ export class SurveySchedule {
     }
     const baseline = this.#baseline;
     const isNew =
-      baseline === undefined || times.some((time, place) => hasChanged(time, baseline[place] ?? 0));
+      baseline === undefined ||
+      times.some((time, place) => time > 0 && hasChanged(time, baseline[place] ?? 0));
     if (!isNew && -this.#leftMs < (hasSlowMembers ? restMs.slow : restMs.even)) return;
     this.#baseline = times;
     this.#ranMs = 0;

@@ -80,6 +80,10 @@ export class LeadershipHistory {
     return this.#futileAgoMs >= trialMs;
   }
 
+  isSlow(id: NodeId): boolean {
+    return this.#slow.some((one) => one.id === id);
+  }
+
   /** The handover that has led to `term`, if it has yet to prove that it helped. */
   unprovenIn(term: Term): HandoverNews | undefined {
     const last = this.#lastHopeful;

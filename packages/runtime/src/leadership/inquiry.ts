@@ -261,7 +261,10 @@ export class Inquiry {
     );
     this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
     if (!isAnyCleared || now - this.#clearedAt >= windowMs) this.#history.setSlow(slow);
-    const isInDoubt = findSlowMembers(voters, false, () => true).length > slow.length;
+    // A longer survey measures only links and loops. Disks and state machines need writes.
+    const isInDoubt =
+      findSlowMembers(voters, false, (_, cause) => cause === "network" || cause === "processor")
+        .length > slow.length;
     if (isInDoubt) this.#schedule.prolong();
     if (isAnyCleared || slow.length !== before.length) this.#schedule.run(windowMs);
   }

@@ -201,7 +201,7 @@ export class Leadership implements SurveyListener {
    */
   onTicks(count: Ticks, lateMs: number): void {
     const inquiry = this.#leading();
-    this.health.onTicks(count, lateMs);
+    this.health.onTicks(count, lateMs, this.history.isSlow(this.#deps.node.id));
     this.#priority.onTicks(count, inquiry !== undefined);
     const apply = this.#deps.applyMonitor?.onTicks(count);
     if (inquiry === undefined) return;
