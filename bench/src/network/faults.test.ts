@@ -10,8 +10,8 @@ test.each<[string, (startMs: number) => Timing, readonly string[]]>([
   ["recover too late", (ms) => (ms <= 30_000 ? slow : fast), ["usual after"]],
   ["are slow now and then", (ms) => (ms % 1000 === 0 ? slow : fast), ["usual after"]],
   ["become slow again", (ms) => (ms < 55_000 ? fast : slow), ["90 % at the end"]],
-  ["fail before the handover", (ms) => (ms < 19_000 ? failed : fast), []],
-  ["fail during the handover", (ms) => (ms === 19_500 ? failed : fast), ["failed from handover"]],
+  ["fail before the handover", (ms) => (ms < 20_000 ? failed : fast), []],
+  ["fail during the handover", (ms) => (ms === 20_000 ? failed : fast), ["failed from handover"]],
 ])("the targets judge calls that %s", (_, timingAt, missed) => {
   const calls = Array.from({ length: 2400 }, (__, number) => {
     const startMs = 25 * number;

@@ -12,7 +12,7 @@ export interface Course {
   /** The median time of a write before the fault. */
   readonly usualMs: number;
   readonly calls: readonly Call[];
-  /** When a sound member was first seen in a later term, or infinity. */
+  /** When the leader was last seen before its handover began, or infinity if it has stayed. */
   readonly handoverMs: number;
   readonly termCount: number;
 }
@@ -22,8 +22,6 @@ export const recoveryName = "usual after";
 
 /** Calls are back to usual once this many in a row are, which is two seconds of them. */
 const usualRunLength = 60;
-/** A handover takes at most an election timeout, so it has begun no earlier than this before its term. */
-const handoverMsMax = 1000;
 const lastMs = 10_000;
 
 /** Causes a lasting fault at `leader`. A cut link leads to the first of the other members. */
@@ -56,16 +54,16 @@ export async function runFault(group: NetworkGroup, fault: Fault, ms: number): P
   const sound = soundMembersOf(group, fault, leader);
   const before = await callDuring(group, sound, () => delay(5000));
   const term = await group.term();
-  const witness = at(group.othersThan(leader), 1);
   let handoverMs = Infinity;
   causeFault(group, fault, leader);
   const faultMs = performance.now();
   const calls = await callDuring(group, sound, async () => {
-    while (performance.now() < faultMs + ms) {
-      await delay(100);
-      if (handoverMs === Infinity && (await group.ask(witness, "standing")).term > term) {
-        handoverMs = performance.now() - faultMs;
-      }
+    for (let seenMs = 0; performance.now() < faultMs + ms; await delay(100)) {
+      if (handoverMs !== Infinity) continue;
+      const askedMs = performance.now() - faultMs;
+      const standing = await group.ask(leader, "standing");
+      if (standing.term > term || standing.isHandingOver === true) handoverMs = seenMs;
+      seenMs = askedMs;
     }
   });
   return {
@@ -85,7 +83,7 @@ export function faultFigures({ usualMs, calls, handoverMs, termCount }: Course):
     figure(recoveryName, recoveryMsOf(calls, usualMsMax) / 1000, "s", "less", 30),
     figure("handovers", termCount, "", "less"),
     figure("failed", failedCountOf(calls), "", "less"),
-    figure("failed from handover", failedCountOf(since(handoverMs - handoverMsMax)), "", "less", 0),
+    figure("failed from handover", failedCountOf(since(handoverMs)), "", "less", 0),
     // If a busy machine slows the calls before the fault, even a slow leader looks usual.
     figure("before", usualMs, "ms", "less", 50),
     figure("at the end", last.median, "ms", "less"),

@@ -55,7 +55,7 @@ export async function measureNetwork(dir: string, plan: NetworkPlan): Promise<Pe
 /** Divides `rows` into turns, whose rows run side by side and still leave two cores partly idle. */
 function turnsOf(rows: readonly Row[]): readonly (readonly Row[])[] {
   const sizeMaxOf = ({ kind, scene, system }: Row): number => {
-    if (kind !== "overload") return kind === "layout" ? 1 : 4;
+    if (kind !== "overload") return kind === "layout" ? 1 : 3;
     return system === "etcd" ? 2 : { link: 3, disk: 2, processor: 1 }[scene];
   };
   const turns: Row[][] = [];

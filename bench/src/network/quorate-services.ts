@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import type * as Library from "@quorate/app";
-import { at } from "@quorate/core";
+import { at, none } from "@quorate/core";
 import { type Launch, padded, type Service } from "./service.ts";
 
 const shardCount = 5;
@@ -81,6 +81,7 @@ function leadershipOf(
         isLeader: all.some(({ role }) => role === "leader"),
         term: all.reduce((sum, { term }) => sum + term, 0),
         voterCount: Math.min(...all.map(({ confState }) => confState.voters.length)),
+        isHandingOver: all.some(({ transferTarget }) => transferTarget !== none),
       };
     },
     lead: () => Promise.all(replicas().map((each) => each.transferLeadership(each.status().id))),

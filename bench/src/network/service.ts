@@ -26,6 +26,7 @@ export interface Standing {
   readonly isLeader: boolean;
   readonly term: number;
   readonly voterCount: number;
+  readonly isHandingOver?: boolean;
 }
 
 /** Numbered registers, as each system offers them. A write that had no effect has that `outcome`. */
