@@ -1,0 +1,177 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { brotliDecompressSync } from "node:zlib";
+import { at } from "@quorate/core";
+import { expect, test, vi } from "vitest";
+import { until } from "../../packages/node/test/until.ts";
+import { testProcesses } from "../../scripts/processes/of-test.ts";
+import { causeFault, soundMembersOf } from "../src/network/faults.ts";
+import { NetworkGroup } from "../src/network/group.ts";
+import { zoneLink } from "../src/network/layouts.ts";
+import type { Fault } from "../src/network/rows.ts";
+import type { System } from "../src/network/service.ts";
+import { type Call, callDuring, failuresOf, timeOf } from "../src/network/traffic.ts";
+
+// The loads are light, and three groups leave two cores partly idle.
+vi.setConfig({ maxConcurrency: 3 });
+
+const waitMsMax = 300_000;
+
+const cases: readonly (readonly [Fault, System, size: number])[] = [
+  ["slow-disk", "store", 3],
+  ["slow-disk", "host", 3],
+  ["very-slow-disk", "replica", 3],
+  ["far-leader", "store-no-thread", 3],
+  ["far-leader", "host", 3],
+  ["lossy-leader", "replica", 5],
+  ["cut-link", "store", 3],
+  ["cut-link", "host", 3],
+];
+
+test.concurrent.for(cases)(
+  "after the fault %s, a %s of %i voters gets a sound leader",
+  async ([fault, system, size], context) => {
+    const group = await NetworkGroup.start(testProcesses(context), { system, size });
+    group.machines.setAllLinks(zoneLink);
+    if (system === "host") {
+      await until("every host leads a group", async () => (await leadersOf(group)).length === size);
+    }
+    await callDuring(group, group.running, untilCallsAreFast);
+    const leader = await group.leader();
+    const sound = soundMembersOf(group, fault, leader);
+    causeFault(group, fault, leader);
+    const calls = await callDuring(group, sound, async (ended) => {
+      await untilReplaced(group, leader);
+      await untilCallsAreFast(ended);
+    });
+    // These two faults make calls time out before the handover.
+    const mayFail = fault === "cut-link" || fault === "very-slow-disk";
+    const later = await callDuring(group, sound, untilCallsAreFast);
+    expect(failuresOf(mayFail ? later : [...calls, ...later])).toEqual({});
+    expect(await leadersOf(group)).not.toContain(leader);
+    expect((await group.ask(leader, "standing")).voterCount).toBe(size);
+  },
+);
+
+test.concurrent("a warning names a follower whose disk is slow, and the leader stays", async (context) => {
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
+  await makeLeader(group, 1);
+  const term = await group.term();
+  group.machines.setDisk(3, { syncMs: 300 });
+  const calls = await callDuring(group, [1, 2], () =>
+    group.processOf(1).printed(/Node 3 has a slow disk: .* \d{3,} ms, compared with/, waitMsMax),
+  );
+  expect(failuresOf(calls)).toEqual({});
+  expect(await group.term()).toBe(term);
+});
+
+test.concurrent("a leader that shuts down passes over a follower that replays its log", async (context) => {
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
+  // Among equal followers, a leader would choose the lowest id.
+  const [replaying, sound] = [2, 3];
+  await makeLeader(group, 1);
+  await group.ask(1, "load", { call: "write", bytes: 16, perSecond: 1000, ms: 5000 });
+  await group.ask(replaying, "read", 0);
+  await group.stop(replaying);
+  await group.startMember(replaying, { commandMs: 20 });
+  await group.leader();
+  await callDuring(group, [sound], untilCallsAreFast);
+  const term = await group.term();
+  const calls = await callDuring(group, [sound], async (ended) => {
+    await group.stop(1);
+    await untilCallsAreFast(ended);
+  });
+  expect(await group.ask(sound, "standing")).toMatchObject({ isLeader: true, term: term + 1 });
+  expect(failuresOf(calls)).toEqual({});
+});
+
+test.concurrent("a leader that shuts down passes over a follower that hangs", async (context) => {
+  // Five voters keep a majority without these two.
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica", size: 5 });
+  await makeLeader(group, 1);
+  await callDuring(group, group.running, untilCallsAreFast);
+  const term = await group.term();
+  // Node 2 has the whole log and the lowest id, so nothing but its silence speaks against it.
+  await group.ask(2, "read", 0);
+  group.processOf(2).signal("SIGSTOP");
+  const stopping = group.stop(1);
+  const calls = await callDuring(group, [3, 4, 5], async (ended) => {
+    expect((await stopping).term, "the leader has seen its successor's term").toBe(term + 1);
+    await untilCallsAreFast(ended);
+  });
+  expect(failuresOf(calls)).toEqual({});
+});
+
+test.concurrent("a group upgrades from 0.6.0 under load, and replaces a slow leader", async (context) => {
+  const processes = testProcesses(context);
+  const packed = new URL("../../packages/cli/test/released/e3b4fb0.mjs.br", import.meta.url);
+  const release = pathToFileURL(join(processes.directory(), "quorate.mjs"));
+  writeFileSync(release, brotliDecompressSync(readFileSync(packed)));
+  const libraries = [release.href, release.href, release.href];
+  const group = await NetworkGroup.start(processes, { system: "replica", libraries });
+  const whileLeading = async (id: number, work: () => Promise<void>): Promise<void> => {
+    await makeLeader(group, id);
+    await group.ask(id, "write", id, id, 16);
+    const calls = await callDuring(group, group.othersThan(id), async (ended) => {
+      await work();
+      await untilCallsAreFast(ended);
+    });
+    expect(failuresOf(calls)).toEqual({});
+  };
+  const restartUpgraded = (id: number): Promise<void> =>
+    whileLeading(id, async () => {
+      const term = await group.term();
+      expect((await group.stop(id)).term, "the leader has seen its successor's term").toBe(
+        term + 1,
+      );
+      await group.startMember(id, { library: undefined });
+    });
+
+  await restartUpgraded(1);
+  // This time, an upgraded leader shuts down, and has only successors of 0.6.0.
+  await restartUpgraded(1);
+  await restartUpgraded(3);
+  await whileLeading(1, async () => {
+    causeFault(group, "slow-disk", 1);
+    await untilReplaced(group, 1);
+    expect(await group.leader(), "only an upgraded member can show that it is sound").toBe(3);
+  });
+  group.machines.setDisk(1, {});
+  await restartUpgraded(2);
+  for (const id of group.running) {
+    const key = at(group.running, id % 3);
+    expect(await group.ask(id, "read", key)).toEqual({ outcome: "ok", value: key });
+  }
+});
+
+/** A transfer can fail until its target has applied the group's first entries, which its reads ensure. */
+async function makeLeader(group: NetworkGroup, id: number): Promise<void> {
+  await callDuring(group, group.running, untilCallsAreFast);
+  await group.ask(id, "lead");
+}
+
+async function leadersOf(group: NetworkGroup): Promise<readonly number[]> {
+  const standings = await Promise.all(group.running.map((id) => group.ask(id, "standing")));
+  return group.running.filter((_, index) => at(standings, index).isLeader);
+}
+
+function untilReplaced(group: NetworkGroup, id: number): Promise<void> {
+  const isReplaced = async () => !(await group.ask(id, "standing")).isLeader;
+  return until(`member ${id} no longer leads`, isReplaced, waitMsMax);
+}
+
+/** Waits until 60 further calls in a row have each taken less than a write takes under a slow leader. */
+function untilCallsAreFast(ended: readonly Call[]): Promise<void> {
+  const sinceMs = performance.now();
+  const isFastRun = (): boolean => {
+    const run = ended
+      .filter(({ startMs }) => startMs >= sinceMs)
+      .toSorted((a, b) => a.number - b.number)
+      .slice(-60);
+    // A gap in the numbers is a call that is still waiting.
+    const isWhole = run.length === 60 && at(run, 59).number === at(run, 0).number + 59;
+    return isWhole && run.every((call) => timeOf(call) < 300);
+  };
+  return until("calls are fast", isFastRun, waitMsMax);
+}
