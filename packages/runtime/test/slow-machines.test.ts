@@ -138,6 +138,7 @@ describe("a state machine that blocks", () => {
       "resolved",
     ]);
     expect(cluster.leader).not.toBe(leader);
+    expect(cluster.leader.replica.status().lastHandover?.reason).toBe("state-machine");
   });
 
   test("is named once single commands have repeatedly outlasted an election timeout", async () => {
