@@ -170,7 +170,7 @@ export function priorityOption(): Option {
 /** Adds the command that transfers leadership. */
 export function addTransfer(program: Command, done: Done): void {
   addClientOptions(program.command("transfer"), transferTimeoutMs)
-    .description("hand leadership over to a given node, or to the most up-to-date one")
+    .description("hand leadership over to a given node, or to the best-suited one")
     .argument("[id]", "the voter that should lead", checked(parseNodeId))
     .action(async (to: NodeId | undefined, settings: ClientSettings) => {
       const leader = await withClient(settings, (c) => c.transferLeadership(to));

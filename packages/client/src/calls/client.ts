@@ -213,7 +213,7 @@ export class Client {
     return decodePlan(await this.#post("/v1/members", body, options));
   }
 
-  /** Transfers leadership to `to`, or to the most up-to-date voter. Resolves with the new leader. */
+  /** Transfers leadership to `to`, or to the best-suited voter. Resolves with the new leader. */
   async transferLeadership(to?: NodeId, options: ClientCallOptions = {}): Promise<NodeId> {
     return decodeLeader(await this.#post("/v1/leader", jsonBody({ to }), options));
   }

@@ -209,7 +209,7 @@ export interface ReplicaMembers {
 /** Leadership of a group, as every member offers it. */
 export interface ReplicaLeadership {
   /**
-   * Transfers leadership (thesis §3.10) to the voter `to`, or to the most up-to-date one, and resolves with
+   * Transfers leadership (thesis §3.10) to the voter `to`, or to the best-suited one, and resolves with
    * the id of the new leader once it is known. Works on every replica, which asks the leader. Commands wait
    * until the new leader takes over, which takes a round trip; if none does within an election timeout, the
    * old leader continues. Resolves at once if `to` is already the leader.
