@@ -5,7 +5,7 @@ import type { Entry, EntryId } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import type { HardState } from "./hard-state.ts";
 import { type NodeId, none } from "./ids.ts";
-import type { Message } from "./message.ts";
+import type { Message, ReadIndex, ReadIndexResponse } from "./message.ts";
 import type { Ready, ReadState } from "./ready.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { PeerStatus, Status } from "./status.ts";
@@ -34,7 +34,8 @@ function describeBody(message: Message): string {
     }
     case "append-entries": {
       const { prev, entries, commitIndex } = message;
-      return `prev=${id(prev)} entries=${describeEntries(entries)} commit=${commitIndex}`;
+      const content = message.isNotice === true ? "notice" : `entries=${describeEntries(entries)}`;
+      return `prev=${id(prev)} ${content} commit=${commitIndex}`;
     }
     case "append-entries-response":
       return `match=${message.matchIndex}`;
@@ -54,12 +55,20 @@ function describeBody(message: Message): string {
         ? `commands=[${message.commands.map(describeData).join(" ")}]`
         : `change=${describeChange(message.change)}`;
     case "read-index":
-      return `read=${named(message.readId, message.context)}`;
     case "read-index-response":
-      return `read=${named(message.readId, message.context)} index=${orNone(message.index)}`;
+      return describeReadMessage(message);
     default:
       return unreachable(message);
   }
+}
+
+function describeReadMessage(message: ReadIndex | ReadIndexResponse): string {
+  const read = `read=${named(message.readId, message.context)}`;
+  if (message.kind === "read-index") {
+    return message.senderTerm === undefined ? read : `${read} sender-term=${message.senderTerm}`;
+  }
+  const { index, indexTerm: term } = message;
+  return `${read} index=${term === undefined ? orNone(index) : id({ term, index })}`;
 }
 
 /** Describes an entry in one line, such as `2/7 "x=1"` or `2/6 no-op`. */

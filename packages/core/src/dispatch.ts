@@ -177,6 +177,9 @@ function dispatchInTerm(state: RaftState, message: InTerm): void {
       if (state.role.kind === "leader") onAnswer(state, state.role, message);
       break;
     case "read-index-response":
+      if (message.indexTerm !== undefined) {
+        learnCommitted(state, { term: message.indexTerm, index: message.index });
+      }
       onReadIndexResponse(state, message);
       break;
     default:

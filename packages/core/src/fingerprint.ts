@@ -215,8 +215,10 @@ function bodyText(message: Message, name: Namer, data: DataText): string {
       const { granted, committed } = message;
       return `${granted ? "y" : "n"}${committed === undefined ? "" : pair(committed)}`;
     }
-    case "append-entries":
-      return `${pair(message.prev)} ${entriesText(message.entries, data)} ${message.commitIndex}`;
+    case "append-entries": {
+      const entries = message.isNotice === true ? "notice" : entriesText(message.entries, data);
+      return `${pair(message.prev)} ${entries} ${message.commitIndex}`;
+    }
     case "append-entries-response":
       return `${message.matchIndex}`;
     case "append-entries-rejection":
@@ -235,12 +237,18 @@ function bodyText(message: Message, name: Namer, data: DataText): string {
       return `${commands}${contextText(message.change)}`;
     }
     case "read-index":
-      return `${message.readId}${contextText(message.context)}`;
-    case "read-index-response":
-      return `${message.readId} ${message.index}${contextText(message.context)}`;
+      return `${message.readId}${termText(message.senderTerm)}${contextText(message.context)}`;
+    case "read-index-response": {
+      const { readId, index, indexTerm, context } = message;
+      return `${readId} ${index}${termText(indexTerm)}${contextText(context)}`;
+    }
     default:
       return unreachable(message);
   }
+}
+
+function termText(term: number | undefined): string {
+  return term === undefined ? "" : `t${term}`;
 }
 
 function offerText(offer: NonNullable<DriverState["offer"]>, name: Namer, data: DataText): string {

@@ -64,6 +64,13 @@ export interface AppendEntries extends Envelope {
   readonly entries: readonly Entry[];
   /** The leader's commit index, which may lie beyond `entries`. */
   readonly commitIndex: LogIndex;
+  /**
+   * Present if the append has no entries and only tells what is committed. The follower checks `prev` as
+   * usual, but sends no acknowledgement.
+   *
+   * @internal
+   */
+  readonly isNotice?: true;
 }
 
 /** The follower holds the leader's log up to `matchIndex`. Sent only once that is durable. */
@@ -159,6 +166,13 @@ export interface ReadIndex extends Envelope {
    * reading it.
    */
   readonly context?: Uint8Array;
+  /**
+   * The follower's term after the read began. With it, the request confirms the leader of that term, as the
+   * answer to a heartbeat would.
+   *
+   * @internal
+   */
+  readonly senderTerm?: Term;
 }
 
 /**
@@ -175,6 +189,13 @@ export interface ReadIndexResponse extends Envelope {
   readonly index: LogIndex;
   /** The `context` of the request. */
   readonly context?: Uint8Array;
+  /**
+   * The term of the entry at `index`. It is present if the read had no round of heartbeats, from which the
+   * follower would have learned that this entry is committed.
+   *
+   * @internal
+   */
+  readonly indexTerm?: Term;
 }
 
 /** Every message that nodes send to one another. */

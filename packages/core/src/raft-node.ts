@@ -21,7 +21,7 @@ import { newState } from "./new-state.ts";
 import type { RaftOptions } from "./options.ts";
 import { startRead, tickReads } from "./reads.ts";
 import type { Ready } from "./ready.ts";
-import { announceCommit, appendCommands, onUnreachable } from "./replication.ts";
+import { announceCommit, appendCommands, commitNotices, onUnreachable } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { compact, snapshotPoint } from "./snapshot-transfer.ts";
@@ -158,7 +158,21 @@ export class RaftNode {
    * an entry in its term, and `busy` beyond `pendingReadCountMax`.
    */
   readIndex(): ReadId {
-    const { readId, newRound } = startRead(this.#state);
+    return this.#startRead(false);
+  }
+
+  /**
+   * Like `readIndex`, but a follower names its term in the request. If the follower and its leader are a
+   * majority, the read then takes one round trip instead of two.
+   *
+   * @internal
+   */
+  readIndexInTerm(): ReadId {
+    return this.#startRead(true);
+  }
+
+  #startRead(namesTerm: boolean): ReadId {
+    const { readId, newRound } = startRead(this.#state, namesTerm);
     this.#changed();
     const { role } = this.#state;
     if (newRound && role.kind === "leader") sendHeartbeats(this.#state, role);
@@ -250,6 +264,17 @@ export class RaftNode {
   announceCommit(): void {
     this.#changed();
     announceCommit(this.#state);
+  }
+
+  /**
+   * Returns messages that do what `announceCommit` does, but are not acknowledged. The call changes nothing,
+   * so the driver needs no Ready for them. It sends them after the appends of the Readys that it has
+   * accepted.
+   *
+   * @internal
+   */
+  commitNotices(): readonly Message[] {
+    return commitNotices(this.#state);
   }
 
   /** Reports that the connection to `peer` was lost, and perhaps everything in flight with it. */

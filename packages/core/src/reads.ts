@@ -17,10 +17,18 @@ import {
  * round of heartbeats that no other leader has been elected, and only then lets the read proceed. All reads
  * that arrive before a round's heartbeats are handed out share the round. The leader numbers the rounds, so
  * that an acknowledgement can never confirm a read that began after it was sent.
+ *
+ * A follower's read needs no round if that follower and the leader are a majority: see `confirmsItself`.
  */
 
-/** Starts a read and returns whether a new round of heartbeats must go out for it. Throws if refused. */
-export function startRead(state: RaftState): { readId: ReadId; newRound: boolean } {
+/**
+ * Starts a read and returns whether a new round of heartbeats must go out for it. With `namesTerm`, a
+ * follower's request has a `senderTerm`. Throws if refused.
+ */
+export function startRead(
+  state: RaftState,
+  namesTerm: boolean,
+): { readId: ReadId; newRound: boolean } {
   const { role } = state;
   const request: ReadRequest = { from: state.id, readId: state.nextReadId };
   if (role.kind === "leader") {
@@ -39,7 +47,8 @@ export function startRead(state: RaftState): { readId: ReadId; newRound: boolean
   state.nextReadId += 1;
   const { readId } = request;
   role.reads.set(readId, state.ticks + state.options.electionTimeoutTicks);
-  state.outbox.messages.push({ kind: "read-index", from: state.id, to: leader, term: 0, readId });
+  const message: ReadIndex = { kind: "read-index", from: state.id, to: leader, term: 0, readId };
+  state.outbox.messages.push(namesTerm ? { ...message, senderTerm: state.term } : message);
   return { readId, newRound: false };
 }
 
@@ -50,9 +59,38 @@ export function startRead(state: RaftState): { readId: ReadId; newRound: boolean
  */
 export function onReadIndex(state: RaftState, message: ReadIndex): boolean {
   const { role } = state;
-  if (role.kind !== "leader" || isFull(state, role)) return false;
+  if (role.kind !== "leader") return false;
+  if (confirmsItself(state, role, message)) {
+    answerAtOnce(state, message);
+    return false;
+  }
+  if (isFull(state, role)) return false;
   const { from, readId, context } = message;
   return admit(state, role, context === undefined ? { from, readId } : { from, readId, context });
+}
+
+/**
+ * Whether `request` proves what a round of heartbeats would. Its sender was in this term after the read
+ * began, and the leader still is. If the two are a majority, then no leader of a later term was elected
+ * before the read began, because it would have needed the vote of one of them.
+ *
+ * The request may have travelled for any time. So it proves nothing about other reads or about the present,
+ * and must not count for rounds, leases or the quorum check.
+ */
+function confirmsItself(state: RaftState, leader: Leader, request: ReadIndex): boolean {
+  if (request.senderTerm !== state.term) return false;
+  // Before that, the commit index may lack what earlier leaders have committed (§8).
+  if (!hasCommittedInTerm(state)) return false;
+  // With this precaution, the argument needs only one configuration.
+  if (leader.pendingConfIndex > state.appliedIndex) return false;
+  return voteResult(state.voters, (id) => id === state.id || id === request.from) === "won";
+}
+
+/** Answers with the commit index, whose entry is of the leader's own term. */
+function answerAtOnce(state: RaftState, { from: to, readId }: ReadIndex): void {
+  const { id: from, term, commitIndex: index } = state;
+  const kind = "read-index-response";
+  state.outbox.messages.push({ kind, from, to, term, readId, index, indexTerm: term });
 }
 
 function refusalOf(state: RaftState, leader: Leader): RaftError | undefined {

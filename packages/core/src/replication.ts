@@ -193,7 +193,7 @@ export function onAppendEntries(state: RaftState, message: AppendEntries): void 
   const { prev, entries } = message;
   if (prev.index < state.commitIndex) {
     // The message is late: what is committed matches the leader's log, whatever the message repeats of it.
-    acknowledge(state, message.from, state.commitIndex);
+    acknowledge(state, message, state.commitIndex);
     return;
   }
   if (!log.holds(prev)) {
@@ -214,10 +214,15 @@ export function onAppendEntries(state: RaftState, message: AppendEntries): void 
   log.merge(entries);
   const matchIndex = prev.index + entries.length;
   commitTo(state, Math.min(message.commitIndex, matchIndex));
-  acknowledge(state, message.from, matchIndex);
+  acknowledge(state, message, matchIndex);
 }
 
-function acknowledge(state: RaftState, to: NodeId, matchIndex: LogIndex): void {
+function acknowledge(
+  state: RaftState,
+  { from: to, isNotice }: AppendEntries,
+  matchIndex: LogIndex,
+): void {
+  if (isNotice === true) return;
   const { id, term } = state;
   const kind = "append-entries-response";
   // The entries may still be on their way to the disk.
@@ -278,6 +283,17 @@ export function announceCommit({ role }: RaftState): void {
   for (const peer of role.peers.values()) {
     if (peer.progress.kind === "replicate") peer.progress = { ...peer.progress, nudge: true };
   }
+}
+
+/** Returns empty appends like those of `announceCommit`, which followers do not acknowledge. */
+export function commitNotices(state: RaftState): AppendEntries[] {
+  if (state.role.kind !== "leader") return [];
+  const notices: AppendEntries[] = [];
+  for (const [to, { progress }] of state.role.peers) {
+    if (progress.kind !== "replicate" || progress.nextIndex <= state.log.base.index) continue;
+    notices.push({ ...newAppend(state, to, progress.nextIndex, 0), isNotice: true });
+  }
+  return notices;
 }
 
 /** The connection to a follower was lost. */

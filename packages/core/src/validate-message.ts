@@ -92,9 +92,7 @@ function validateKind(message: Message): void {
     case "propose":
       return validatePropose(message);
     case "read-index":
-      checkNoTerm(message.term);
-      checkReadId(message);
-      return;
+      return validateRead(message);
     case "read-index-response":
       return validateReadResponse(message);
     default:
@@ -119,6 +117,8 @@ function validateAppend(message: AppendEntries): void {
   checkNumber("commitIndex", message.commitIndex);
   if (message.prev.term > message.term) throw invalid("prev is newer than the message");
   checkArray("entries", message.entries);
+  if (message.isNotice === true && message.entries.length > 0)
+    throw invalid("a notice has entries");
   let last = message.prev;
   for (let offset = 0; offset < message.entries.length; offset++) {
     const entry = at(message.entries, offset);
@@ -161,11 +161,20 @@ function validateRejection(message: AppendEntriesRejection): void {
   }
 }
 
+function validateRead(message: ReadIndex): void {
+  checkNoTerm(message.term);
+  checkReadId(message);
+  if (message.senderTerm === undefined) return;
+  checkNumber("senderTerm", message.senderTerm);
+  if (message.context !== undefined) throw invalid("senderTerm has a context beside it");
+}
+
 function validateReadResponse(message: ReadIndexResponse): void {
   // A node that has never heard of a term refuses with its own, which is `none`.
   if (message.index !== none || message.term !== none) checkTerm(message.term);
   checkReadId(message);
   checkNumber("index", message.index);
+  if (message.indexTerm !== undefined) checkNumber("indexTerm", message.indexTerm);
 }
 
 /**

@@ -76,6 +76,7 @@ function isAlike(one: AppendEntries, other: AppendEntries): boolean {
     one.commitIndex === other.commitIndex &&
     one.term === other.term &&
     one.from === other.from &&
+    one.isNotice === other.isNotice &&
     entries.length === other.entries.length &&
     varintBytes(one.to) === varintBytes(other.to);
   if (!hasSameFields) return false;

@@ -1,4 +1,5 @@
 import {
+  type AppendEntries,
   assert,
   at,
   type Entry,
@@ -44,6 +45,9 @@ const campaignTransfer = Uint8Array.of(
   ...[0x43, 0x61, 0x6d, 0x70, 0x61, 0x69, 0x67, 0x6e], // "Campaign"
   ...[0x54, 0x72, 0x61, 0x6e, 0x73, 0x66, 0x65, 0x72], // "Transfer"
 );
+
+/** The context of an append that needs no acknowledgement: "Notice". */
+const notice = Uint8Array.of(0x4e, 0x6f, 0x74, 0x69, 0x63, 0x65);
 
 /**
  * A message in the form of `raftpb.Message`: one set of fields for all types. Fields that a type
@@ -103,6 +107,7 @@ export function toRaftpb(message: Message): OutgoingMessage {
         index: message.prev.index,
         entries: message.entries,
         commit: message.commitIndex,
+        context: message.isNotice === true ? notice : undefined,
       });
     case "append-entries-response":
       return pack(message, types.appResp, { index: message.matchIndex });
@@ -133,9 +138,13 @@ export function toRaftpb(message: Message): OutgoingMessage {
     case "propose":
       return pack(message, types.prop, proposalOf(message));
     case "read-index":
-      return pack(message, types.readIndex, { commands: [readNameOf(message)] });
+      return pack(message, types.readIndex, {
+        logTerm: message.senderTerm ?? none,
+        commands: [readNameOf(message)],
+      });
     case "read-index-response":
       return pack(message, types.readIndexResp, {
+        logTerm: message.indexTerm ?? none,
         index: message.index,
         commands: [readNameOf(message)],
         reject: message.index === none,
@@ -212,15 +221,7 @@ export function fromRaftpb(raw: RaftpbMessage): Message {
     case messageTypes.voteResp:
       return { kind: "request-vote-response", from, to, term, ...fromVoteResp(raw) };
     case messageTypes.app:
-      return {
-        kind: "append-entries",
-        from,
-        to,
-        term,
-        prev: entryIdOf(raw),
-        entries: raw.entries,
-        commitIndex: raw.commit,
-      };
+      return fromApp(raw);
     case messageTypes.appResp:
       return fromAppResp(raw);
     case messageTypes.snap:
@@ -244,16 +245,9 @@ export function fromRaftpb(raw: RaftpbMessage): Message {
     case messageTypes.prop:
       return { kind: "propose", from, to, term, ...fromProp(raw) };
     case messageTypes.readIndex:
-      return { kind: "read-index", from, to, term, ...readIdOf(raw) };
+      return fromReadIndex(raw);
     case messageTypes.readIndexResp:
-      return {
-        kind: "read-index-response",
-        from,
-        to,
-        term,
-        ...readIdOf(raw),
-        index: raw.reject ? none : raw.index,
-      };
+      return fromReadIndexResp(raw);
     default:
       throw new RaftError("unknown_message", `the message type ${raw.type} is unknown`);
   }
@@ -266,12 +260,43 @@ function entryIdOf(raw: RaftpbMessage): EntryId {
 function fromVote(raw: RaftpbMessage): Message {
   const { from, to, term } = raw;
   const vote: Message = { kind: "request-vote", from, to, term, last: entryIdOf(raw) };
-  return isTransfer(raw.context) ? { ...vote, transfer: true } : vote;
+  return hasContext(raw, campaignTransfer) ? { ...vote, transfer: true } : vote;
 }
 
-function isTransfer(context: Uint8Array | undefined): boolean {
-  if (context?.length !== campaignTransfer.length) return false;
-  return campaignTransfer.every((byte, offset) => byte === context[offset]);
+function hasContext({ context }: RaftpbMessage, wanted: Uint8Array): boolean {
+  if (context?.length !== wanted.length) return false;
+  return wanted.every((byte, offset) => byte === context[offset]);
+}
+
+function fromApp(raw: RaftpbMessage): AppendEntries {
+  const { from, to, term, entries, commit: commitIndex } = raw;
+  const kind = "append-entries";
+  const append: AppendEntries = {
+    kind,
+    from,
+    to,
+    term,
+    prev: entryIdOf(raw),
+    entries,
+    commitIndex,
+  };
+  return entries.length === 0 && hasContext(raw, notice) ? { ...append, isNotice: true } : append;
+}
+
+function fromReadIndex(raw: RaftpbMessage): ReadIndex {
+  const { from, to, term, logTerm } = raw;
+  const request: ReadIndex = { kind: "read-index", from, to, term, ...readIdOf(raw) };
+  return logTerm === none || request.readId === none
+    ? request
+    : { ...request, senderTerm: logTerm };
+}
+
+function fromReadIndexResp(raw: RaftpbMessage): ReadIndexResponse {
+  const { from, to, term, logTerm } = raw;
+  const index = raw.reject ? none : raw.index;
+  const kind = "read-index-response";
+  const response: ReadIndexResponse = { kind, from, to, term, ...readIdOf(raw), index };
+  return logTerm === none ? response : { ...response, indexTerm: logTerm };
 }
 
 function fromAppResp(raw: RaftpbMessage): Message {

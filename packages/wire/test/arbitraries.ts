@@ -143,12 +143,21 @@ export const messagesByKind: {
     fc.record({ ...kind("request-vote-response"), granted: fc.boolean() }),
     fc.record({ ...kind("request-vote-response"), granted: fc.boolean(), committed: someIds }),
   ),
-  "append-entries": fc.record({
-    ...kind("append-entries"),
-    prev: entryIds,
-    entries: fc.array(entries, { maxLength: 5 }),
-    commitIndex: numbers,
-  }),
+  "append-entries": fc.oneof(
+    fc.record({
+      ...kind("append-entries"),
+      prev: entryIds,
+      entries: fc.array(entries, { maxLength: 5 }),
+      commitIndex: numbers,
+    }),
+    fc.record({
+      ...kind("append-entries"),
+      prev: entryIds,
+      entries: fc.constant([]),
+      commitIndex: numbers,
+      isNotice: fc.constant(true),
+    }),
+  ),
   "append-entries-response": fc.record({
     ...kind("append-entries-response"),
     matchIndex: numbers,
@@ -178,10 +187,12 @@ export const messagesByKind: {
   ),
   "read-index": fc.oneof(
     fc.record({ ...kind("read-index"), readId: ids }),
+    fc.record({ ...kind("read-index"), readId: ids, senderTerm: ids }),
     fc.record({ ...kind("read-index"), readId: zero, context: foreign }),
   ),
   "read-index-response": fc.oneof(
     fc.record({ ...kind("read-index-response"), readId: ids, index: numbers }),
+    fc.record({ ...kind("read-index-response"), readId: ids, index: ids, indexTerm: ids }),
     fc.record({ ...kind("read-index-response"), readId: zero, context: foreign, index: numbers }),
   ),
 };

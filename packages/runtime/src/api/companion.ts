@@ -9,7 +9,7 @@ import type { Replica } from "./replica.ts";
 export interface Companion<Query, Answer> {
   /**
    * Whether followers should learn of each commit at once. An entry that no other follows then
-   * costs twice as many messages.
+   * costs one more message for each follower.
    */
   readonly awaitsCommits?: boolean;
   /**

@@ -1,5 +1,6 @@
 import {
   type LogIndex,
+  type Message,
   none,
   RaftError,
   type RaftNode,
@@ -139,6 +140,8 @@ export class Reads<Query, Answer> {
   readonly #overdue = new LazyMap<ReadId, PendingReadIndex<Query, Answer>>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
+  /** Whether a follower has asked this node for a read index since the last tick. */
+  #wasAsked = false;
   #retry: Timer | undefined;
 
   constructor(limits: ReadLimits, deps: ReadsDeps<Query, Answer>) {
@@ -194,7 +197,7 @@ export class Reads<Query, Answer> {
     const began = this.#cache.moment();
     let readId: ReadId;
     try {
-      readId = node.readIndex();
+      readId = node.readIndexInTerm();
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       // What is missing arrives with a change of the core, and then the next pump asks again.
@@ -226,12 +229,27 @@ export class Reads<Query, Answer> {
     this.#pruneOverdue();
   }
 
+  /** Notes a message that the core has taken. */
+  onMessage(message: Message): void {
+    if (message.kind === "read-index") this.#wasAsked = true;
+    else if (message.kind === "read-index-response") this.#onResponse(message);
+  }
+
+  /**
+   * Lets the heartbeats of this tick carry a round, if followers are reading. Their reads may need none, but
+   * in a group without writes, only the time of its rounds shows a leader that it is far from the others.
+   */
+  onTicks(): void {
+    this.#renews ||= this.#wasAsked && this.#asked.size === 0 && this.#deps.node.role === "leader";
+    this.#wasAsked = false;
+  }
+
   /**
    * Uses a leader's answer to a request that the core has given up, as it does after an election timeout. If
    * every answer took that long, no read would succeed otherwise. The answer covers only the writes before
    * its own request, so it serves no later read, and is evidence for the time and term of that request.
    */
-  onResponse({ readId, term, index }: ReadIndexResponse): void {
+  #onResponse({ readId, term, index }: ReadIndexResponse): void {
     const late = this.#overdue.get(readId);
     if (late === undefined || late.term !== term || index === none) return;
     this.#overdue.delete(readId);

@@ -20,4 +20,5 @@ export const codes = {
   lengths: 17,
   announceCommit: 18,
   abandonTransfer: 19,
+  readIndexInTerm: 20,
 } as const;

@@ -17,7 +17,11 @@ import { paddedMax } from "./writer.ts";
 
 /** One input of a core. */
 export type FlightInput =
-  | { readonly kind: "tick" | "read-index" | "step-down" | "forget-leader" | "campaign" | "ready" }
+  | {
+      readonly kind: "tick" | "read-index" | "step-down" | "forget-leader" | "campaign" | "ready";
+      /** Present if a read was started with `readIndexInTerm`. @internal */
+      readonly namesTerm?: true;
+    }
   | { readonly kind: "announce-commit" }
   | { readonly kind: "step"; readonly message: Message }
   /** `times` commands were proposed one after the other, each as long as `command`, which contains zeros. */
@@ -59,6 +63,8 @@ export function readInput(
       return { kind: "propose-change", change: decodeConfChange(stream.bytes()).change };
     case codes.readIndex:
       return { kind: "read-index" };
+    case codes.readIndexInTerm:
+      return { kind: "read-index", namesTerm: true };
     case codes.transferLeadership:
       return { kind: "transfer-leadership", node: stream.number() };
     case codes.abandonTransfer:

@@ -13,8 +13,11 @@ import { readEntries, writeEntries } from "./entry-code.ts";
 import { type FlightReader, placeholder, readEntryId, readLength } from "./reader.ts";
 import type { FlightWriter } from "./writer.ts";
 
+/** A kind of message, or a variant of one with a field that earlier versions do not record. */
+type RecordedKind = MessageKind | "commit-notice" | "read-index-in-term" | "read-index-committed";
+
 /** A kind is encoded as its position in this list. Add new ones at the end. */
-const kinds: readonly MessageKind[] = [
+const kinds: readonly RecordedKind[] = [
   "pre-vote",
   "pre-vote-response",
   "request-vote",
@@ -30,11 +33,27 @@ const kinds: readonly MessageKind[] = [
   "read-index",
   "read-index-response",
   "transfer-leader",
+  "commit-notice",
+  "read-index-in-term",
+  "read-index-committed",
 ];
+
+function recordedKindOf(message: Message): RecordedKind {
+  switch (message.kind) {
+    case "append-entries":
+      return message.isNotice === true ? "commit-notice" : message.kind;
+    case "read-index":
+      return message.senderTerm === undefined ? message.kind : "read-index-in-term";
+    case "read-index-response":
+      return message.indexTerm === undefined ? message.kind : "read-index-committed";
+    default:
+      return message.kind;
+  }
+}
 
 /** Writes everything in `message` that a core looks at; only the lengths of commands. */
 export function writeMessage(stream: FlightWriter, message: Message): void {
-  stream.number(kinds.indexOf(message.kind));
+  stream.number(kinds.indexOf(recordedKindOf(message)));
   stream.number(message.from);
   stream.number(message.to);
   stream.number(message.term);
@@ -87,10 +106,12 @@ function writeBody(stream: FlightWriter, message: Message): void {
       break;
     case "read-index":
       stream.number(message.readId);
+      if (message.senderTerm !== undefined) stream.number(message.senderTerm);
       break;
     case "read-index-response":
       stream.number(message.readId);
       stream.number(message.index);
+      if (message.indexTerm !== undefined) stream.number(message.indexTerm);
       break;
     default:
       unreachable(message);
@@ -118,7 +139,7 @@ export function readMessage(stream: FlightReader, isBuilt: boolean): Message {
 
 function readBody(
   stream: FlightReader,
-  kind: MessageKind,
+  kind: RecordedKind,
   envelope: Envelope,
   isBuilt: boolean,
 ): Message {
@@ -139,11 +160,13 @@ function readBody(
         ...(stream.flag() ? { committed: readEntryId(stream) } : {}),
       };
     }
-    case "append-entries": {
+    case "append-entries":
+    case "commit-notice": {
       const prev = readEntryId(stream);
       const commitIndex = stream.number();
       const entries = readEntries(stream, prev.index + 1, isBuilt);
-      return { ...envelope, kind, prev, commitIndex, entries };
+      const append = { ...envelope, kind: "append-entries", prev, commitIndex, entries } as const;
+      return kind === "commit-notice" ? { ...append, isNotice: true } : append;
     }
     case "append-entries-response":
       return { ...envelope, kind, matchIndex: stream.number() };
@@ -168,6 +191,12 @@ function readBody(
       return { ...envelope, kind, ...readName(stream) };
     case "read-index-response":
       return { ...envelope, kind, ...readName(stream), index: stream.number() };
+    case "read-index-in-term":
+      return { ...envelope, kind: "read-index", ...readName(stream), senderTerm: stream.number() };
+    case "read-index-committed": {
+      const body = { ...readName(stream), index: stream.number(), indexTerm: stream.number() };
+      return { ...envelope, kind: "read-index-response", ...body };
+    }
     default:
       return unreachable(kind);
   }

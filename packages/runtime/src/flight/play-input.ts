@@ -59,7 +59,7 @@ function tell(node: RaftNode, input: Told): unknown {
     case "propose-change":
       return node.proposeChange(input.change);
     case "read-index":
-      return node.readIndex();
+      return input.namesTerm === true ? node.readIndexInTerm() : node.readIndex();
     case "transfer-leadership":
       return input.abandons === true ? node.abandonTransfer() : node.transferLeadership(input.node);
     case "step-down":

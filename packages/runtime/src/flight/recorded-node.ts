@@ -53,6 +53,12 @@ export class RecordedNode extends RaftNode {
     return super.readIndex();
   }
 
+  /** @internal */
+  override readIndexInTerm(): ReadId {
+    this.#recorder.plain(codes.readIndexInTerm);
+    return super.readIndexInTerm();
+  }
+
   override proposeChange(change: ConfChange): LogIndex {
     this.#recorder.proposeChange(change);
     return super.proposeChange(change);

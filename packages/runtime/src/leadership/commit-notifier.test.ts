@@ -9,9 +9,12 @@ function leader() {
     role: "leader" as const,
     commitIndex: 0,
     lastIndex: 0,
-    announceCommit: () => void announced.push(node.commitIndex),
+    commitNotices: () => [],
   };
-  const notifier = new CommitNotifier(node, clock, { wake() {}, resume: (work) => work() });
+  const notifier = new CommitNotifier(node, clock, {
+    sendNow: () => void announced.push(node.commitIndex),
+    resume: (work) => work(),
+  });
   /** Commits an entry, and returns whether that was announced at once. */
   const commit = (): boolean => {
     node.lastIndex += 1;

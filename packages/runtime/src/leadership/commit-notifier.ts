@@ -1,13 +1,13 @@
-import { type LogIndex, none, type RaftNode } from "@quorate/core";
+import { type LogIndex, type Message, none, type RaftNode } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 
 /** What a commit notifier may ask of the loop. */
 export interface CommitNotifierDeps {
-  wake(): void;
+  sendNow(messages: readonly Message[]): void;
   resume(work: () => void): void;
 }
 
-type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "announceCommit">;
+type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "commitNotices">;
 
 /** How long the announcement of a commit may wait for the next entry, in milliseconds. */
 const delayMs = 2;
@@ -20,7 +20,8 @@ const streakMax = 1024;
 
 /**
  * Tells followers of a commit that no further entry follows, so that they need not wait for a heartbeat. It
- * gives the proposers one turn first: if they go on, their appends carry the news at no cost.
+ * gives the proposers one turn first: if they go on, their appends carry the news at no cost. If a
+ * result has just been sent to a follower, the news follows at once instead, and shares its packet.
  *
  * A proposer in another process takes longer than a turn, and announcing each of its writes would double the
  * messages. So while entries keep following closely, announcements are delayed, as TCP delays
@@ -39,6 +40,7 @@ export class CommitNotifier {
   #streak = 0;
   #streakNeeded = streakMin;
   #timer: Timer | undefined;
+  #hasAnswered = false;
 
   constructor(
     node: NotifiedNode,
@@ -52,15 +54,22 @@ export class CommitNotifier {
     this.#deps = deps;
   }
 
+  /** Call this before `onApplied` if one of the entries was forwarded here, and its result is being sent. */
+  onAnswered(): void {
+    this.#hasAnswered = true;
+  }
+
   /** Call this when entries were applied. */
   onApplied(): void {
     const node = this.#node;
     const index = node.commitIndex;
+    const hasAnswered = this.#hasAnswered;
+    this.#hasAnswered = false;
     if (node.role !== "leader" || index !== node.lastIndex || index === this.#index) return;
     this.#index = index;
-    const announce = (): void => this.#afterProposers(() => this.#announce(index));
-    if (this.#streak < this.#streakNeeded) this.#clock.defer(announce);
-    else this.#delay(index);
+    if (this.#streak >= this.#streakNeeded) this.#delay(index);
+    else if (hasAnswered) this.#announce(index);
+    else this.#clock.defer(() => this.#afterProposers(() => this.#announce(index)));
     this.#quietAt = this.#clock.now();
   }
 
@@ -95,7 +104,6 @@ export class CommitNotifier {
 
   #announce(index: LogIndex): void {
     if (this.#node.lastIndex !== index) return;
-    this.#deps.resume(() => this.#node.announceCommit());
-    this.#deps.wake();
+    this.#deps.resume(() => this.#deps.sendNow(this.#node.commitNotices()));
   }
 }

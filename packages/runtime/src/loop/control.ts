@@ -17,6 +17,8 @@ export interface LoopControl {
   resumeAtOnce(work: () => void): void;
   /** Makes sure that a pump flushes the messages that wait in the outbox. */
   send(): void;
+  /** Sends `messages` without a pump, after the appends that the core has handed out. */
+  sendNow(messages: readonly Message[]): void;
   /** Stops the replica with `error`, because it cannot continue. */
   fail(error: Error): void;
   onPersisted(number: number, messages: readonly Message[]): void;

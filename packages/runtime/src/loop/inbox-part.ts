@@ -32,7 +32,8 @@ interface Neighbours extends Pick<
   readonly applyBacklog: ApplyBacklog;
   readonly memory: MemoryGuard;
   readonly members: Members;
-  readonly reads: Pick<Reads<never, unknown>, "onResponse">;
+  readonly reads: Pick<Reads<never, unknown>, "onMessage">;
+  readonly commitNotifier: { onAnswered(): void } | undefined;
 }
 
 /** Creates the part that takes the frames of other nodes. All other parts must exist. */
@@ -58,7 +59,7 @@ export function newInbox<Query, Answer>(
     onMessage: (message) => {
       parts.observer.onMessage(message);
       parts.leadership.onMessage(message);
-      if (message.kind === "read-index-response") parts.reads.onResponse(message);
+      parts.reads.onMessage(message);
       schedule?.onMessage?.(message);
     },
     isBehind: () =>
@@ -71,6 +72,7 @@ export function newInbox<Query, Answer>(
     now: () => options.clock.now(),
     contradictionMsMax: 10 * options.tickMs * options.electionTimeoutTicks,
     maySend: () => loop.maySend(),
+    onAnswered: () => parts.commitNotifier?.onAnswered(),
     onLogLost: (error) => loop.fail(error),
     wake: () => loop.wake(),
   });

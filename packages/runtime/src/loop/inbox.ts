@@ -84,6 +84,8 @@ export interface InboxDeps {
   isFutile(message: Message): boolean;
   /** Whether the node that forwarded a command may still be told its outcome. */
   maySend(): boolean;
+  /** Called when the result of a forwarded command was given to the network. */
+  onAnswered(): void;
   /** Returns the monotonic time in milliseconds. */
   now(): number;
   /** How long a leader may contradict this node's log before this node stops, in milliseconds. */
@@ -279,6 +281,7 @@ export class Inbox {
     if (!forwarding.isNew(from, requestId)) return;
     proposals.submitRemote(from, command, timeoutMs, (result) => {
       if (this.#deps.maySend()) forwarding.answer(from, requestId, result);
+      if (!(result instanceof RaftError)) this.#deps.onAnswered();
     });
   }
 

@@ -277,6 +277,11 @@ export class ReplicaLoop<Query, Answer> implements Replica<Query, Answer> {
       resume: (work) => this.#event(work),
       resumeAtOnce: (work) => this.#eventAtOnce(work),
       send: () => this.#wakeUnlessHandingOut(),
+      sendNow: (messages) => {
+        if (isOver(this.#state)) return;
+        this.#parts.outbox.add(this.#parts.logReader.sendable(messages));
+        this.#parts.outbox.flush();
+      },
       fail: (error) => this.#end({ kind: "failed", error }),
       onPersisted: (number, messages) => this.#onPersisted(number, messages),
       onFull: () => this.#onDiskState("full"),

@@ -244,6 +244,7 @@ export class ReplicaParts<Query, Answer> {
     this.admission.onTicks(count, this.proposals.awaitsAnswer);
     this.bottlenecks.onTicks(lateMs);
     this.gate?.onTicks();
+    this.reads.onTicks();
     const unheld = this.#schedule?.onTicks(count) ?? count;
     if (unheld === 0) this.memory.onTicksHeld();
     return unheld;
