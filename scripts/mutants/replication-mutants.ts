@@ -79,8 +79,8 @@ export const commitMutants: readonly Mutant[] = [
       emptyProbes,
       {
         file: replication,
-        find: "  acknowledge(state, message.from, matchIndex);\n",
-        replace: "  acknowledge(state, message.from, log.lastIndex);\n",
+        find: "  acknowledge(state, message, matchIndex);\n",
+        replace: "  acknowledge(state, message, log.lastIndex);\n",
       },
     ],
     why: "A follower acknowledges its whole log, whose tail may be another leader's.",
@@ -244,9 +244,9 @@ export const commitMutants: readonly Mutant[] = [
       },
       {
         file: replication,
-        find: "  acknowledge(state, message.from, matchIndex);\n",
+        find: "  acknowledge(state, message, matchIndex);\n",
         replace:
-          "  acknowledge(state, message.from, matchIndex);\n" +
+          "  acknowledge(state, message, matchIndex);\n" +
           "  const { messages, messagesAfterPersist } = state.outbox;\n" +
           "  if (isKnown) messages.push(...messagesAfterPersist.splice(-1));\n",
       },

@@ -2,6 +2,7 @@ import { assert } from "./assert.ts";
 import { RaftError } from "./errors.ts";
 import { type LogIndex, none, type ReadId } from "./ids.ts";
 import type { HeartbeatResponse, ReadIndex, ReadIndexResponse } from "./message.ts";
+import { alive } from "./progress.ts";
 import { committedIndex, voteResult } from "./quorum.ts";
 import {
   hasCommittedInTerm,
@@ -61,7 +62,7 @@ export function onReadIndex(state: RaftState, message: ReadIndex): boolean {
   const { role } = state;
   if (role.kind !== "leader") return false;
   if (confirmsItself(state, role, message)) {
-    answerAtOnce(state, message);
+    answerAtOnce(state, role, message);
     return false;
   }
   if (isFull(state, role)) return false;
@@ -87,10 +88,15 @@ function confirmsItself(state: RaftState, leader: Leader, request: ReadIndex): b
 }
 
 /** Answers with the commit index, whose entry is of the leader's own term. */
-function answerAtOnce(state: RaftState, { from: to, readId }: ReadIndex): void {
+function answerAtOnce(state: RaftState, leader: Leader, { from: to, readId }: ReadIndex): void {
   const { id: from, term, commitIndex: index } = state;
   const kind = "read-index-response";
   state.outbox.messages.push({ kind, from, to, term, readId, index, indexTerm: term });
+  // A follower that lacks the entry cannot learn of its commit from this answer, so an append follows.
+  const peer = leader.peers.get(to);
+  if (peer !== undefined && peer.progress.matchIndex < index) {
+    peer.progress = alive(peer.progress, state.log.lastIndex);
+  }
 }
 
 function refusalOf(state: RaftState, leader: Leader): RaftError | undefined {

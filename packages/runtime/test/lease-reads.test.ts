@@ -344,15 +344,18 @@ test("a lease of an earlier term is no lease", async () => {
   group.stop();
 });
 
-test("a lease read on a follower is a linearizable one", async () => {
-  const { group, old } = await newLeased();
+test.for([
+  { size: 3, roundCount: 0 },
+  { size: 5, roundCount: 1 },
+])("a lease read on a follower of $size is a linearizable one", async ({ size, roundCount }) => {
+  const { group, old } = await newLeased(size);
   const rounds = watchRounds(group);
   const [follower] = group.others(old);
   if (follower === undefined) throw new Error("there are followers");
   const read = follower.ask(lease);
   await group.until(() => read.isSettled);
   expect(read.value.answer).toEqual(["old"]);
-  expect(rounds.size).toBe(1);
+  expect(rounds.size).toBe(roundCount);
   // Nor does what it learned let it answer by itself, once another may lead.
   group.isolate(follower.id);
   const cut = follower.ask(lease);

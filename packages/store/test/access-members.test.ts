@@ -1,3 +1,4 @@
+import { decodeBatch } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
 import { type AdminChange, anonymous } from "../src/model/admin.ts";
 import { put, when } from "./driven-machine.ts";
@@ -103,6 +104,12 @@ describe("a member", () => {
   test("answers a caller's write only once it has applied that itself", async () => {
     const group = await Members.ready();
     const [{ store }] = group.followers;
+    // Otherwise the news of each commit would arrive together with the result.
+    group.hub.meddle(({ frame }) =>
+      frame.type === "raft" && decodeBatch(frame.payload).some((message) => "isNotice" in message)
+        ? 0
+        : 1,
+    );
     const seen = async (written: Promise<{ revision: number }>): Promise<number> =>
       (await written).revision - store.revision;
     expect(await group.done(seen(store.write(put("a"))))).toBe(1);

@@ -82,6 +82,7 @@ function libraryBody(message: Message): Record<string, unknown> & { type: bigint
         index: BigInt(message.prev.index),
         entries: message.entries.map(libraryEntry),
         commit: BigInt(message.commitIndex),
+        ...(message.isNotice === true ? { context: Uint8Array.from(Buffer.from("Notice")) } : {}),
       };
     case "append-entries-response":
       return { type: 4n, index: BigInt(message.matchIndex) };
@@ -122,10 +123,15 @@ function libraryBody(message: Message): Record<string, unknown> & { type: bigint
     case "heartbeat-response":
       return { type: 9n, ...libraryContext(message.readRound, message.context) };
     case "read-index":
-      return { type: 15n, entries: [bare(message.context ?? eightBytes(message.readId))] };
+      return {
+        type: 15n,
+        logTerm: BigInt(message.senderTerm ?? 0),
+        entries: [bare(message.context ?? eightBytes(message.readId))],
+      };
     case "read-index-response":
       return {
         type: 16n,
+        logTerm: BigInt(message.indexTerm ?? 0),
         index: BigInt(message.index),
         reject: message.index === 0,
         entries: [bare(message.context ?? eightBytes(message.readId))],

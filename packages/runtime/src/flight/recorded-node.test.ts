@@ -13,6 +13,7 @@ const reads = [
   "role",
   "leader",
   "commitIndex",
+  "commitNotices",
   "appliedIndex",
   "lastIndex",
   "confState",
