@@ -42,7 +42,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "return this.#isNew && this.#recordedIn !== this.#deps.node.term;",
+        find: "return this.#isNew() && this.#recordedIn !== this.#deps.node.term;",
         replace: "return false;",
       },
     ],
@@ -56,7 +56,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "    if (!this.#isNew || this.#deps.node.lastIndex !== none) return undefined;\n",
+        find: "    if (!this.#isNew() || this.#deps.node.lastIndex !== none) return undefined;\n",
         replace: "    if (this.#claims.size >= 0) return undefined;\n",
       },
     ],

@@ -194,7 +194,7 @@ export const streamMutants: readonly Mutant[] = [
       {
         file: snapshotter,
         find: "if (external) {",
-        replace: "if (external && this.#isStopped) {",
+        replace: "if (external && this.#isStopped()) {",
       },
     ],
     why: "The log is forgotten for a state that the state machine has not made durable.",

@@ -31,6 +31,11 @@ export function at<T>(array: readonly T[], offset: number): T {
   throw new AssertionError("the offset is inside the array");
 }
 
+/** Like `array.at(-1)`, which calls into V8's runtime unless its caller is fully optimized. */
+export function lastOf<T>(array: readonly T[]): T | undefined {
+  return array.length === 0 ? undefined : array[array.length - 1];
+}
+
 /** Like `slice`, for offsets inside the array. Most slices have one element or none, and need no call. */
 export function sliceOf<T>(array: readonly T[], start = 0, end: number = array.length): T[] {
   if (start >= end) return [];

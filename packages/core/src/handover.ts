@@ -1,4 +1,4 @@
-import { at, dropFirst, sliceOf } from "./assert.ts";
+import { at, dropFirst, lastOf, sliceOf } from "./assert.ts";
 import { countOwnVote } from "./election.ts";
 import type { Entry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -229,7 +229,7 @@ export class Handover {
 
   /** Remembers what must be reported durable. A Ready with nothing to write joins the one before it. */
   #await({ number, snapshot, entries, hardState }: Offer): void {
-    const newest = this.#pending.at(-1);
+    const newest = lastOf(this.#pending);
     const writes = entries.length > 0 || hardState !== undefined || snapshot !== undefined;
     if (writes) this.#held?.writing(number);
     if (newest === undefined || writes) {

@@ -1,4 +1,4 @@
-import { assert, at, dropFirst } from "./assert.ts";
+import { assert, at, dropFirst, lastOf } from "./assert.ts";
 import type { LogIndex } from "./ids.ts";
 
 /** The limits on the appends in flight to one follower. */
@@ -75,7 +75,7 @@ export class Inflights {
   /** Records an append that ends at `lastIndex`. The window must not be full. */
   add(lastIndex: LogIndex, bytes: number): void {
     assert(!this.full, "nothing is sent into a full window");
-    const newest = this.#window.at(-1);
+    const newest = lastOf(this.#window);
     assert(newest === undefined || newest.lastIndex < lastIndex, "the window only moves forward");
     this.#window.push({ lastIndex, bytes });
     this.#bytes += bytes;

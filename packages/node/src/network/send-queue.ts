@@ -120,13 +120,13 @@ export class SendQueue {
 
   /** The other side says that it has received `bytes` in total. */
   confirm(bytes: number): void {
-    const wasWaiting = this.#isUnconfirmed;
+    const wasWaiting = this.#isUnconfirmed();
     this.#confirmedBytes = bytes;
-    if (wasWaiting && !this.#isUnconfirmed) this.#flush();
+    if (wasWaiting && !this.#isUnconfirmed()) this.#flush();
   }
 
   /** Whether the next piece must wait for the other side. */
-  get #isUnconfirmed(): boolean {
+  #isUnconfirmed(): boolean {
     return this.#pieceBytesMax !== undefined && this.arrivedBytes < this.#takenBytes;
   }
 
@@ -228,7 +228,7 @@ export class SendQueue {
       this.#onBegunSent();
       this.#onBegunSent = undefined;
     }
-    if (!this.#isUnconfirmed) this.#flush();
+    if (!this.#isUnconfirmed()) this.#flush();
   };
 
   /** Takes what to send next, and counts it in `#writing`. */

@@ -132,7 +132,7 @@ export class Admission<Command extends Candidate> {
     if (this.#waitingMs > 0 || this.#unrefusedMs < calmMsMin) return true;
     const { window } = this;
     if (window === undefined || window.oldestMs <= leaderTimes.patienceMs) return false;
-    return this.#leads || window.isMoving;
+    return this.#leads() || window.isMoving;
   }
 
   /** Why this replica passes on no command now, and no change of members. */
@@ -182,7 +182,7 @@ export class Admission<Command extends Candidate> {
       if (this.#held.count > 0 && !isFirst) return "wait";
       if (!this.#hasTimeFor(candidate)) return this.#waitFor("time");
     }
-    if (!this.#leads) return undefined;
+    if (!this.#leads()) return undefined;
     const heldBytes = this.#held.bytes - (isFirst ? candidate.bytes : 0);
     const verdict = this.#deps.memory.check(candidate.command, pendingBytes, heldBytes);
     return verdict === "wait" ? this.#waitFor("memory") : verdict;
@@ -229,8 +229,8 @@ export class Admission<Command extends Candidate> {
   /** The state machine may have applied entries, which makes room at a leader. */
   onApplied(): void {
     const { window } = this;
-    if (window === undefined || !this.#leads) return;
-    window.onDone(this.#deps.node.appliedIndex, this.#isOverloaded);
+    if (window === undefined || !this.#leads()) return;
+    window.onDone(this.#deps.node.appliedIndex, this.#isOverloaded());
     const { areCommandsFree, countMax } = this.#deps.batchSize;
     if (areCommandsFree) window.allowCount(countMax);
     this.#isOverdue &&= window.isOverdue;
@@ -241,7 +241,7 @@ export class Admission<Command extends Candidate> {
   onAnswered(peer: NodeId, result: ForwardResult): void {
     if (peer !== this.#deps.node.leader) return;
     if (!result.ok && result.code === "busy") this.#unrefusedMs = 0;
-    this.window?.onDone(result.requestId, this.#isOverloaded);
+    this.window?.onDone(result.requestId, this.#isOverloaded());
   }
 
   /** What was forwarded to `peer` will not be answered. */
@@ -263,9 +263,9 @@ export class Admission<Command extends Candidate> {
     this.#busy = undefined;
     const { window } = this;
     const isOverdue = window?.isOverdue === true && window.oldestMs > tickMs * electionTimeoutTicks;
-    this.#isOverdue = this.#leads && isOverdue;
+    this.#isOverdue = this.#leads() && isOverdue;
     // Frames may have been lost, and must not fill the window for good.
-    if (!this.#leads && !awaitsAnswer && isOverdue) window.onDone(Infinity, false);
+    if (!this.#leads() && !awaitsAnswer && isOverdue) window.onDone(Infinity, false);
   }
 
   /** Hands over as many held commands as there is room for. */
@@ -300,12 +300,12 @@ export class Admission<Command extends Candidate> {
     for (const { command } of this.#held.byOrigin().flat()) this.#deps.refuse(command, error);
   }
 
-  get #isOverloaded(): boolean {
+  #isOverloaded(): boolean {
     // Where each call of `apply` is slow, a burst needs longer to open the window.
     return this.#waitingMs >= (this.#deps.batchSize.areCommandsFree ? 2 : 1) * burstMsMax;
   }
 
-  get #leads(): boolean {
+  #leads(): boolean {
     return this.#deps.node.leader === this.#deps.node.id;
   }
 
@@ -315,7 +315,9 @@ export class Admission<Command extends Candidate> {
    */
   #hasFilledBatch(index: LogIndex): boolean {
     return (
-      this.#isOverloaded && this.#deps.node.lastIndex > index && this.window?.hasOpenBatch === false
+      this.#isOverloaded() &&
+      this.#deps.node.lastIndex > index &&
+      this.window?.hasOpenBatch === false
     );
   }
 
@@ -326,7 +328,7 @@ export class Admission<Command extends Candidate> {
       return `${unpersistedBytes} bytes of entries are waiting for the disk`;
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#leads ? this.#deps.applyBacklog.bytes : 0;
+    const unappliedBytes = this.#leads() ? this.#deps.applyBacklog.bytes : 0;
     if (unappliedBytes <= this.#options.unappliedBytesMax) return undefined;
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
@@ -336,12 +338,12 @@ export class Admission<Command extends Candidate> {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;
-    if (!this.#leads && this.#isLinkFull(window)) return false;
+    if (!this.#leads() && this.#isLinkFull(window)) return false;
     const leftMs = candidate.leftMs(this.#options.clock);
     // A forwarded command and its answer spend about a round trip on their way.
     const travelMs = candidate.origin === none ? 0 : Math.min(window.fixedMs, leftMs / 4);
     if (window.hasRoom(candidate.bytes, leftMs - travelMs)) return true;
-    return !this.#leads && window.mayProbe(candidate.bytes);
+    return !this.#leads() && window.mayProbe(candidate.bytes);
   }
 
   /** Whether a command would wait for the link to the leader, where it can no longer be refused. */
@@ -362,7 +364,7 @@ export class Admission<Command extends Candidate> {
     if (this.#deps.node.leader === none) return () => false;
     const now = this.#options.clock.now();
     const clock = { now: () => now };
-    if (now - this.#lookedAt > marginMsMax && !this.#isOverloaded) this.#resumedAt = now;
+    if (now - this.#lookedAt > marginMsMax && !this.#isOverloaded()) this.#resumedAt = now;
     this.#lookedAt = now;
     // The commands have waited for their own process, and the group may have nothing to do.
     if (now - this.#resumedAt < calmMsMin) return ({ command }) => command.leftMs(clock) <= 0;
@@ -388,7 +390,7 @@ export class Admission<Command extends Candidate> {
   #openWindow(): Window {
     const { clock } = this.#options;
     const { leader, term } = this.#deps.node;
-    const window = this.#leads
+    const window = this.#leads()
       ? new Window(clock, leaderTimes, this.#deps.takeApplyCalls)
       : new Window(clock, followerTimes);
     this.#latest = { leader, term, window };

@@ -27,7 +27,7 @@ export interface MemoryGuardOptions extends CompleteMemoryOptions {
 
 /** What is in memory, and what is on disk of it. */
 export interface MemoryGuardDeps {
-  readonly node: Pick<RaftNode, "firstIndex" | "lastIndex">;
+  readonly node: Pick<RaftNode, "firstIndex" | "evictedIndex" | "lastIndex">;
   readonly store: Pick<SnapshotStore, "newest">;
 }
 
@@ -149,7 +149,7 @@ export class MemoryGuard {
 
   /** Notes how much is in memory. Call this when entries were applied. */
   measure(): void {
-    this.#logBytes = this.#logBytesAfter(this.#deps.node.firstIndex - 1);
+    this.#logBytes = this.#logBytesAfter(none);
     this.#stateBytes = this.#sizeOfState();
     this.#measureReserve();
     this.#options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
@@ -230,9 +230,8 @@ export class MemoryGuard {
   }
 
   #isLogLong(): boolean {
-    const { firstIndex, lastIndex } = this.#deps.node;
     const { logCountMax = Infinity } = this.#options;
-    return lastIndex + 1 - firstIndex + this.#reservedCount >= logCountMax;
+    return this.#logCountAfter(none) + this.#reservedCount >= logCountMax;
   }
 
   #askProcess(): void {
@@ -242,15 +241,18 @@ export class MemoryGuard {
 
   /** How many of the entries after `index` are in memory. */
   #logCountAfter(index: LogIndex): number {
-    const { firstIndex, lastIndex } = this.#deps.node;
-    return lastIndex - Math.max(index, firstIndex - 1);
+    return this.#deps.node.lastIndex - this.#inMemoryAfter(index);
+  }
+
+  /** Returns `index`, or the index after which the log is in memory if that is later. */
+  #inMemoryAfter(index: LogIndex): LogIndex {
+    const { firstIndex, evictedIndex } = this.#deps.node;
+    return Math.max(index, firstIndex - 1, evictedIndex);
   }
 
   /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const bytes = this.#parts.snapshotter.bytesAfter(
-      Math.max(index, this.#deps.node.firstIndex - 1),
-    );
+    const bytes = this.#parts.snapshotter.bytesAfter(this.#inMemoryAfter(index));
     return bytes + this.#logCountAfter(index) * entryMemoryBytes;
   }
 

@@ -198,10 +198,10 @@ export class Window {
     }
     if (this.#first === undefined) this.#last = undefined;
     // On a very narrow link, the assumed amount would have entered by the end of the round.
-    if (this.#hasQueued) this.#bytesLimit.onQueueSeen(this.#round, this.#times.patienceMs);
+    if (this.#hasQueued()) this.#bytesLimit.onQueueSeen(this.#round, this.#times.patienceMs);
   }
 
-  get #hasQueued(): boolean {
+  #hasQueued(): boolean {
     const { amount, delayMs } = this.#round;
     return amount >= tellingBytes && delayMs - this.#bytesLimit.fixedMs >= tellingMs;
   }
@@ -283,7 +283,7 @@ export class Window {
     limit.onRound(round, queueMs);
     if (isOverloaded) return;
     if (round.amount < tellingBytes) limit.assume(Math.max(before, assumedBytes));
-    else if (!this.#hasQueued) limit.assume(assumedBytes);
+    else if (!this.#hasQueued()) limit.assume(assumedBytes);
   }
 
   /** Sets the limit on commands from the average of the `calls` of a round. */

@@ -1,4 +1,4 @@
-import { at, type Message, type Ready } from "@quorate/core";
+import { at, lastOf, type Message, type Ready } from "@quorate/core";
 
 /**
  * A number in `[0, 2^32)` that shows whether two Readys of one node are the same: which messages go to whom,
@@ -11,11 +11,11 @@ export function digestOf(ready: Ready): number {
   if (hardState !== undefined) {
     sum = mixed(mixed(mixed(sum, hardState.term), hardState.vote), hardState.commitIndex);
   }
-  const last = entries.at(-1);
+  const last = lastOf(entries);
   sum = mixed(mixed(sum, entries.length), last?.index ?? 0);
   sum = mixed(mixed(sum, last?.term ?? 0), ready.mustSync ? 1 : 0);
-  sum = mixed(mixed(sum, committed.length), committed.at(-1)?.index ?? 0);
-  return mixed(mixed(sum, reads.length), reads.at(-1)?.index ?? 0) >>> 0;
+  sum = mixed(mixed(sum, committed.length), lastOf(committed)?.index ?? 0);
+  return mixed(mixed(sum, reads.length), lastOf(reads)?.index ?? 0) >>> 0;
 }
 
 function listDigest(start: number, messages: readonly Message[]): number {

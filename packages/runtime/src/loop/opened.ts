@@ -2,7 +2,6 @@ import type { Entry, RaftNode, Storage } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
-import type { MemoryGuardDeps } from "../admission/memory-guard.ts";
 import type { ProcessHealth } from "../health/process.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
@@ -51,21 +50,6 @@ export function entriesOf({ outline, entries }: Storage): Entries {
         yield outline.at(index);
       }
       yield* entries;
-    },
-  };
-}
-
-/** The snapshots, and the part of the log that is in memory, whenever they are looked at. */
-export function inMemoryOf({ node, store }: Opened): MemoryGuardDeps {
-  return {
-    store,
-    node: {
-      get firstIndex() {
-        return Math.max(node.firstIndex, node.evictedIndex + 1);
-      },
-      get lastIndex() {
-        return node.lastIndex;
-      },
     },
   };
 }

@@ -49,7 +49,7 @@ import { digestEveryCountOf } from "../options/digests.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
-import { type Entries, inMemoryOf, type LoopOptions, type Opened } from "./opened.ts";
+import type { Entries, LoopOptions, Opened } from "./opened.ts";
 import { newCommandBuffers, newDiskGuard, newDiskQueue, newLogReader } from "./disk-parts.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { Proposal } from "../calls/proposal.ts";
@@ -186,7 +186,7 @@ export class ReplicaParts<Query, Answer> {
     this.membersCalls = membersCallsOf(this.members, this.calls, options.memberTimeoutMs);
     this.#defineMethods();
     this.gate = this.#newGate();
-    this.memory = new MemoryGuard(options, inMemoryOf(opened), this);
+    this.memory = new MemoryGuard(options, opened, this);
     this.admission = newAdmission(wiring);
     this.bottlenecks = newBottleneckMonitor(wiring);
     this.proposals = this.#newProposals();

@@ -155,7 +155,7 @@ export class Members {
    * No command may come before that.
    */
   get isBootstrapping(): boolean {
-    return this.#isNew && this.#recordedIn !== this.#deps.node.term;
+    return this.#isNew() && this.#recordedIn !== this.#deps.node.term;
   }
 
   /**
@@ -164,7 +164,7 @@ export class Members {
    * were never meant to be one group.
    */
   get founded(): Introduction | undefined {
-    if (!this.#isNew || this.#deps.node.lastIndex !== none) return undefined;
+    if (!this.#isNew() || this.#deps.node.lastIndex !== none) return undefined;
     return [...this.#claims.values()].find(({ node }) => node.origin !== undefined)?.node;
   }
 
@@ -348,7 +348,7 @@ export class Members {
   }
 
   /** Whether nothing has been applied yet that says who the members are. */
-  get #isNew(): boolean {
+  #isNew(): boolean {
     return this.#membership.table.origin === undefined && this.#deps.node.confIndex === none;
   }
 
@@ -367,7 +367,7 @@ export class Members {
   #beginning(): Origin {
     const { confState, table } = this.#membership;
     const { voters } = confState;
-    const isFirst = (): boolean => this.#isNew || isOfFounders(this.#self.incarnation, voters);
+    const isFirst = (): boolean => this.#isNew() || isOfFounders(this.#self.incarnation, voters);
     this.#drawn ??= newOrigin(this.#deps.random, isFirst() ? voters : []);
     return table.origin ?? this.#toldOrigin() ?? this.#drawn;
   }
@@ -383,7 +383,7 @@ export class Members {
   /** Earlier versions leave the origin out of their snapshots, and a leader records it only once. */
   #recallOrigin(): void {
     const { role, appliedIndex } = this.#deps.node;
-    if (this.#isNew || role === "leader" || appliedIndex < this.#atStart.index) return;
+    if (this.#isNew() || role === "leader" || appliedIndex < this.#atStart.index) return;
     const origin = this.#toldOrigin();
     if (origin === undefined) return;
     this.#membership = { ...this.#membership, table: { ...this.#membership.table, origin } };

@@ -32,7 +32,7 @@ export class SessionSupport {
    * Whether the machine may know sessions. One of `exactlyOnce` does; any other may keep a `SessionTable`, or
    * pass its commands on to a machine that does. Without a table that might be its own, it does not.
    */
-  get #mayKnow(): boolean {
+  #mayKnow(): boolean {
     const machine = this.#machine;
     if (machine instanceof ExactlyOnce) return true;
     return sessionTraces.strayTableCount > 0 && !ExactlyOnce.isInside(machine);
@@ -40,7 +40,7 @@ export class SessionSupport {
 
   /** Why `command` must not get into the log, where every replica would stop at it; undefined if it may. */
   refusalOf(command: Uint8Array): RaftError | undefined {
-    if (!this.#mayKnow && isOfSession(command)) {
+    if (!this.#mayKnow() && isOfSession(command)) {
       return new RaftError(
         "unsupported_version",
         "the state machine knows no sessions: start every replica with exactlyOnce(stateMachine)",

@@ -156,7 +156,7 @@ export class Snapshotter {
    */
   take(): Promise<StoredSnapshot> {
     return new Promise((resolve, reject) => {
-      if (this.#isStopped) {
+      if (this.#isStopped()) {
         reject(closed());
         return;
       }
@@ -276,7 +276,7 @@ export class Snapshotter {
       this.#isNeeded ||
       node.appliedIndex - newestIndex >= share * snapshotEveryCount ||
       this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
-    if (this.#isStopped) return false;
+    if (this.#isStopped()) return false;
     if (this.#secondCopy() !== undefined) return true;
     if (!isWanted) return false;
     const index = this.#point()?.index ?? none;
@@ -323,7 +323,7 @@ export class Snapshotter {
 
   /** Called between applies: captures the state at the applied index, and what it covers. */
   #onTurn(): void {
-    if (this.#isStopped) {
+    if (this.#isStopped()) {
       this.#onNoTurn();
       return;
     }
@@ -365,7 +365,7 @@ export class Snapshotter {
       return;
     }
     // The state machine may have closed its own replica.
-    if (this.#isStopped) return;
+    if (this.#isStopped()) return;
     this.#writing = this.#write(capture).then(
       (stored) => this.#deps.resume(() => this.#onTaken(stored, true)),
       (error: unknown) => this.#deps.resume(() => this.#onFailed(error)),
@@ -414,20 +414,20 @@ export class Snapshotter {
     }
   }
 
-  get #isStopped(): boolean {
+  #isStopped(): boolean {
     return !this.#scope.isRunning;
   }
 
   /** Lets other work go first, for `ms` or at least one turn. Rejects with `closed` if stopped meanwhile. */
   async #pause(ms: number): Promise<void> {
     if (ms > 0) await this.#scope.sleep(ms);
-    else if (!this.#isStopped) {
+    else if (!this.#isStopped()) {
       await this.#scope.within(
         Infinity,
         new Promise<void>((resolve) => this.#deps.clock.defer(resolve)),
       );
     }
-    if (this.#isStopped) throw closed();
+    if (this.#isStopped()) throw closed();
   }
 
   #onTaken(stored: StoredSnapshot, isNew: boolean): void {
@@ -452,7 +452,7 @@ export class Snapshotter {
     const served = this.#served;
     this.#served = [];
     for (const requester of served) requester.onFailed(failure);
-    if (this.#isStopped) return;
+    if (this.#isStopped()) return;
     if (!isHarmless) {
       this.#deps.onStorageFailed(failure);
       return;
@@ -484,7 +484,7 @@ export class Snapshotter {
 
   /** Starts the next snapshot if somebody asked for it while the last one was in progress. */
   #goOn(): boolean {
-    if (this.#isBusy || this.#isStopped || this.#waiting.length === 0) return false;
+    if (this.#isBusy || this.#isStopped() || this.#waiting.length === 0) return false;
     this.#begin();
     return true;
   }

@@ -3,6 +3,7 @@ import {
   at,
   type Entry,
   isHollow,
+  lastOf,
   type LogIndex,
   none,
   RaftError,
@@ -136,7 +137,7 @@ export class ApplyQueue<Query, Answer> {
   push(entries: readonly Entry[]): void {
     if (entries.length === 0) return;
     assert(!isHollow(at(entries, 0)), "commands are applied with their data");
-    const last = this.#steps.at(-1);
+    const last = lastOf(this.#steps);
     if (last?.kind !== "apply") {
       const step: Step = { kind: "apply", entries: entries.slice() };
       // An empty array would grow by many slots.

@@ -102,7 +102,7 @@ export class Scope {
 
   /** Whether the scope is neither aborted nor stopped. The deadline does not count. @internal */
   get isRunning(): boolean {
-    return !this.#isClosed && this.#signal?.aborted !== true;
+    return !this.#isClosed() && this.#signal?.aborted !== true;
   }
 
   /** The whole time of the call, in milliseconds. @internal */
@@ -142,7 +142,7 @@ export class Scope {
 
   /** Throws if the scope is stopped, or its owner has closed. @internal */
   checkOpen(): void {
-    if (this.#isClosed) throw this.#closedError();
+    if (this.#isClosed()) throw this.#closedError();
   }
 
   /** Settles as `step` does, or rejects when the scope ends. `what` names the step in that error. */
@@ -226,7 +226,7 @@ export class Scope {
     for (const [interrupt] of this.#waits ?? []) interrupt();
   }
 
-  get #isClosed(): boolean {
+  #isClosed(): boolean {
     return this.#isStopped || this.#owner?.signal.aborted === true;
   }
 
@@ -292,7 +292,7 @@ export class Scope {
 
   /** Returns the error for a scope that has ended while it waited for `what`. */
   #errorAt(what: Subject): unknown {
-    if (this.#isClosed) return this.#closedError();
+    if (this.#isClosed()) return this.#closedError();
     const cause = this.#signal?.reason;
     if (this.#endMs === Infinity) return cause;
     const subject = typeof what === "string" ? what : what();

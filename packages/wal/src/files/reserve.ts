@@ -204,9 +204,9 @@ export class Reserve {
    */
   async shrink(): Promise<void> {
     await this.#serial.take(async () => {
-      if (this.looseBytes === 0 || this.#bytes <= this.#limit || this.#isClosed) return;
+      if (this.looseBytes === 0 || this.#bytes <= this.#limit() || this.#isClosed) return;
       await this.#withFile(async (file) => {
-        this.#bytes = Math.min(this.#bytes, this.#limit);
+        this.#bytes = Math.min(this.#bytes, this.#limit());
         await this.#cutBack(file);
       });
     });
@@ -242,11 +242,11 @@ export class Reserve {
 
   #lengthFor(when: keyof SnapshotEstimate): number {
     const bytes = this.#estimate?.[when]() ?? this.#bytesMax;
-    const limit = when === "soon" ? this.#limit : Infinity;
+    const limit = when === "soon" ? this.#limit() : Infinity;
     return Math.min(this.#bytesMax, limit, roundUp(bytes + 1, stepBytes));
   }
 
-  get #limit(): number {
+  #limit(): number {
     return Math.max(1, Math.floor(this.limitBytes / stepBytes)) * stepBytes;
   }
 

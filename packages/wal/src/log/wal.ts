@@ -6,6 +6,7 @@ import {
   type HardState,
   ignoreError,
   isDiskFull,
+  lastOf,
   type LogIndex,
   none,
   orElse,
@@ -181,7 +182,7 @@ export class Wal {
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
       let next: OpenSegment | undefined;
-      let segment = this.#segments.at(-1);
+      let segment = lastOf(this.#segments);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       this.#next.onBatch(length);
       if (segment === undefined || !hasRoom(segment, length) || this.#next.replaces(segment)) {
@@ -332,7 +333,7 @@ export class Wal {
 
   #isWorthKeeping(segment: Segment): boolean {
     const { isReusable } = segment;
-    const isOutgrown = reusableBytes(segment) < keptShareMin * (this.#segments.at(-1)?.size ?? 0);
+    const isOutgrown = reusableBytes(segment) < keptShareMin * (lastOf(this.#segments)?.size ?? 0);
     return isReusable && !isOutgrown && this.#reserve.isWhole && !this.isShortOfRoom;
   }
 
@@ -388,7 +389,7 @@ export class Wal {
 
   /** Like `#noteWritten`, for the first batch of `next`, which becomes the last segment. */
   async #moveOn(next: OpenSegment, batch: Batch, length: number): Promise<void> {
-    const previous = this.#segments.at(-1);
+    const previous = lastOf(this.#segments);
     const before = this.#file;
     this.#file = undefined;
     // This comes first: a concurrent compaction must not remove a file that is open. On Windows, that would

@@ -1,4 +1,4 @@
-import { at, type EntryId, type LogIndex, none } from "@quorate/core";
+import { at, type EntryId, lastOf, type LogIndex, none } from "@quorate/core";
 import type { Batch } from "./batch.ts";
 import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
@@ -90,8 +90,8 @@ export function noteBatch(segments: readonly Segment[], batch: Batch, end: numbe
   const segment = at(segments, segments.length - 1);
   if (segment.lowest === undefined || prev.index < segment.lowest.index) segment.lowest = prev;
   if (isReset) for (const before of segments) forget(before, prev);
-  segment.highestIndex = Math.max(segment.highestIndex, entries.at(-1)?.index ?? none);
-  const last = segment.signposts.at(-1);
+  segment.highestIndex = Math.max(segment.highestIndex, lastOf(entries)?.index ?? none);
+  const last = lastOf(segment.signposts);
   const continues = last !== undefined && !isReset && prev.index === segment.endIndex;
   if (!continues || segment.end - last.offset >= signpostBytes) {
     segment.signposts.push({ offset: segment.end, prevIndex: prev.index });
