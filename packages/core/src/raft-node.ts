@@ -337,6 +337,12 @@ export class RaftNode {
     return this.#state.log.evictedIndex;
   }
 
+  /** Whether this node leads, and has yet to find out where the log of `peer` matches. @internal */
+  isProbing(peer: NodeId): boolean {
+    const { role } = this.#state;
+    return role.kind === "leader" && role.peers.get(peer)?.progress.kind === "probe";
+  }
+
   /** Whether `ready()` would have anything to do. Cheaper than asking for it. */
   get hasReady(): boolean {
     return this.#handover.hasReady;

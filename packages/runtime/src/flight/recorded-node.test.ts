@@ -29,6 +29,7 @@ const reads = [
   "copy",
   "fingerprint",
   "image",
+  "isProbing",
   "check",
   // Evicting takes only the data of commands, which no recording has, and changes no decision.
   "evict",

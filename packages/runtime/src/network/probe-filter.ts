@@ -30,14 +30,14 @@ const timeoutCountMax = 30;
  * its copies. To the protocol, a probe that is left out was lost.
  */
 export class ProbeFilter {
-  readonly #node: Pick<RaftNode, "status">;
+  readonly #node: Pick<RaftNode, "isProbing">;
   readonly #network: Pick<Network, "queuedBytes">;
   readonly #timeoutTicks: Ticks;
   readonly #probes = new LazyMap<NodeId, Probe>();
   #now: Ticks = 0;
 
   constructor(
-    node: Pick<RaftNode, "status">,
+    node: Pick<RaftNode, "isProbing">,
     network: Pick<Network, "queuedBytes">,
     electionTimeoutTicks: Ticks,
   ) {
@@ -48,10 +48,9 @@ export class ProbeFilter {
 
   /** Returns `messages` without the probes that need not be sent. */
   select(messages: readonly Message[]): readonly Message[] {
-    if (!messages.some(isLargeAppend)) return messages;
-    const { progress } = this.#node.status();
+    if (!this.#concernsProbes(messages) || !messages.some(isLargeAppend)) return messages;
     return messages.filter((message) => {
-      if (progress.some(({ id, kind }) => id === message.to && kind === "probe")) {
+      if (this.#node.isProbing(message.to)) {
         return !isLargeAppend(message) || this.#admit(message);
       }
       this.forget(message.to);
@@ -67,6 +66,12 @@ export class ProbeFilter {
   /** Notes that no probe is on its way to `peer`. */
   forget(peer: NodeId): void {
     this.#probes.delete(peer);
+  }
+
+  /** Whether there may be a probe to leave out or to forget. This is cheaper than measuring `messages`. */
+  #concernsProbes(messages: readonly Message[]): boolean {
+    for (const { to } of messages) if (this.#node.isProbing(to)) return true;
+    return this.#probes.size > 0;
   }
 
   #admit({ to, term, prev }: AppendEntries): boolean {

@@ -11,13 +11,11 @@ export const probeCountMax = 4096;
  */
 export function withShortProbes(
   messages: readonly Message[],
-  node: Pick<RaftNode, "status">,
+  node: Pick<RaftNode, "isProbing">,
 ): readonly Message[] {
   if (!messages.some(isLongAppend)) return messages;
-  const { progress } = node.status();
   return messages.map((message) => {
-    const isProbe = progress.some(({ id, kind }) => id === message.to && kind === "probe");
-    if (!isProbe || !isLongAppend(message)) return message;
+    if (!node.isProbing(message.to) || !isLongAppend(message)) return message;
     return { ...message, entries: message.entries.slice(0, probeCountMax) };
   });
 }
