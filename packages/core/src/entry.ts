@@ -72,6 +72,13 @@ export function entryBytes(entry: Entry): number {
   return entry.data.length + entryOverheadBytes;
 }
 
+/** The sum of `entryBytes` over `entries`. */
+export function totalEntryBytes(entries: readonly Entry[]): number {
+  let bytes = 0;
+  for (const entry of entries) bytes += entryBytes(entry);
+  return bytes;
+}
+
 /** The allowance for an entry's term, index and framing, in bytes. */
 export const entryOverheadBytes = 16;
 

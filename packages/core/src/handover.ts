@@ -383,6 +383,7 @@ function nextCommitted(state: RaftState): readonly Entry[] {
   const { log, applyingIndex, applyingBytes, options } = state;
   const room = options.applyBytesMax - applyingBytes;
   const entries = log.slice(applyingIndex + 1, committable(state), room);
+  if (!log.hasChange(applyingIndex, applyingIndex + entries.length)) return entries;
   let end = 0;
   while (end < entries.length && isApplicable(at(entries, end), state)) end += 1;
   return end === entries.length ? entries : entries.slice(0, end);

@@ -5,7 +5,7 @@ export { assert, at, lastOf, unreachable } from "./assert.ts";
 export { hexOf, joinChunks, sameBytes, viewOf } from "./bytes.ts";
 export { completeOptions } from "./complete-options.ts";
 export { ascending } from "./conf-state.ts";
-export { entryMemoryBytes, idOf, isUpToDate } from "./entry.ts";
+export { entryMemoryBytes, idOf, isUpToDate, totalEntryBytes } from "./entry.ts";
 export { processWide, recognizeCopies } from "./copies.ts";
 export {
   asError,

@@ -1,12 +1,5 @@
-import { assert, at } from "./assert.ts";
-import {
-  type Entry,
-  entryBytes,
-  type EntryId,
-  entryOverheadBytes,
-  idOf,
-  newEntry,
-} from "./entry.ts";
+import { assert } from "./assert.ts";
+import { type EntryId, entryOverheadBytes, idOf, newEntry, totalEntryBytes } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { type LogIndex, type NodeId, none } from "./ids.ts";
 import type {
@@ -132,7 +125,7 @@ function addDueAppends(due: Replication[], state: RaftState, to: NodeId, peer: P
     next += append.entries.length;
     if (next > last) break;
     count += 1;
-    bytes += bytesOf(append.entries);
+    bytes += totalEntryBytes(append.entries);
   }
   // Only a nudge is due: the window is full or everything is sent, and a message may have been lost.
   if (next === progress.nextIndex) due.push(newAppend(state, to, next, 0));
@@ -159,12 +152,6 @@ function newInstall(state: RaftState, to: NodeId): InstallSnapshot {
   return { kind: "install-snapshot", from: id, to, term, snapshot };
 }
 
-function bytesOf(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (let offset = 0; offset < entries.length; offset++) bytes += entryBytes(at(entries, offset));
-  return bytes;
-}
-
 /**
  * Records that an append or a snapshot was handed out. If the follower's progress has changed since
  * it was offered, it may no longer be the next one; then it is only a repetition.
@@ -181,7 +168,7 @@ export function onAppendHandedOver(state: RaftState, append: Replication): void 
   }
   if (append.prev.index !== peer.progress.nextIndex - 1) return;
   const { entries } = append;
-  peer.progress = sent(peer.progress, append.prev, entries.length, bytesOf(entries));
+  peer.progress = sent(peer.progress, append.prev, entries.length, totalEntryBytes(entries));
 }
 
 /**

@@ -3,7 +3,6 @@ import {
   assert,
   at,
   type Entry,
-  entryBytes,
   entryMemoryBytes,
   idOf,
   isError,
@@ -14,6 +13,7 @@ import {
   none,
   RaftError,
   type RaftNode,
+  totalEntryBytes,
 } from "@quorate/core";
 import type { Wal } from "@quorate/wal";
 import type { BackgroundTask } from "../api/background.ts";
@@ -105,8 +105,7 @@ export class LogReader {
 
   /** Counts applied entries, at least one. `evict` follows once the core knows of them. */
   onEntriesApplied(entries: readonly Entry[]): void {
-    let bytes = entries.length * entryMemoryBytes;
-    for (const entry of entries) bytes += entryBytes(entry);
+    const bytes = totalEntryBytes(entries) + entries.length * entryMemoryBytes;
     this.#meter.add(at(entries, entries.length - 1).index, bytes);
   }
 

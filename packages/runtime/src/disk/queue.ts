@@ -8,6 +8,7 @@ import {
   type Message,
   RaftError,
   type Ready,
+  totalEntryBytes,
 } from "@quorate/core";
 import type { Append } from "@quorate/wal";
 import type { Clock, Timer } from "../api/ports.ts";
@@ -206,9 +207,7 @@ function appendEntries(batch: Batch, entries: readonly Entry[]): void {
     batch.entries.length = kept;
   }
   batch.entries = joined(batch.entries, entries);
-  for (let offset = 0; offset < entries.length; offset++) {
-    batch.bytes += entryBytes(at(entries, offset));
-  }
+  batch.bytes += totalEntryBytes(entries);
 }
 
 function hold(batch: Batch, messages: readonly Message[]): void {

@@ -1,4 +1,4 @@
-import { at, entryBytes, type Message, type NodeId, none, type RaftNode } from "@quorate/core";
+import { at, type Message, type NodeId, none, type RaftNode, totalEntryBytes } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
 import type { Network } from "../api/ports.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
@@ -184,5 +184,5 @@ const envelopeBytes = 64;
 /** Returns roughly how many bytes `message` takes in a frame. */
 export function messageBytes(message: Message): number {
   if (message.kind !== "append-entries") return envelopeBytes;
-  return message.entries.reduce((sum, entry) => sum + entryBytes(entry), envelopeBytes);
+  return envelopeBytes + totalEntryBytes(message.entries);
 }

@@ -1,4 +1,4 @@
-import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { type Entry, type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { SnapshotStore, Wal } from "@quorate/wal";
 import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
@@ -69,10 +69,7 @@ export class LogCompactor {
 
   /** Counts the next applied entries. */
   add(entries: readonly Entry[]): void {
-    for (let place = 0; place < entries.length; place++) {
-      const entry = at(entries, place);
-      this.#meter.add(entry.index, entryBytes(entry));
-    }
+    this.#meter.addEntries(entries);
   }
 
   /** The size of the applied entries after `index`, in bytes, or slightly more. */

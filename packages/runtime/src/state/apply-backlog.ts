@@ -1,4 +1,4 @@
-import { at, type Entry, entryBytes, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { type LogIndex, none, type RaftNode, totalEntryBytes } from "@quorate/core";
 import { LogMeter } from "./log-meter.ts";
 
 /** How far the log has advanced, and what it holds. */
@@ -45,13 +45,7 @@ export class ApplyBacklog {
     const from = Math.max(doneIndex, this.#countedIndex) + 1;
     this.#countedIndex = commitIndex;
     if (from <= commitIndex) {
-      this.#meter.add(commitIndex, bytesOf(this.#node.entries(from, commitIndex)));
+      this.#meter.add(commitIndex, totalEntryBytes(this.#node.entries(from, commitIndex)));
     }
   }
-}
-
-function bytesOf(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (let offset = 0; offset < entries.length; offset++) bytes += entryBytes(at(entries, offset));
-  return bytes;
 }

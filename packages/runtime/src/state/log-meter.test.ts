@@ -1,3 +1,4 @@
+import { entryOverheadBytes, newEntry } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { LogMeter } from "./log-meter.ts";
@@ -47,4 +48,23 @@ test("LogMeter.reset counts anew", () => {
   expect(meter.bytesAfter(50)).toBe(30);
   expect(meter.indexLeaving(0)).toBe(51);
   expect(() => meter.add(51, 30)).toThrow("in order");
+});
+
+test("LogMeter measures a batch as it does its entries one by one", () => {
+  fc.assert(
+    fc.property(fc.array(sizes), (batches) => {
+      const [single, batched] = [new LogMeter(500, 0), new LogMeter(500, 0)];
+      let index = 0;
+      for (const batch of batches) {
+        const entries = batch.map((size) => {
+          single.add(++index, size);
+          return newEntry({ term: 1, index }, "command", new Uint8Array(size - entryOverheadBytes));
+        });
+        batched.addEntries(entries);
+      }
+      const measured = (meter: LogMeter): number[] =>
+        Array.from({ length: index + 1 }, (_, after) => meter.bytesAfter(after));
+      expect(measured(batched)).toEqual(measured(single));
+    }),
+  );
 });

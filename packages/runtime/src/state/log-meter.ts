@@ -1,4 +1,12 @@
-import { assert, at, type LogIndex } from "@quorate/core";
+import {
+  assert,
+  at,
+  type Entry,
+  entryBytes,
+  lastOf,
+  type LogIndex,
+  totalEntryBytes,
+} from "@quorate/core";
 
 /** The total size of the log up to an entry. */
 interface Mark {
@@ -35,6 +43,15 @@ export class LogMeter {
     if (this.#bytes - this.#markedBytes < this.#markBytes) return;
     this.#markedBytes = this.#bytes;
     this.#marks.push({ index, bytes: this.#bytes });
+  }
+
+  /** Counts the next entries, with the same result as one by one. */
+  addEntries(entries: readonly Entry[]): void {
+    const last = lastOf(entries);
+    if (last === undefined) return;
+    const bytes = totalEntryBytes(entries);
+    if (this.#bytes + bytes - this.#markedBytes < this.#markBytes) this.add(last.index, bytes);
+    else for (const entry of entries) this.add(entry.index, entryBytes(entry));
   }
 
   /** The size of the entries after `index`, in bytes: never too low, and at most a portion too high. */
