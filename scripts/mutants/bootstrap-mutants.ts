@@ -81,10 +81,10 @@ export const bootstrapMutants: readonly Mutant[] = [
     property: "LIVE",
     patches: [
       {
-        file: "packages/runtime/src/loop/loop.ts",
-        find: "const passing = leadership.isFrozen ? 0 : unheld;",
+        file: "packages/runtime/src/loop/ticks.ts",
+        find: "leadership.own.isFrozen ? 0 : unheld;",
         replace:
-          "const passing = leadership.isFrozen || this.#parts.members.founded !== undefined ? 0 : unheld;",
+          "leadership.own.isFrozen || this.#rooms.members.founded !== undefined ? 0 : unheld;",
       },
     ],
     why: "A founder that waits for its group owes a lease for ever, and the rest cannot elect anybody.",

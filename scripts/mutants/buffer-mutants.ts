@@ -82,8 +82,8 @@ export const bufferMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/loop.ts",
-        find: "    outbox.flush();\n    this.#parts.buffers?.sweep();",
-        replace: "    this.#parts.buffers?.sweep();\n    outbox.flush();",
+        find: "    network.outbox.flush();\n",
+        replace: "    disk.buffers?.sweep();\n    network.outbox.flush();\n",
       },
     ],
     why: "Buffers are freed while messages wait of which the network knows nothing.",
@@ -121,9 +121,9 @@ export const bufferMutants: readonly Mutant[] = [
     tests: ofReplicas,
     patches: [
       {
-        file: "packages/runtime/src/loop/disk-parts.ts",
-        find: "stateMachine.keepsCommands !== false",
-        replace: "(stateMachine.keepsCommands ??= false)",
+        file: "packages/runtime/src/disk/parts.ts",
+        find: "|| stateMachine.keepsCommands !== false",
+        replace: "|| (stateMachine.keepsCommands ??= false)",
       },
     ],
     why: "A state machine that has promised nothing loses the commands that it keeps.",

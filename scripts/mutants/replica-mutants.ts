@@ -133,8 +133,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "    if (isMember(this.#deps.node.confState, from)) return;\n",
-        replace: "    if (isMember(this.#deps.node.confState, from) || from > 0) return;\n",
+        find: "    if (isMember(this.#base.node.confState, from)) return;\n",
+        replace: "    if (isMember(this.#base.node.confState, from) || from > 0) return;\n",
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",

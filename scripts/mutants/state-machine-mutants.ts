@@ -100,7 +100,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: " && this.#deps.isStalled()",
+        find: " && state.lag.isStalled",
         replace: " && false",
       },
     ],
@@ -144,7 +144,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "this.#deps.calls.onExtended(from, call);",
+        find: "peers.calls.onExtended(from, call);",
         replace: "",
       },
     ],

@@ -288,8 +288,9 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: loop,
-        find: "    diskQueue.accept(ready);\n",
-        replace: "    outbox.add(ready.messagesAfterPersist);\n    diskQueue.accept(ready);\n",
+        find: "    disk.queue.accept(ready);\n",
+        replace:
+          "    network.outbox.add(ready.messagesAfterPersist);\n    disk.queue.accept(ready);\n",
       },
     ],
     why: "The runtime sends votes and acknowledgements before the disk has what they promise.",

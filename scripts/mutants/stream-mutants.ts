@@ -4,7 +4,7 @@ const receiver = "packages/runtime/src/snapshots/receiver.ts";
 const incoming = "packages/runtime/src/snapshots/incoming.ts";
 const sender = "packages/runtime/src/snapshots/sender.ts";
 const snapshotter = "packages/runtime/src/snapshots/snapshotter.ts";
-const parts = "packages/runtime/src/loop/snapshot-parts.ts";
+const parts = "packages/runtime/src/snapshots/parts.ts";
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in how snapshots are taken, sent and received, chunk by chunk. */
@@ -207,7 +207,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: parts,
-        find: '      if (failure.code === "corrupt") parts.snapshotter.need();\n',
+        find: '      if (failure.code === "corrupt") this.snapshotter.need();\n',
         replace: "",
       },
     ],

@@ -117,8 +117,9 @@ function validateAppend(message: AppendEntries): void {
   checkNumber("commitIndex", message.commitIndex);
   if (message.prev.term > message.term) throw invalid("prev is newer than the message");
   checkArray("entries", message.entries);
-  if (message.isNotice === true && message.entries.length > 0)
+  if (message.isNotice === true && message.entries.length > 0) {
     throw invalid("a notice has entries");
+  }
   let last = message.prev;
   for (let offset = 0; offset < message.entries.length; offset++) {
     const entry = at(message.entries, offset);

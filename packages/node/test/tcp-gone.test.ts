@@ -3,7 +3,7 @@ import { once } from "node:events";
 import net from "node:net";
 import { assert, confStateOf } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
-import { Contacts } from "../../runtime/src/observe/contacts.ts";
+import { Contacts } from "../../runtime/src/network/contacts.ts";
 import { ManualClock } from "../../runtime/src/testing/manual-clock.ts";
 import { dial } from "../src/network/dial.ts";
 import { withStoppedClock } from "./stopped-clock.ts";

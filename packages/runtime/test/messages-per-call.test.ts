@@ -104,8 +104,9 @@ test("the flight records of these messages replay exactly", async () => {
   const inputs: string[] = [];
   for (const replica of [follower, group.leader]) {
     const replay = new FlightReplay(replica.flightRecord() ?? nothing);
-    for (let step = replay.next(); step !== undefined; step = replay.next())
+    for (let step = replay.next(); step !== undefined; step = replay.next()) {
       inputs.push(step.input);
+    }
     expect(replay.verdict).toEqual({ kind: "same" });
   }
   expect(inputs.join("\n")).toMatch(/ notice .* index=\d+\/\d+.* sender-term=\d/s);

@@ -123,18 +123,25 @@ function libraryBody(message: Message): Record<string, unknown> & { type: bigint
     case "heartbeat-response":
       return { type: 9n, ...libraryContext(message.readRound, message.context) };
     case "read-index":
-      return {
-        type: 15n,
-        logTerm: BigInt(message.senderTerm ?? 0),
-        entries: [bare(message.context ?? eightBytes(message.readId))],
-      };
+    case "read-index-response":
+      return libraryRead(message);
+  }
+}
+
+function libraryRead(
+  message: Extract<Message, { readonly readId: number }>,
+): ReturnType<typeof libraryBody> {
+  const names = [bare(message.context ?? eightBytes(message.readId))];
+  switch (message.kind) {
+    case "read-index":
+      return { type: 15n, logTerm: BigInt(message.senderTerm ?? 0), entries: names };
     case "read-index-response":
       return {
         type: 16n,
         logTerm: BigInt(message.indexTerm ?? 0),
         index: BigInt(message.index),
         reject: message.index === 0,
-        entries: [bare(message.context ?? eightBytes(message.readId))],
+        entries: names,
       };
   }
 }

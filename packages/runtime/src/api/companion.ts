@@ -1,5 +1,6 @@
 import type { LogIndex, NodeId, RaftError, RaftNode } from "@quorate/core";
 import type { Replica } from "./replica.ts";
+import type { CoreView } from "./core.ts";
 
 /**
  * The part of a service that is not replicated. A companion runs beside the state machine on every
@@ -94,7 +95,7 @@ export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer>
 
 /** What a replica offers an `InnerCompanion`, which sees the whole node. */
 export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   /**
    * Returns the connected peers, as `ReplicaStatus.connected` does, without the cost of a status.
    */

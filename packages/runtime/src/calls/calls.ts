@@ -1,12 +1,4 @@
-import {
-  assert,
-  expected,
-  type NodeId,
-  none,
-  RaftError,
-  type RaftNode,
-  withUnknownOutcome,
-} from "@quorate/core";
+import { assert, expected, type NodeId, none, RaftError, withUnknownOutcome } from "@quorate/core";
 import {
   type Call as CallFrame,
   type CallResult,
@@ -23,6 +15,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
@@ -47,7 +40,7 @@ export const methods = {
 
 /** What the table of calls works with. */
 export interface CallsDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
   readonly forwarding: Forwarding;

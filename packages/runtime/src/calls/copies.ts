@@ -1,9 +1,10 @@
-import { type Entry, type LogIndex, RaftError, type RaftNode } from "@quorate/core";
+import { type Entry, type LogIndex, RaftError } from "@quorate/core";
 import { type Runs, RunWriter } from "@quorate/wire";
+import type { CoreView } from "../api/core.ts";
 
 /** Where the copies of commands go. */
 export interface CommandCopiesDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   /** Gets the records of the commands that are appended. */
   readonly runs: Runs;
   /** Gets each full buffer of copies that have all been appended, and their number. */
@@ -12,7 +13,7 @@ export interface CommandCopiesDeps {
 
 /** Copies commands, since the originals belong to their callers. */
 export class CommandCopies {
-  readonly #node: RaftNode;
+  readonly #node: CoreView;
   readonly #writer: RunWriter;
   /** For commands that will be held. The log would keep refused ones in memory if they shared its buffers. */
   readonly #heldWriter: RunWriter;

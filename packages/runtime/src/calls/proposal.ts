@@ -5,7 +5,6 @@ import {
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   type Term,
 } from "@quorate/core";
 import type { Candidate } from "../admission/admission.ts";
@@ -15,6 +14,7 @@ import { abortedUntouched } from "../options/abort-signal.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./forwarding.ts";
 import type { Applied } from "../api/replica.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** Receives the outcome of a command. Called once. */
 export type Reply = (result: Applied | RaftError) => void;
@@ -116,7 +116,7 @@ export function sizeHint(bytes: number, bytesMin: number = largeCommandBytes): s
  */
 export function expiryOf(
   proposal: Proposal,
-  node: RaftNode,
+  node: CoreView,
   ownRefusal?: RaftError,
   unacknowledgedBytes = 0,
 ): RaftError {

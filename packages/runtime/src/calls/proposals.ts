@@ -26,6 +26,7 @@ import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { LazySet } from "../time/lazy-collections.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** How long refused commands wait. */
 export interface ProposalLimits {
@@ -34,6 +35,7 @@ export interface ProposalLimits {
 
 /** What the table of proposals works with. */
 export interface ProposalsDeps extends CommandCopiesDeps {
+  readonly node: CoreOf<"calls">;
   readonly admission: Admission<Proposal>;
   readonly clock: Clock;
   readonly deadlines: Deadlines;

@@ -3,7 +3,6 @@ import {
   type Message,
   none,
   RaftError,
-  type RaftNode,
   type ReadId,
   type ReadIndexResponse,
   type ReadState,
@@ -20,6 +19,7 @@ import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { type Context, currentContext } from "../time/context.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** How many reads may wait, how long refused ones wait, and what the length of a lease depends on. */
 export interface ReadLimits extends LeaseTerms {
@@ -31,7 +31,7 @@ export interface ReadLimits extends LeaseTerms {
 
 /** What the table of reads works with. */
 export interface ReadsDeps<Query, Answer> {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"calls">;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
   readonly applyQueue: ApplyQueue<Query, Answer>;

@@ -7,7 +7,6 @@ import {
   membersOf,
   type NodeId,
   RaftError,
-  type RaftNode,
   type Term,
 } from "@quorate/core";
 import { type Disk, markDiverged } from "@quorate/wal";
@@ -24,13 +23,14 @@ import type { DigestStatus } from "../api/status.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { methods } from "../calls/calls.ts";
 import { type DigestOptions, digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
-import type { Events } from "../observe/events.ts";
+import type { Events } from "../base/events.ts";
 import { differing } from "./verdict.ts";
 import { failureOf } from "../api/failure.ts";
 import type { Forwarding } from "../calls/forwarding.ts";
 import type { Network } from "../api/ports.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
+import type { CoreView } from "../api/core.ts";
 
 /**
  * How many of its own digests a replica keeps, and how many of each other member. Members that are this far
@@ -47,7 +47,7 @@ export interface DigestsOptions extends Required<DigestOptions> {
 
 /** What the digests of a replica work with. */
 export interface DigestsDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly events: Pick<Events, "emit">;
   readonly forwarding: Pick<Forwarding, "newRequestId">;
   readonly loop: { fail(error: Error): void; resume(work: () => void): void };

@@ -1,4 +1,4 @@
-import { assert, RaftError, type RaftNode } from "@quorate/core";
+import { assert, RaftError } from "@quorate/core";
 import { type Disk, DiskSnapshotStore, type SnapshotStore, type StoreOwner } from "@quorate/wal";
 import type { Clock, Random } from "../api/ports.ts";
 import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
@@ -9,16 +9,18 @@ import {
   withRestore,
 } from "../api/state-machine.ts";
 import { type Capture, writeSnapshot } from "../snapshots/capture.ts";
-import { closeWaitMs, orFailed } from "../snapshots/content.ts";
+import { orFailed } from "../snapshots/content.ts";
 import { newSnapshotId } from "../snapshots/source.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { allEnded } from "../time/all-ended.ts";
+import type { CoreView } from "../api/core.ts";
+import { closeWaitMs } from "../state/close-wait.ts";
 
 /** What the backups of a replica work with. */
 export interface BackupsDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly random: Random;
   readonly store: SnapshotStore;

@@ -6,11 +6,11 @@ import {
   type Message,
   type NodeId,
   none,
-  type RaftNode,
   type Ticks,
 } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ProcessHealth } from "./process.ts";
+import type { CoreView } from "../api/core.ts";
 
 /**
  * An append or a round of reads whose acknowledgement is timed. The number that does not apply is infinite.
@@ -33,13 +33,13 @@ interface Follower {
  * long voters take to acknowledge. At most one message to each voter is timed in a tick.
  */
 export class FollowerMonitor {
-  readonly #node: RaftNode;
+  readonly #node: CoreView;
   readonly #clock: Clock;
   readonly #process: ProcessHealth;
   #followers = new Map<NodeId, Follower>();
   #confState: ConfState | undefined;
 
-  constructor(node: RaftNode, clock: Clock, process: ProcessHealth) {
+  constructor(node: CoreView, clock: Clock, process: ProcessHealth) {
     this.#node = node;
     this.#clock = clock;
     this.#process = process;

@@ -1,12 +1,4 @@
-import {
-  isMember,
-  membersOf,
-  type NodeId,
-  none,
-  type RaftNode,
-  type Term,
-  type Ticks,
-} from "@quorate/core";
+import { isMember, membersOf, type NodeId, none, type Term, type Ticks } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplySurvey } from "../calls/apply-survey.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
@@ -16,6 +8,7 @@ import { Gauge, noFigure, windowMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { type HealthTiming, ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
 const stuckTimeouts = 4;
@@ -25,7 +18,7 @@ const lagTimeouts = 30;
 
 /** What a health monitor works with. */
 export interface HealthDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly survey: Pick<ApplySurvey, "ask">;
   readonly lag: Pick<ApplyLag, "waitingTicks">;

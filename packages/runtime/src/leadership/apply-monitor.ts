@@ -1,9 +1,10 @@
-import type { NodeId, RaftNode, Ticks } from "@quorate/core";
+import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { RunningCall } from "../state/apply-queue.ts";
 import type { ApplyLag } from "../state/lag.ts";
 import type { ApplyProgress } from "./situation.ts";
+import type { CoreView } from "../api/core.ts";
 
 // In election timeouts:
 /** For how long a leader holds commands back before it makes way for a faster voter. */
@@ -19,7 +20,7 @@ const forgetTimeouts = 3600;
 
 /** What an apply monitor works with. */
 export interface ApplyMonitorDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly lag: ApplyLag;
   readonly survey: ApplySurvey;

@@ -1,4 +1,5 @@
-import { none, type RaftNode } from "@quorate/core";
+import { none } from "@quorate/core";
+import type { CoreOf } from "../api/core.ts";
 
 /** When a node campaigns without waiting for its first election timeout. */
 export interface FirstCampaignOptions {
@@ -10,14 +11,14 @@ export interface FirstCampaignOptions {
 
 /** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
 export class FirstCampaign {
-  readonly #node: RaftNode;
+  readonly #node: CoreOf<"leadership">;
   readonly #loop: { wake(): void };
   #mayLeadAlone: boolean;
   #state: "due" | "waits" | "over";
 
   constructor(
     { leadsAlone, leadsFirst }: FirstCampaignOptions,
-    node: RaftNode,
+    node: CoreOf<"leadership">,
     loop: { wake(): void },
   ) {
     this.#node = node;

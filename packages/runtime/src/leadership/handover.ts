@@ -1,17 +1,18 @@
-import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
+import { type NodeId, none, RaftError, type Term, type Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipHistory } from "./history.ts";
 import type { Inquiry } from "./inquiry.ts";
 import { chooseLeader } from "./rule.ts";
 import type { Wish } from "./situation.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** Receives the new leader, or the reason why nobody took over. Called once. */
 export type TransferReply = (result: NodeId | RaftError) => void;
 
 /** What a handover works with. */
 export interface HandoverDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"leadership">;
   readonly clock: Clock;
   isConnected(id: NodeId): boolean;
   /** The core has new work. */

@@ -20,9 +20,11 @@ import { Inquiry, type InquiryDeps, type InquiryOptions, type Occasion } from ".
 import { PriorityDelay } from "./priority.ts";
 import { chooseLeader, type Decision } from "./rule.ts";
 import type { Wish } from "./situation.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** What leadership works with. */
 export interface LeadershipDeps extends InquiryDeps, HandoverDeps {
+  readonly node: CoreOf<"leadership">;
   readonly applyMonitor?: ApplyMonitor;
 }
 

@@ -5,7 +5,6 @@ import {
   type MessageKind,
   type NodeId,
   RaftError,
-  type RaftNode,
   shown,
   type Term,
 } from "@quorate/core";
@@ -21,19 +20,11 @@ import {
   type Forward,
   type Frame,
   readBatch,
-  type Runs,
 } from "@quorate/wire";
-import type { ApplySurvey, SurveyListener } from "../calls/apply-survey.ts";
-import { type Calls, methods } from "../calls/calls.ts";
-import type { CompanionLink } from "../calls/companion-link.ts";
-import type { Digests } from "../digests/digests.ts";
-import type { Events } from "../observe/events.ts";
-import type { Forwarding } from "../calls/forwarding.ts";
-import type { Proposals } from "../calls/proposals.ts";
-import type { SnapshotReceiver } from "../snapshots/receiver.ts";
-import type { SnapshotSender } from "../snapshots/sender.ts";
-import type { CommandBuffers } from "../state/command-buffers.ts";
-import type { CommandGate } from "../versions/gate.ts";
+import { methods } from "../calls/calls.ts";
+import { isBacklogFull } from "../admission/follower-backlog.ts";
+import type { TickSchedule } from "../time/idle.ts";
+import type { Rooms } from "./rooms.ts";
 
 /**
  * The kinds of message that the core must not receive directly from the network. It may learn of a
@@ -46,58 +37,8 @@ const withFrames: ReadonlySet<MessageKind> = new Set<MessageKind>([
   "transfer-leader",
 ]);
 
-/** The dependencies of `Inbox`. */
-export interface InboxDeps {
-  readonly node: RaftNode;
-  /**
-   * Receives the encoded records of the entries that arrive, so that they need not be encoded
-   * again.
-   */
-  readonly runs: Runs;
-  readonly buffers: CommandBuffers | undefined;
-  readonly events: Events;
-  readonly forwarding: Forwarding;
-  readonly proposals: Proposals;
-  readonly calls: Calls;
-  readonly companions: readonly Pick<CompanionLink<never, unknown>, "onCall" | "onResult">[];
-  readonly gate: CommandGate | undefined;
-  readonly survey: ApplySurvey;
-  readonly leadership: SurveyListener;
-  readonly digests: Digests;
-  readonly sender: SnapshotSender;
-  readonly receiver: SnapshotReceiver;
-  /** Called for each message that was accepted. */
-  onMessage(message: Message): void;
-  /** Whether so much waits for the disk or the state machine that appends must be dropped. */
-  isBehind(): boolean;
-  /** Whether the state machine is so far behind that this node declines a transfer of leadership. */
-  isStalled(): boolean;
-  /**
-   * Whether this node is a leader that starts no reads. It drops requests for a read index, which
-   * their senders will repeat.
-   */
-  isSilent(): boolean;
-  /**
-   * Whether `message` belongs to a candidacy that would found a second group beside the existing
-   * one.
-   */
-  isFutile(message: Message): boolean;
-  /** Whether the node that forwarded a command may still be told its outcome. */
-  maySend(): boolean;
-  /** Called when the result of a forwarded command was given to the network. */
-  onAnswered(): void;
-  /** Returns the monotonic time in milliseconds. */
-  now(): number;
-  /** How long a leader may contradict this node's log before this node stops, in milliseconds. */
-  readonly contradictionMsMax: number;
-  /**
-   * Called when entries that this node has acknowledged are gone from its disk, or the group has
-   * different entries in their place.
-   */
-  onLogLost(error: RaftError): void;
-  /** Schedules a pump, because the core has new work. */
-  wake(): void;
-}
+/** For so many election timeouts, a leader may contradict this node's log before this node stops. */
+const contradictionTimeoutCount = 10;
 
 /**
  * Processes the frames that arrive from other nodes, whether they are members or not yet known to
@@ -105,15 +46,19 @@ export interface InboxDeps {
  * changes nothing, and does not affect the messages that came with it.
  */
 export class Inbox {
-  readonly #deps: InboxDeps;
+  readonly #rooms: Rooms;
+  readonly #base: Rooms["base"];
+  readonly #schedule: TickSchedule | undefined;
   /**
    * The term whose leader has a log that contradicts this node's log, and when this node first
    * noticed.
    */
   #contradiction: { readonly term: Term; readonly sinceMs: number } | undefined;
 
-  constructor(deps: InboxDeps) {
-    this.#deps = deps;
+  constructor(rooms: Rooms, schedule: TickSchedule | undefined) {
+    this.#rooms = rooms;
+    this.#base = rooms.base;
+    this.#schedule = schedule;
   }
 
   /** Processes one frame. */
@@ -126,10 +71,11 @@ export class Inbox {
   }
 
   #take(from: NodeId, frame: Frame): void {
-    if (from === this.#deps.node.id) {
+    if (from === this.#base.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { proposals, calls, gate, sender, receiver } = this.#deps;
+    const { calls, peers, gate, leadership } = this.#rooms;
+    const { sender, receiver } = this.#rooms.snapshots;
     switch (frame.type) {
       case "raft":
         this.#onMessages(from, frame.payload);
@@ -140,7 +86,7 @@ export class Inbox {
         break;
       case "forward-result": {
         const result = decodeForwardResult(frame.payload);
-        proposals.onResult(from, result);
+        calls.proposals.onResult(from, result);
         gate?.onResult(from, result);
         break;
       }
@@ -149,9 +95,9 @@ export class Inbox {
         break;
       case "call-result": {
         const result = decodeCallResult(frame.payload);
-        calls.onResult(from, result);
-        if (this.#deps.survey.onResult(from, result, this.#deps.leadership)) this.#deps.wake();
-        for (const companion of this.#deps.companions) companion.onResult(from, result);
+        peers.calls.onResult(from, result);
+        if (peers.survey.onResult(from, result, leadership.own)) this.#base.loop.wake();
+        for (const companion of peers.companions) companion.onResult(from, result);
         gate?.onResult(from, result);
         break;
       }
@@ -181,12 +127,12 @@ export class Inbox {
    * knows all members.
    */
   #checkMember(from: NodeId): void {
-    if (isMember(this.#deps.node.confState, from)) return;
+    if (isMember(this.#base.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
   }
 
   #onMessages(from: NodeId, payload: Uint8Array): void {
-    const { node, runs, buffers } = this.#deps;
+    const { node, runs } = this.#base;
     const messages = readBatch(payload, runs);
     const { lastIndex } = node;
     for (let offset = 0; offset < messages.length; offset++) {
@@ -196,8 +142,8 @@ export class Inbox {
         this.#refuse(from, error);
       }
     }
-    if (node.lastIndex > lastIndex) buffers?.adoptFrame(payload, messages);
-    this.#deps.wake();
+    if (node.lastIndex > lastIndex) this.#rooms.disk.buffers?.adoptFrame(payload, messages);
+    this.#base.loop.wake();
   }
 
   #onMessage(from: NodeId, message: Message): void {
@@ -207,12 +153,28 @@ export class Inbox {
     if (withFrames.has(message.kind)) {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
-    if (message.kind === "read-index" && this.#deps.isSilent()) return;
-    if (message.kind === "timeout-now" && this.#deps.isStalled()) return;
-    if (this.#deps.isFutile(message)) return;
+    const { state, calls, members, leadership, observer } = this.#rooms;
+    // The sender repeats a request for a read index, and asks another node to lead.
+    if (message.kind === "read-index" && this.#base.loop.isSilent()) return;
+    if (message.kind === "timeout-now" && state.lag.isStalled) return;
+    if (members.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
-    if (!isAppend || !this.#deps.isBehind()) this.#step(message);
-    this.#deps.onMessage(message);
+    if (!isAppend || !this.#isBehind()) this.#step(message);
+    observer.onMessage(message);
+    leadership.own.onMessage(message);
+    calls.reads.onMessage(message);
+    this.#schedule?.onMessage?.(message);
+  }
+
+  /** Whether so much waits for the disk or the state machine that appends must be dropped. */
+  #isBehind(): boolean {
+    const { options, node } = this.#base;
+    const { disk, state, calls } = this.#rooms;
+    return (
+      disk.queue.unpersistedBytes > options.unpersistedBytesMax ||
+      isBacklogFull(node, state.backlog.bytes, options) ||
+      calls.memory.isBehind
+    );
   }
 
   /**
@@ -222,14 +184,14 @@ export class Inbox {
    * may be lying.
    */
   #step(message: Message): void {
-    const { node } = this.#deps;
+    const { node } = this.#base;
     try {
       node.step(message);
     } catch (error) {
       if (error instanceof RaftError && isMember(node.confState, message.from)) {
         const isLost = error.code === "log_lost";
         if (isLost || (error.code === "diverged" && this.#lasts(message.term))) {
-          this.#deps.onLogLost(error);
+          this.#base.loop.fail(error);
         }
       }
       throw error;
@@ -242,46 +204,51 @@ export class Inbox {
    * soon steps down.
    */
   #lasts(term: Term): boolean {
-    const now = this.#deps.now();
+    const { clock, tickMs, electionTimeoutTicks } = this.#base.options;
+    const now = clock.now();
     if (this.#contradiction?.term !== term) this.#contradiction = { term, sinceMs: now };
-    return now - this.#contradiction.sinceMs > this.#deps.contradictionMsMax;
+    return (
+      now - this.#contradiction.sinceMs > contradictionTimeoutCount * tickMs * electionTimeoutTicks
+    );
   }
 
   #onCall(from: NodeId, call: Call): void {
+    const { peers, gate, leadership, digests } = this.#rooms;
     if (call.method === methods.tellDigests) {
-      this.#deps.digests.onTold(from, call.payload);
+      digests.onTold(from, call.payload);
       return;
     }
     if (call.method === methods.extendCall) {
-      this.#deps.calls.onExtended(from, call);
+      peers.calls.onExtended(from, call);
       return;
     }
     if (call.method === methods.abandonCall) {
-      this.#deps.calls.onAbandoned(from, call);
+      peers.calls.onAbandoned(from, call);
       return;
     }
     // A joining node is asked three things before it knows the members: any node may ask how far it
     // has applied and which commands it has, and its leader may ask its companion.
     if (call.method === methods.askApplied) {
-      this.#deps.survey.onCall(from, call, this.#deps.leadership);
+      peers.survey.onCall(from, call, leadership.own);
       return;
     }
-    if (call.method === methods.listCommands && this.#deps.gate !== undefined) {
-      this.#deps.gate.onCall(from, call);
+    if (call.method === methods.listCommands && gate !== undefined) {
+      gate.onCall(from, call);
       return;
     }
     const isForCompanion = call.method === methods.askCompanion;
-    if (!isForCompanion || from !== this.#deps.node.leader) this.#checkMember(from);
-    if (this.#deps.companions.some((companion) => companion.onCall(from, call))) return;
-    this.#deps.calls.onCall(from, call);
+    if (!isForCompanion || from !== this.#base.node.leader) this.#checkMember(from);
+    if (peers.companions.some((companion) => companion.onCall(from, call))) return;
+    peers.calls.onCall(from, call);
   }
 
   #onForward(from: NodeId, { requestId, command, timeoutMs }: Forward): void {
-    const { forwarding, proposals } = this.#deps;
+    const { forwarding } = this.#rooms.peers.deps;
+    const { proposals } = this.#rooms.calls;
     if (!forwarding.isNew(from, requestId)) return;
     proposals.submitRemote(from, command, timeoutMs, (result) => {
-      if (this.#deps.maySend()) forwarding.answer(from, requestId, result);
-      if (!(result instanceof RaftError)) this.#deps.onAnswered();
+      if (this.#base.loop.maySend()) forwarding.answer(from, requestId, result);
+      if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
     });
   }
 
@@ -291,6 +258,6 @@ export class Inbox {
    */
   #refuse(from: NodeId, error: unknown): void {
     if (!(error instanceof RaftError)) throw error;
-    this.#deps.events.refuse(from, error);
+    this.#base.events.refuse(from, error);
   }
 }

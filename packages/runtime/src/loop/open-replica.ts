@@ -47,6 +47,7 @@ import { StartDisk } from "../start/disk.ts";
 import { Scope } from "../time/scope.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 import { allEnded } from "../time/all-ended.ts";
+import { RunningReplica } from "./replica.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
 type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
@@ -135,16 +136,16 @@ export async function openHostedReplica<Query, Answer>(
   return open({ ...validateReplicaOptions(options), liveness, hostHealth });
 }
 
-async function open<Query, Answer>(
-  options: LoopOptions<Query, Answer>,
-): Promise<Replica<Query, Answer>> {
+/** The rooms only pass queries and answers on, so they do not carry the types of those. */
+function open<Query, Answer>(options: LoopOptions<Query, Answer>): Promise<Replica<Query, Answer>>;
+async function open(options: LoopOptions): Promise<Replica<unknown, unknown>> {
   const { signal } = options;
   checkWanted(signal);
   const disk = new StartDisk(options.disk, signal);
   // Reading an evicted entry may open the segment that is being appended to.
   const complete = disk.opensTwice ? options : { ...options, logTailBytes: Infinity };
   const { wal, network } = await openLog(complete, walOptionsOf(complete), disk);
-  let loop: ReplicaLoop<Query, Answer> | undefined;
+  let loop: ReplicaLoop | undefined;
   try {
     // A host paces the frames of all its copies together.
     const paced = options.liveness === undefined ? new PacedNetwork(network, options) : undefined;
@@ -158,9 +159,10 @@ async function open<Query, Answer>(
       opened,
       entriesOf(wal.storage),
     );
-    await counted.open(loop.receiver, wal.wal.incarnation);
-    loop.start();
-    return loop;
+    const replica = new RunningReplica(loop);
+    await counted.open(loop.receiver(), wal.wal.incarnation);
+    loop.start(replica);
+    return replica;
   } catch (error) {
     if (loop === undefined) {
       await allEnded([wal.wal.abandon(), wal.snapshots.close(), network.close()]);

@@ -1,19 +1,13 @@
-import type { Entry, RaftNode, Storage } from "@quorate/core";
+import type { RaftNode, Storage } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
-import type { InnerCompanion } from "../api/companion.ts";
-import type { Liveness } from "../api/liveness.ts";
+import type { BaseOptions, Entries } from "../base/resources.ts";
 import type { ProcessHealth } from "../health/process.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
-import type { CompleteReplicaOptions } from "../options/replica.ts";
 
-/**
- * The options of a replica, with the additions for a member of a group that forms itself
- * (`instance`) and for a copy on a host (`liveness` and `hostHealth`).
- */
-export interface LoopOptions<Query, Answer> extends CompleteReplicaOptions<Query, Answer> {
-  readonly instance?: InnerCompanion<Query, Answer> | undefined;
-  readonly liveness?: Liveness | undefined;
+/** The options of a replica, with those that only its assembly and its loop need. */
+export interface LoopOptions<Query = unknown, Answer = unknown> extends BaseOptions<Query, Answer> {
+  /** Measures for all replicas of a host. */
   readonly hostHealth?: ProcessHealth | undefined;
   /** Releases the lock that `lockDisk` took. Never rejects. */
   readonly unlockDisk?: (() => Promise<void>) | undefined;
@@ -34,12 +28,6 @@ export interface Opened {
   /** The network, with its counters. */
   readonly network: CountedNetwork;
 }
-
-/**
- * The entries that were read from the disk, some of which may already be applied, or be hollow. No
- * closure may capture this, since that would keep the entries in memory.
- */
-export type Entries = Iterable<Entry>;
 
 /** All entries of `storage`, including those of its outline. They can be iterated any number of times. */
 export function entriesOf({ outline, entries }: Storage): Entries {

@@ -1,58 +1,46 @@
 import type { Status } from "@quorate/core";
-import type { ReplicaFigures } from "../api/figures.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import type { ReplicaParts } from "./parts.ts";
+import { figuresOf, type FigureSources } from "../observe/figures.ts";
+import type { Rooms } from "./rooms.ts";
 import type { ReplicaState } from "./state.ts";
 
-/** The parts that contribute to a status. */
-type StatusParts = Pick<
-  ReplicaParts<never, never>,
-  | "applyBacklog"
-  | "background"
-  | "diskQueue"
-  | "diskGuard"
-  | "digests"
-  | "gate"
-  | "idleGroup"
-  | "leadership"
-  | "memory"
-  | "observer"
-  | "pending"
-  | "proposals"
-  | "receiver"
-  | "sender"
->;
-
-/** Assembles the status of a replica from its core, its state, its parts and its figures. */
+/** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
 export function replicaStatusOf(
-  clusterId: string,
-  core: Status,
+  status: Status,
   state: ReplicaState,
-  parts: StatusParts,
-  figures: ReplicaFigures,
+  rooms: Rooms,
+  sources: FigureSources,
 ): ReplicaStatus {
-  const { applyBacklog, diskQueue, diskGuard, digests, leadership, memory, observer, pending } =
-    parts;
-  const { gate, proposals, receiver, sender } = parts;
-  const status = parts.idleGroup?.amend(core) ?? core;
+  const { base, disk, peers, gate, observer, digests } = rooms;
+  const { outbox, contacts } = rooms.network;
+  const { snapshotter, sender, receiver } = rooms.snapshots;
+  const { proposals, reads, memory } = rooms.calls;
+  const leadership = rooms.leadership.own;
+  const figures = figuresOf(status, sources, {
+    outbox,
+    proposals,
+    reads,
+    snapshotter,
+    events: base.events,
+  });
   // Spreading objects of this size would take a hundred times as long.
   return Object.assign(status, observer.report(status), figures, {
-    clusterId,
+    clusterId: base.options.clusterId,
     state: state.kind,
     failure: state.kind === "failed" ? state.error.message : undefined,
     leadershipEnd: leadership.lastEnd,
     slowMembers: leadership.history.shownSlow,
     lastHandover: leadership.history.lastHandover,
-    connected: observer.contacts.connected,
-    pending,
+    connected: contacts.connected,
+    pending: { proposals: proposals.count, reads: reads.count, calls: peers.calls.count },
     snapshots: { sending: sender.sending, receiving: receiver.receiving },
     proposalBytes: proposals.bytes,
-    unpersistedBytes: diskQueue.unpersistedBytes,
-    unappliedBytes: applyBacklog.bytes,
+    unpersistedBytes: disk.queue.unpersistedBytes,
+    unappliedBytes: rooms.state.backlog.bytes,
     digest: digests.status,
-    diskLacks: diskGuard.lack,
+    diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
-    failingTasks: parts.background.failing(),
+    failingTasks: base.background.failing(),
   });
 }

@@ -9,7 +9,6 @@ import {
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   sameConfState,
   type Term,
 } from "@quorate/core";
@@ -38,10 +37,11 @@ import { isSameOrigin, newOrigin, readableOrigin } from "../network/origin.ts";
 import type { Clock, Introduction, Peer, Random } from "../api/ports.ts";
 import { looksAlike, viewOf } from "./view.ts";
 import { LazySet } from "../time/lazy-collections.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** What the table of members works with. */
 export interface MembersDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"members">;
   readonly clock: Clock;
   readonly random: Random;
   /** An election timeout, in milliseconds. */

@@ -5,7 +5,6 @@ import {
   none,
   quorum,
   RaftError,
-  type RaftNode,
   shown,
   type Term,
 } from "@quorate/core";
@@ -22,10 +21,11 @@ import { RestoreWait } from "./restore-wait.ts";
 import { memberOf, type Membership } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** What an operation works with. */
 export interface MemberOperationDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"members">;
   readonly clock: Clock;
   /** An election timeout, in milliseconds: a round of catching up must take less than this. */
   readonly electionTimeoutMs: number;

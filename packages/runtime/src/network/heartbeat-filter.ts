@@ -1,5 +1,6 @@
-import type { Message, NodeId, RaftNode, Ticks } from "@quorate/core";
+import type { Message, NodeId, Ticks } from "@quorate/core";
 import { isOneOfMany, idleLearnerTimeouts } from "../time/idle.ts";
+import type { CoreView } from "../api/core.ts";
 
 type Heartbeat = Extract<Message, { readonly kind: "heartbeat" }>;
 
@@ -12,7 +13,7 @@ type Heartbeat = Extract<Message, { readonly kind: "heartbeat" }>;
  * - as a learner of a large group in which all is well, one in `idleLearnerTimeouts`.
  */
 export class HeartbeatFilter {
-  readonly #node: RaftNode;
+  readonly #node: CoreView;
   readonly #timeoutTicks: Ticks;
   /** What each peer was sent last, until its next heartbeat is due. */
   readonly #toVoters = new Map<NodeId, Heartbeat>();
@@ -20,7 +21,7 @@ export class HeartbeatFilter {
   /** The ticks since those of the learners were last due. */
   #waitedTicks: Ticks = 0;
 
-  constructor(node: RaftNode, electionTimeoutTicks: Ticks) {
+  constructor(node: CoreView, electionTimeoutTicks: Ticks) {
     this.#node = node;
     this.#timeoutTicks = electionTimeoutTicks;
   }

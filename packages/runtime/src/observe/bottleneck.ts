@@ -1,8 +1,9 @@
-import { type NodeId, none, type RaftNode } from "@quorate/core";
+import { type NodeId, none } from "@quorate/core";
 import type { Window } from "../admission/window.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
 const askedMsMin = 500;
@@ -19,7 +20,7 @@ const turnCount = 10;
 
 /** What the search for a bottleneck works with. */
 export interface BottleneckDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly survey: Pick<ApplySurvey, "poll">;
   readonly admission: { readonly waitingMs: number; readonly window: Window | undefined };

@@ -2,12 +2,12 @@ import { membersOf, type Status } from "@quorate/core";
 import type { Wal } from "@quorate/wal";
 import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figures.ts";
 import type { CountedNetwork } from "../network/counted.ts";
-import type { Events } from "./events.ts";
 import type { Outbox } from "../network/outbox.ts";
 import type { Proposals } from "../calls/proposals.ts";
 import type { Reads } from "../calls/reads.ts";
 import type { RoleMonitor } from "./role-monitor.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
+import type { Events } from "../base/events.ts";
 
 /** Where figures come from, apart from the counting parts. */
 export interface FigureSources {

@@ -1,13 +1,4 @@
-import {
-  at,
-  type Message,
-  type NodeId,
-  none,
-  type RaftNode,
-  type Status,
-  type Ticks,
-} from "@quorate/core";
-import { Contacts } from "./contacts.ts";
+import { at, type Message, type NodeId, none, type Status, type Ticks } from "@quorate/core";
 import { ElectionMonitor } from "./election-monitor.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
@@ -16,26 +7,22 @@ import { largeMessageBytes } from "../options/frames.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
 import type { Clock, Network } from "../api/ports.ts";
 import type { BottleneckMonitor } from "./bottleneck.ts";
-import type { ApplyPace } from "../state/pace.ts";
 import { Stall } from "../time/stall.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
+import type { CoreView } from "../api/core.ts";
+import type { Contacts } from "../network/contacts.ts";
+import type { StateParts } from "../state/parts.ts";
 
 /** What an observer works with. */
 export interface ObserverDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   readonly clock: Clock;
   readonly network: Pick<Network, "isNarrow">;
-  /** The parts of the replica from which it gets information for a report. */
-  readonly parts: ObservedParts;
-}
-
-/** The parts of a replica, as far as an observer uses them. */
-export interface ObservedParts {
+  readonly contacts: Contacts;
   readonly leadership: Pick<Leadership, "health">;
-  readonly applyQueue: { readonly running: string | undefined };
-  readonly state: { readonly pace: ApplyPace };
+  readonly state: StateParts;
   readonly admission: { readonly isCongested: boolean };
-  readonly bottlenecks: Pick<BottleneckMonitor, "overload" | "applyOverloadedMs">;
+  readonly bottlenecks: BottleneckMonitor;
   readonly reads: { readonly oldest: unknown };
   readonly members: Pick<Members, "change" | "origin" | "apart">;
 }
@@ -59,7 +46,7 @@ const uncommittedBytesDefault = 64 * 1024 * 1024;
 
 /** Watches a replica, so that its behaviour can be explained. It changes nothing. */
 export class Observer {
-  readonly contacts: Contacts;
+  readonly bottlenecks: BottleneckMonitor;
   readonly #deps: ObserverDeps;
   readonly #options: ObserverOptions;
   readonly #elections: ElectionMonitor;
@@ -83,7 +70,7 @@ export class Observer {
   constructor(options: ObserverOptions, deps: ObserverDeps) {
     this.#options = options;
     this.#deps = deps;
-    this.contacts = new Contacts(deps.clock);
+    this.bottlenecks = deps.bottlenecks;
     this.#elections = new ElectionMonitor(deps.clock);
   }
 
@@ -91,18 +78,10 @@ export class Observer {
   onFrame(from: NodeId): void {
     const { node, clock } = this.#deps;
     const now = clock.now();
-    this.contacts.onHeard(from, node.confState, now);
+    this.#deps.contacts.onHeard(from, node.confState, now);
     if (node.leader !== from) return;
     this.#heardLeader = from;
     this.#leaderHeardMs = now;
-  }
-
-  onDisconnected(peer: NodeId, reason: string): void {
-    this.contacts.onDisconnected(peer, reason, this.#deps.node.confState);
-  }
-
-  onConnectFailed(peer: NodeId, reason: string): void {
-    this.contacts.onConnectFailed(peer, reason, this.#deps.node.confState);
   }
 
   /** This node received and processed `message`. */
@@ -134,6 +113,7 @@ export class Observer {
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
   onTicks(lateMs: number, isFull: boolean): void {
     const now = this.#deps.clock.now();
+    this.bottlenecks.onTicks(lateMs);
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
     if (this.#deps.node.leader !== none) this.#elections.onLed();
@@ -148,7 +128,7 @@ export class Observer {
     const { tickMs, electionTimeoutTicks } = this.#options;
     const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } =
       this.#options;
-    const { clock, parts } = this.#deps;
+    const { clock, bottlenecks, members } = this.#deps;
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
@@ -156,14 +136,14 @@ export class Observer {
     this.#noteLate(0, now);
     const leader = this.#heardLeader;
     return {
-      runningMs: this.contacts.runningMs,
+      runningMs: this.#deps.contacts.runningMs,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       peers: this.#contactsOf(status, now),
       handOver: this.#handOver,
       leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
       election: this.#elections.report(),
       strain: this.#strain(now),
-      overload: parts.bottlenecks.overload,
+      overload: bottlenecks.overload,
       limits: {
         proposalCountMax,
         proposalBytesMax,
@@ -171,15 +151,15 @@ export class Observer {
         unappliedBytesMax,
         uncommittedBytesMax: this.#options.raft.uncommittedBytesMax ?? uncommittedBytesDefault,
       },
-      memberChange: parts.members.change,
-      origin: parts.members.origin,
-      apart: parts.members.apart,
+      memberChange: members.change,
+      origin: members.origin,
+      apart: members.apart,
     };
   }
 
   #contactsOf({ confState, id }: Status, now: number): readonly PeerContact[] {
     const { network } = this.#deps;
-    return this.contacts
+    return this.#deps.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact): PeerContact =>
         network.isNarrow?.(contact.id) === true ? { ...contact, isNarrow: true } : contact,
@@ -193,13 +173,13 @@ export class Observer {
   }
 
   #strain(now: number): Strain {
-    const { leadership, applyQueue, state, admission, bottlenecks } = this.#deps.parts;
+    const { leadership, state, admission, bottlenecks } = this.#deps;
     const { writingTicks, isStuck } = leadership.health.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),
       applyStalledMs: this.#apply.lastedMs(now),
-      runningCall: applyQueue.running,
+      runningCall: state.queue.running,
       applyOverloadedMs: bottlenecks.applyOverloadedMs,
       isCongested: admission.isCongested,
       applyBlockedMs: state.pace.repeatedBlockMs,
@@ -218,14 +198,14 @@ export class Observer {
     this.#commit.look(hasUncommitted ? commitIndex : undefined, now);
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
-    this.#read.look(this.#deps.parts.reads.oldest, now);
+    this.#read.look(this.#deps.reads.oldest, now);
     const { tickMs, electionTimeoutTicks } = this.#options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
       // The size of a message is no explanation if the follower does not answer small ones either.
-      const isSilent = this.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
+      const isSilent = this.#deps.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
       if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
       else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
     }

@@ -1,10 +1,11 @@
-import { type NodeId, none, type RaftNode, type RoleKind, type Term } from "@quorate/core";
+import { type NodeId, none, type RoleKind, type Term } from "@quorate/core";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { LeadershipEnd } from "../api/status.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** Detects changes of a node's role, and of its leader, since the last check. */
 export class RoleMonitor {
-  readonly #node: RaftNode;
+  readonly #node: CoreView;
   #term: Term;
   #leader: NodeId;
   #role: RoleKind;
@@ -14,7 +15,7 @@ export class RoleMonitor {
   #won = 0;
   #leaderChanges = 0;
 
-  constructor(node: RaftNode) {
+  constructor(node: CoreView) {
     this.#node = node;
     this.#term = node.term;
     this.#leader = node.leader;

@@ -89,6 +89,3 @@ export function snapshotFailed(error: unknown): RaftError {
 
 /** Returns `step`, and has it reported if the wait for `what` takes too long. */
 export type Watch = <T>(what: string, step: Promise<T>) => Promise<T>;
-
-/** How long a replica that closes waits for a call that only reads the state, in milliseconds. */
-export const closeWaitMs = 10_000;

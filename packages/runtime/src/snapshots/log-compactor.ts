@@ -1,13 +1,14 @@
-import { type Entry, type LogIndex, none, type RaftNode } from "@quorate/core";
+import { type Entry, type LogIndex, none } from "@quorate/core";
 import type { SnapshotStore, Wal } from "@quorate/wal";
 import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** What compacting the log works with. */
 export interface LogCompactorDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"snapshots">;
   readonly store: SnapshotStore;
   readonly log: Pick<
     Wal,

@@ -4,7 +4,6 @@ import {
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   sameBytes,
   type Snapshot,
   type Term,
@@ -24,10 +23,11 @@ import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
 import { LazySet } from "../time/lazy-collections.ts";
+import type { CoreOf } from "../api/core.ts";
 
 /** What the receiver of snapshots works with. */
 export interface SnapshotReceiverDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"snapshots">;
   readonly clock: Clock;
   readonly network: Network;
   readonly store: SnapshotStore;

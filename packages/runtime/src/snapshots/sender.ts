@@ -7,7 +7,6 @@ import {
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   type Term,
 } from "@quorate/core";
 import type { SnapshotStore } from "@quorate/wal";
@@ -23,17 +22,19 @@ import { Scope } from "../time/scope.ts";
 import type { SnapshotSending } from "../api/status.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { Clock, Network, Random, Timer } from "../api/ports.ts";
-import { closeWaitMs, orFailed, type Watch } from "./content.ts";
+import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { newSnapshotId, PinnedSource, type SnapshotSource, storedSource } from "./source.ts";
 import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
+import type { CoreOf } from "../api/core.ts";
+import { closeWaitMs } from "../state/close-wait.ts";
 
 /** What the sender of snapshots works with. */
 export interface SnapshotSenderDeps {
-  readonly node: RaftNode;
+  readonly node: CoreOf<"snapshots">;
   readonly clock: Clock;
   readonly background: Background;
   readonly random: Random;

@@ -25,8 +25,9 @@ import {
   withoutContent,
   writeSnapshot,
 } from "./capture.ts";
-import { closeWaitMs, orFailed, type Watch } from "./content.ts";
+import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import { closeWaitMs } from "../state/close-wait.ts";
 
 /** What taking snapshots works with. */
 export interface SnapshotterDeps extends LogCompactorDeps, CaptureDeps {
@@ -124,6 +125,10 @@ export class Snapshotter {
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = deps.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
+  }
+
+  /** Begins to drop the copy of a durable state that a crash during its restore has left behind. */
+  start(): void {
     if (this.#secondCopy() !== undefined) this.#begin();
   }
 

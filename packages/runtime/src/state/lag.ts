@@ -1,4 +1,5 @@
-import { type LogIndex, none, type RaftNode, type Ticks } from "@quorate/core";
+import { type LogIndex, none, type Ticks } from "@quorate/core";
+import type { CoreView } from "../api/core.ts";
 
 /** A state machine is stalled once an entry has waited for it for this many election timeouts. */
 const stalledTimeouts = 2;
@@ -8,13 +9,13 @@ const stalledTimeouts = 2;
  * process is not blamed on the state machine.
  */
 export class ApplyLag {
-  readonly #node: RaftNode;
+  readonly #node: CoreView;
   readonly #timeoutTicks: Ticks;
   /** An entry that is committed and durable here, and for how long it has been. */
   #dueIndex: LogIndex = none;
   #dueTicks: Ticks = 0;
 
-  constructor(electionTimeoutTicks: Ticks, node: RaftNode) {
+  constructor(electionTimeoutTicks: Ticks, node: CoreView) {
     this.#node = node;
     this.#timeoutTicks = electionTimeoutTicks;
   }

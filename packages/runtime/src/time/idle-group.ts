@@ -4,17 +4,17 @@ import {
   type NodeId,
   none,
   quorum,
-  type RaftNode,
   type Status,
   type Term,
   type Ticks,
 } from "@quorate/core";
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
 import type { TickSchedule, TickOptions } from "./idle.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** What an idle group depends on. */
 export interface IdleGroupDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   /** Whether a call is pending, or a part of the replica waits for ticks. */
   isBusy(): boolean;
   /** Whether any node is connected, member or not. */

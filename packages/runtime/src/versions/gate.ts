@@ -5,7 +5,6 @@ import {
   type NodeId,
   none,
   type RaftError,
-  type RaftNode,
   type Term,
 } from "@quorate/core";
 import type { Call, CallResult, ForwardResult } from "@quorate/wire";
@@ -16,10 +15,11 @@ import { Reporter, type ReporterDeps } from "./reporter.ts";
 import { Survey, type SurveyDeps } from "./survey.ts";
 import { Upgrader } from "./upgrader.ts";
 import { lackRefusal, voterRefusal } from "./words.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** What the gate works with. */
 export interface GateDeps extends SurveyDeps, ReporterDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
   /** Commands and learners that had to wait may pass now, or be refused. */
   onChanged(): void;
 }

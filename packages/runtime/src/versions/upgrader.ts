@@ -1,12 +1,13 @@
-import { membersOf, type NodeId, type RaftNode } from "@quorate/core";
+import { membersOf, type NodeId } from "@quorate/core";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
 import { pauseAfter, type ReporterDeps } from "./reporter.ts";
 import type { Survey } from "./survey.ts";
+import type { CoreView } from "../api/core.ts";
 
 /** What an upgrader works with. */
 export interface UpgraderDeps extends ReporterDeps {
-  readonly node: RaftNode;
+  readonly node: CoreView;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type ConfState, isMember, membersOf, type NodeId } from "@quorate/core";
 import type { PeerContact } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
-import { blockedPeerHint } from "../network/link-probe.ts";
+import { blockedPeerHint } from "./link-probe.ts";
 
 /** A node that this one is, was, or tries to be connected to. */
 interface Contact {

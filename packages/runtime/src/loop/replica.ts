@@ -1,0 +1,127 @@
+import { hasCode, type NodeId, RaftError } from "@quorate/core";
+import type { Disk } from "@quorate/wal";
+import type { Background } from "../api/background.ts";
+import type { ReplicaEvent } from "../api/replica-event.ts";
+import type {
+  Answered,
+  Applied,
+  CallOptions,
+  ReadOptions,
+  Replica,
+  ReplicaMembers,
+  SnapshotTaken,
+} from "../api/replica.ts";
+import type { ReplicaStatus } from "../api/status.ts";
+import type { BaseOptions } from "../base/resources.ts";
+import { flightRecordOf } from "../flight/recorded-node.ts";
+import { transferLeadership } from "../leadership/calls.ts";
+import { membersCallsOf } from "../members/calls.ts";
+import { setCallTimeout } from "../options/call-timeout.ts";
+import type { ProposalOptions } from "../options/call.ts";
+import { Scope } from "../time/scope.ts";
+import type { ReplicaLoop } from "./loop.ts";
+import type { Rooms } from "./rooms.ts";
+import { isOver, refusalIn } from "./state.ts";
+
+const noOptions: ProposalOptions = {};
+
+/** The object that users hold. It passes each call to the loop, or to the room that carries it out. */
+export class RunningReplica implements Replica<unknown, unknown> {
+  readonly id: NodeId;
+  readonly members: ReplicaMembers;
+  readonly background: Background;
+  readonly #loop: ReplicaLoop;
+  readonly #rooms: Rooms;
+  readonly #options: BaseOptions;
+
+  constructor(loop: ReplicaLoop) {
+    const { base, members, peers } = loop.rooms;
+    this.id = base.node.id;
+    this.members = membersCallsOf(members, peers.calls, base.options.memberTimeoutMs);
+    this.background = base.background;
+    this.#loop = loop;
+    this.#rooms = loop.rooms;
+    this.#options = base.options;
+    setCallTimeout(this, base.options.callTimeoutMs);
+  }
+
+  propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
+    return this.#loop.propose(command, options);
+  }
+
+  read(query: unknown, options: ReadOptions = {}): Promise<Answered<unknown>> {
+    const refusal = this.#loop.refusalOf(options);
+    if (refusal !== undefined) return Promise.reject(refusal);
+    const { timeoutMs = this.#options.callTimeoutMs } = options;
+    return this.#rooms.calls.reads.submit(query, options, timeoutMs);
+  }
+
+  transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
+    return transferLeadership(this.#rooms.peers.calls, to, options, this.#options.callTimeoutMs);
+  }
+
+  async offerLeadership(to: NodeId): Promise<void> {
+    if (isOver(this.#loop.state)) return;
+    await this.#loop.context(() => this.#rooms.leadership.own.offer(to));
+  }
+
+  forgetLeader(): NodeId {
+    const refusal = refusalIn(this.#loop.state);
+    if (refusal !== undefined) throw refusal;
+    this.#rooms.base.loop.wake();
+    return this.#rooms.base.node.forgetLeader();
+  }
+
+  async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
+    const refusal = this.#loop.refusalOf(options);
+    if (refusal !== undefined) throw refusal;
+    const scope = Scope.ofCall(this.#options.clock, options, this.#options.callTimeoutMs);
+    try {
+      const { snapshot, contentBytes } = await scope.wait(
+        "a snapshot",
+        this.#loop.context(() => this.#rooms.snapshots.snapshotter.take()),
+      );
+      return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
+    } catch (error) {
+      if (!hasCode(error, "aborted")) throw error;
+      // The snapshot goes on without its caller, so the outcome is unknown.
+      throw new RaftError("aborted", "the call was aborted", { cause: options.signal?.reason });
+    }
+  }
+
+  status(): ReplicaStatus {
+    return this.#loop.status();
+  }
+
+  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    return this.#rooms.backups.write(disk, options);
+  }
+
+  get mayBeStrained(): boolean {
+    const { state, calls, leadership } = this.#rooms;
+    if (leadership.own.history.shownSlow !== undefined) return true;
+    const isSlow = calls.admission.waitingMs > 0 || state.pace.repeatedBlockMs > 0;
+    return (
+      isSlow ||
+      state.queue.running !== undefined ||
+      this.#rooms.base.background.failing() !== undefined
+    );
+  }
+
+  noteOverload(): void {
+    this.#rooms.calls.admission.onWaiting();
+  }
+
+  flightRecord(): Uint8Array | undefined {
+    const state = this.#loop.state;
+    return flightRecordOf(this.#rooms.base.node, state.kind === "failed" ? state.error : undefined);
+  }
+
+  subscribe(listener: (event: ReplicaEvent) => void): () => void {
+    return this.#rooms.base.events.subscribe(listener);
+  }
+
+  close(): Promise<void> {
+    return this.#loop.close();
+  }
+}

@@ -1,0 +1,94 @@
+// This file tells the rooms of the events that concern several of them, in the order that they need.
+import { type NodeId, RaftError } from "@quorate/core";
+import type { Replica } from "../api/replica.ts";
+import { checkVoter } from "../members/parts.ts";
+import { restoredMembership } from "../members/table.ts";
+import { prepareForJoiner } from "../snapshots/for-joiner.ts";
+import type { Restorable } from "../state/apply-queue.ts";
+import type { Rooms } from "./rooms.ts";
+
+/** Something has arrived from `peer`, or an idle peer counts as heard from. */
+export function tellHeard({ observer, leadership }: Rooms, peer: NodeId): void {
+  observer.onFrame(peer);
+  leadership.leaderMonitor.onHeard(peer);
+}
+
+/** A connection to `peer` was made. */
+export function tellConnected(
+  rooms: Rooms,
+  peer: NodeId,
+  incarnation: Uint8Array | undefined,
+): void {
+  const { node, events, loop } = rooms.base;
+  rooms.network.onConnected(peer);
+  rooms.members.onConnected(peer, incarnation);
+  events.emit({ kind: "peer-connected", peer });
+  if (rooms.network.outbox.makeUp(peer, node)) loop.wake();
+  rooms.leadership.onConnected();
+  rooms.snapshots.sender.onConnected(peer);
+  rooms.digests.onConnected(peer);
+  rooms.gate?.onConnected(peer);
+  rooms.calls.onConnected();
+}
+
+/** The connection to `peer` was lost. */
+export function tellDisconnected(rooms: Rooms, peer: NodeId, reason: string): void {
+  rooms.network.onDisconnected(peer, reason);
+  rooms.snapshots.sender.onDisconnected(peer);
+  rooms.leadership.own.onDisconnected(peer);
+  rooms.base.loop.wake();
+  rooms.calls.onDisconnected(peer);
+  rooms.gate?.onDisconnected(peer);
+  rooms.base.events.emit({ kind: "peer-disconnected", peer, reason });
+}
+
+/** The state machine was restored from a snapshot, and the core knows that. */
+export function tellRestored(rooms: Rooms, { snapshot, members }: Restorable): void {
+  const { confState, index, term } = snapshot;
+  rooms.members.onRestored(restoredMembership(confState, members));
+  rooms.snapshots.snapshotter.onRestored(snapshot);
+  rooms.digests.onRestored();
+  rooms.gate?.onApplied(term);
+  rooms.calls.proposals.onRestored(index);
+  rooms.snapshots.receiver.onRestored(index);
+  rooms.instrumentation?.restored(index);
+}
+
+/**
+ * Settles every call and stops all rooms. Calls that cannot have taken effect fail with
+ * `untouched`, and the others with `pending`. Resolves when nothing but the log is left running.
+ */
+export async function stopRooms(
+  rooms: Rooms,
+  untouched: RaftError,
+  pending: RaftError,
+): Promise<void> {
+  rooms.network.contacts.clear();
+  rooms.calls.stop(untouched, pending);
+  rooms.leadership.stop(pending);
+  // The parts that wait for their turn at the state machine stop first, so that the apply queue
+  // can finish.
+  const { bootstrap, digests, snapshots, backups, disk, state } = rooms;
+  await Promise.all(
+    [bootstrap, digests, snapshots, backups, disk, state].map((room) => room.stop()),
+  );
+}
+
+/** The replica has begun to work, so its companions can. */
+export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>): void {
+  const { network, snapshots, peers, members } = rooms;
+  const { options, node, store } = rooms.base;
+  for (const companion of peers.companions) {
+    companion.start({
+      replica,
+      reserveBytes: options.reserveBytes,
+      restoredIndex: () => members.membership.table.restoredIndex,
+      lease: () => members.membership.table.lease,
+      proposeLease: (lease, index) => members.proposeLease(lease, index),
+      connected: () => network.contacts.connected,
+      isUnfit: (id) => checkVoter(rooms, id) instanceof RaftError,
+      prepareSnapshot: () =>
+        prepareForJoiner(snapshots.snapshotter, store.newest, node.appliedIndex),
+    });
+  }
+}

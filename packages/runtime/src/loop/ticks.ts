@@ -1,0 +1,95 @@
+import type { Ticks } from "@quorate/core";
+import { IdleGroup } from "../time/idle-group.ts";
+import { IdleTicks } from "../time/idle-ticks.ts";
+import type { TickSchedule } from "../time/idle.ts";
+import { Ticker } from "../time/ticker.ts";
+import type { Rooms } from "./rooms.ts";
+import { tellHeard } from "./tell.ts";
+
+/**
+ * Passes ticks to the rooms and to the core, and lets an idle group take fewer of them.
+ *
+ * While the disk is full (see `DiskGuard`), the core receives no ticks as long as nothing can be written, and
+ * also for a while so that a replica with room can take over. Without ticks, a leader falls silent and a
+ * follower does not campaign. Messages are still answered, unless the answer would promise something about
+ * the disk.
+ */
+export class ReplicaTicks {
+  /** Withholds ticks while the group is idle. Present only on a host. */
+  readonly idleGroup: IdleGroup | undefined;
+  readonly schedule: TickSchedule | undefined;
+  readonly #rooms: Rooms;
+  #ticker: Ticker | undefined;
+
+  constructor(rooms: Rooms) {
+    const { options, node, loop } = rooms.base;
+    this.#rooms = rooms;
+    this.idleGroup =
+      options.liveness &&
+      new IdleGroup(options, options.liveness, {
+        node,
+        isBusy: () => needsTicks(rooms),
+        wake: loop.wake,
+        hasContact: () => rooms.network.contacts.connected.length > 0,
+        onHeard: (peer) => tellHeard(rooms, peer),
+      });
+    this.schedule = options.instance ? new IdleTicks(options, node) : this.idleGroup;
+  }
+
+  start(): void {
+    const { options, loop } = this.#rooms.base;
+    this.#ticker = new Ticker(
+      options.clock,
+      options.tickMs,
+      options.tickCatchUpMax,
+      (count, lateMs) => loop.resume(() => this.#onTicks(count, lateMs)),
+    );
+  }
+
+  /** Decides after a pump when the next ticks come, and whether their timer keeps the process alive. */
+  adjust(): void {
+    this.#ticker?.keepAlive(!this.#rooms.leadership.own.isAlone);
+    this.#ticker?.setStride(this.schedule?.stride(this.#isCalm()) ?? 1);
+  }
+
+  stop(): void {
+    this.#ticker?.stop();
+    this.idleGroup?.stop();
+  }
+
+  #isCalm(): boolean {
+    const { base, members } = this.#rooms;
+    return base.options.instance?.isCalm() === true && members.change === undefined;
+  }
+
+  #onTicks(count: Ticks, lateMs: number): void {
+    const { base, network, state, disk, calls, gate, leadership, observer } = this.#rooms;
+    leadership.leaderMonitor.onTicks(count);
+    network.onTicks(count, this.#isCalm());
+    disk.onTicks(count);
+    base.background.checkWaits();
+    state.lag.onTicks(count);
+    calls.onTicks(count, lateMs);
+    observer.onTicks(lateMs, base.loop.isDiskFull());
+    gate?.onTicks();
+    const unheld = this.schedule?.onTicks(count) ?? count;
+    if (unheld === 0) calls.memory.onTicksHeld();
+    if (!disk.guard.isAtRest) {
+      leadership.own.onTicks(count, lateMs);
+      const passing = leadership.own.isFrozen ? 0 : unheld;
+      for (let tick = 0; tick < passing; tick++) base.node.tick();
+    }
+    base.loop.wake();
+  }
+}
+
+/** Whether a group on a host must not go idle. Every room that can need ticks or pumps is asked here. */
+function needsTicks({ calls, disk, members, gate, leadership }: Rooms): boolean {
+  return (
+    calls.needsTicks ||
+    disk.needsTicks ||
+    members.isBusy ||
+    gate?.isBusy === true ||
+    leadership.own.needsTicks
+  );
+}

@@ -1,0 +1,62 @@
+import type { Message, NodeId, Ticks } from "@quorate/core";
+import { BatchFramer } from "@quorate/wire";
+import type { CoreOf } from "../api/core.ts";
+import type { ReplicaBase } from "../base/resources.ts";
+import { Contacts } from "./contacts.ts";
+import { HeartbeatFilter } from "./heartbeat-filter.ts";
+import { Outbox } from "./outbox.ts";
+import { ProbeFilter } from "./probe-filter.ts";
+import { withShortProbes } from "./short-probes.ts";
+
+/** What the network needs of the rooms that are built after it. */
+export interface NetworkHooks {
+  /** Called with all messages that are being sent. */
+  readonly onSent: (messages: readonly Message[]) => void;
+  /** Whether `message` must not be sent, because it would help to found a second group. */
+  readonly isFutile: (message: Message) => boolean;
+}
+
+/** The way of the core's messages to other nodes, and what is known about the connections to them. */
+export class NetworkParts {
+  readonly outbox: Outbox;
+  readonly contacts: Contacts;
+  readonly #node: CoreOf<"network">;
+  readonly #probes: ProbeFilter;
+  /** Present only in a group that forms itself. */
+  readonly #heartbeats: HeartbeatFilter | undefined;
+
+  constructor({ options, node, runs }: ReplicaBase<CoreOf<"network">>, hooks: NetworkHooks) {
+    const { clock, network, electionTimeoutTicks, instance, liveness } = options;
+    const framer = new BatchFramer(runs, liveness === undefined);
+    const onUnreachable = (peer: NodeId): void => node.reportUnreachable(peer);
+    this.outbox = new Outbox(network, onUnreachable, hooks.onSent, hooks.isFutile, framer);
+    this.contacts = new Contacts(clock);
+    this.#node = node;
+    this.#probes = new ProbeFilter(node, network, electionTimeoutTicks);
+    this.#heartbeats = instance && new HeartbeatFilter(node, electionTimeoutTicks);
+  }
+
+  /** Returns `messages` without needless heartbeats and repeated probes, and with long probes cut short. */
+  needed(messages: readonly Message[]): readonly Message[] {
+    const selected = this.#heartbeats?.select(messages) ?? messages;
+    return withShortProbes(this.#probes.select(selected), this.#node);
+  }
+
+  /** `isCalm` says that all members are well, and that no change of them waits. */
+  onTicks(count: Ticks, isCalm: boolean): void {
+    this.outbox.onTicks();
+    this.#probes.onTicks(count);
+    this.#heartbeats?.onTicks(count, isCalm);
+  }
+
+  onConnected(peer: NodeId): void {
+    this.contacts.onConnected(peer);
+    this.#heartbeats?.onConnected(peer);
+  }
+
+  onDisconnected(peer: NodeId, reason: string): void {
+    this.contacts.onDisconnected(peer, reason, this.#node.confState);
+    this.#node.reportUnreachable(peer);
+    this.#probes.forget(peer);
+  }
+}
