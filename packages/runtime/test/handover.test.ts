@@ -53,6 +53,17 @@ test("the next voter is asked if the successor falls silent after its report", a
   expect(inputs).toContain("abandon-transfer");
 });
 
+test("the next voter is asked if the successor answers at first, and hangs before it campaigns", async () => {
+  const { cluster, leader, first, second } = await newGroup();
+  cluster.hub.meddle(({ to, frame }) => Number(to !== first.id || frame.type !== "raft"));
+  const transfer = new Watched(leader.replica.transferLeadership());
+  await cluster.run(100);
+  expect(leader.replica.status().transferTarget).toBe(first.id);
+  cluster.clockOf(first.id).pause();
+  await cluster.within(600, () => transfer.isSettled);
+  expect(transfer.value).toBe(second.id);
+});
+
 test("a leader that is removed passes over a follower that is behind in applying", async () => {
   const cluster = await Cluster.ready(4);
   const { leader, followers } = cluster;

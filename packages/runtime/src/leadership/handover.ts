@@ -183,6 +183,7 @@ export class Handover {
     const { progress, last } = deps.node.status();
     const isReady = (id: NodeId): boolean =>
       inquiry.hasAnswered(id, since) &&
+      3 * inquiry.followers.silentTicks(id) < electionTimeoutTicks &&
       progress.some((peer) => peer.id === id && peer.matchIndex >= last.index);
     const isWilling = (id: NodeId): boolean =>
       deps.isConnected(id) && !inquiry.declines(id) && (!isOverdue || isReady(id));
