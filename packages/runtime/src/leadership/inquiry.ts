@@ -130,8 +130,10 @@ export class Inquiry {
       this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
     } else if (isLookDue) {
       const lost = this.#lost();
+      // A handover asks at every tick, and goes by the answers.
+      const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(this.#options) / 3;
       if (lost.length > 0) this.#ask(lost, true);
-      else this.#answers.clear();
+      else if (!areAnswersInUse) this.#answers.clear();
     }
   }
 
