@@ -93,7 +93,7 @@ export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer>
   leave?(): Promise<void>;
 }
 
-/** What a replica offers an `InnerCompanion`, which sees the whole node. */
+/** What a replica offers an `InnerCompanion`, which can read all of the core. */
 export interface InnerHost<Query, Answer> extends LibraryHost<Query, Answer> {
   readonly node: CoreView;
   /**

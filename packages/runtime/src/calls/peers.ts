@@ -16,7 +16,7 @@ export interface PeerCallHooks {
   readonly lateMs: () => number;
 }
 
-/** The requests other than commands and reads that replicas make of one another. */
+/** The requests between replicas outside Raft's messages, with the ids and deadlines that all calls share. */
 export class PeerCalls {
   /** What any part needs to make such requests. */
   readonly deps: CallsDeps;

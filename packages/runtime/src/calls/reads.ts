@@ -236,7 +236,7 @@ export class Reads<Query, Answer> {
   }
 
   /**
-   * Lets the heartbeats of this tick carry a round, if followers are reading. Their reads may need none, but
+   * Adds a round to the frames of this tick, if followers are reading. Their reads may need none, but
    * in a group without writes, only the time of its rounds shows a leader that it is far from the others.
    */
   onTicks(): void {

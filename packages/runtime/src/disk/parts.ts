@@ -20,7 +20,7 @@ interface Earlier {
   readonly snapshots: SnapshotParts;
 }
 
-/** What the disk needs of the rooms that are built after it. Both functions settle as `write` does. */
+/** How writes are measured. Each measurement returns a promise that settles as its `write` does. */
 export interface DiskHooks {
   /** Measures one attempt to write, for this voter's health. */
   readonly timed: (write: Promise<void>) => Promise<void>;

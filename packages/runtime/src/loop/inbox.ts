@@ -154,8 +154,9 @@ export class Inbox {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
     const { state, calls, members, leadership, observer } = this.#rooms;
-    // The sender repeats a request for a read index, and asks another node to lead.
+    // A silent leader starts no reads. The sender will repeat its request.
     if (message.kind === "read-index" && this.#base.loop.isSilent()) return;
+    // A node whose state machine is far behind declines the leadership.
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
     if (members.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;

@@ -117,7 +117,7 @@ export class ReplicaLoop {
     this.rooms.members.start();
   }
 
-  // The way of a write. A proposal has appended its entry to the core's log, and has asked for a pump.
+  // The path of a write. `propose` has appended an entry to the core's log, and has asked for a pump.
 
   /** Passes the core's decisions to the rooms, and then starts the sends, the write and the applies. */
   #pump(): void {
@@ -143,16 +143,14 @@ export class ReplicaLoop {
     this.#endPump();
   }
 
-  /**
-   * The entry is on this disk. A follower now acknowledges it, and with a majority, the leader commits it.
-   */
+  /** The write is durable. A follower now sends its acknowledgements, and a leader counts its own. */
   #onPersisted(number: number, messages: readonly Message[]): void {
     this.#node.persisted(number);
     if (messages.length > 0) this.rooms.bootstrap.promise(messages);
     this.#wakeUnlessHandingOut();
   }
 
-  /** A later pump has given the committed entry to the state machine, whose result settles the proposal. */
+  /** A later pump has given committed entries to the state machine, whose results settle the proposals. */
   #onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     const { members, snapshots, disk, calls, digests, gate } = this.rooms;
     this.#wereCommands = !results.includes(undefined);
@@ -164,7 +162,7 @@ export class ReplicaLoop {
     gate?.onApplied(at(entries, entries.length - 1).term);
   }
 
-  // The details of that way.
+  // The details of that path.
 
   /** Tells the core, and then the rooms, that the state machine has applied everything up to `index`. */
   #onApplied(index: LogIndex): void {
@@ -219,9 +217,11 @@ export class ReplicaLoop {
 
   #sendNow(messages: readonly Message[]): void {
     if (isOver(this.#state)) return;
-    const { outbox } = this.rooms.network;
-    outbox.add(this.#sendable(messages));
-    outbox.flush();
+    const { network, disk } = this.rooms;
+    network.outbox.add(disk.reader.sendable(messages));
+    network.outbox.flush();
+    // The core probes a peer for which the network has refused a frame.
+    if (this.#node.hasReady) this.#wake();
   }
 
   #install(snapshot: Snapshot): void {

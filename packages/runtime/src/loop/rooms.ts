@@ -26,7 +26,7 @@ import type { CommandGate } from "../versions/gate.ts";
 import { newGate } from "../versions/parts.ts";
 import type { LoopOptions, Opened } from "./opened.ts";
 
-/** The rooms of one replica, in the order in which they are built. */
+/** What the rooms have built for one replica. */
 export interface Rooms extends MemberParts {
   readonly base: ReplicaBase<RaftNode>;
   readonly instrumentation: Instrumentation | undefined;
@@ -45,7 +45,7 @@ export interface Rooms extends MemberParts {
 
 /**
  * Builds the rooms of a replica. Each gets the finished rooms that it uses. What it needs of later rooms
- * comes as hooks, which it must not call while it is being built.
+ * comes as hooks. While it is being built, it must call neither those nor `loop`.
  */
 export function assembleRooms(
   options: LoopOptions,
@@ -134,7 +134,7 @@ interface Hooks {
   readonly leadership: Pick<LeadershipHooks, "applyOverloadedMs">;
 }
 
-/** Returns all calls that go from a room to a later one. `rooms` throws until all rooms are built. */
+/** Returns the hooks through which rooms call later ones. `rooms` throws until all rooms are built. */
 function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
   const table = (): MemberTable => rooms().members.membership.table;
   return {
@@ -167,6 +167,7 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
     disk: { timed: (write) => rooms().leadership.own.health.disk.during(write) },
     calls: {
       refusalOf: (command) => {
+        // Every new command passes here, and needs ticks even if it is refused.
         rooms().base.loop.stir();
         const refusal = sessions.refusalOf(command);
         return refusal && (rooms().gate?.ownRefusalOf(command) ?? refusal);

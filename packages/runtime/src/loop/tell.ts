@@ -56,7 +56,7 @@ export function tellRestored(rooms: Rooms, { snapshot, members }: Restorable): v
 
 /**
  * Settles every call and stops all rooms. Calls that cannot have taken effect fail with
- * `untouched`, and the others with `pending`. Resolves when nothing but the log is left running.
+ * `untouched`, and the others with `pending`. Resolves when only the files and the network are left open.
  */
 export async function stopRooms(
   rooms: Rooms,

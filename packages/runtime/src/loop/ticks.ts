@@ -10,7 +10,7 @@ import { tellHeard } from "./tell.ts";
  * Passes ticks to the rooms and to the core, and lets an idle group take fewer of them.
  *
  * While the disk is full (see `DiskGuard`), the core receives no ticks as long as nothing can be written, and
- * also for a while so that a replica with room can take over. Without ticks, a leader falls silent and a
+ * also for a while so that a replica with space can take over. Without ticks, a leader falls silent and a
  * follower does not campaign. Messages are still answered, unless the answer would promise something about
  * the disk.
  */

@@ -16,7 +16,7 @@ export interface NetworkHooks {
   readonly isFutile: (message: Message) => boolean;
 }
 
-/** The way of the core's messages to other nodes, and what is known about the connections to them. */
+/** The path of the core's messages to other nodes, and what is known about the connections to them. */
 export class NetworkParts {
   readonly outbox: Outbox;
   readonly contacts: Contacts;

@@ -23,7 +23,7 @@ const hostDivisor = 4;
 /** Who is told what the state machine has done. */
 export type ApplyListener = Pick<ApplyQueueDeps, "onEntriesApplied" | "onRestored" | "onApplied">;
 
-/** What the state machine's room needs of the rooms that are built after it. */
+/** What the state machine's room reports to the loop, and to the monitor of this voter's health. */
 export interface StateHooks extends ApplyListener {
   /** A call of `apply` took `ms`, and ended at `now`. */
   readonly onTimed: (ms: number, now: number) => void;
