@@ -49,6 +49,11 @@ const messages: readonly Message[] = [
   { ...envelope, kind: "read-index-response", readId: 4, index: 1 },
   { ...envelope, kind: "read-index-response", readId: 0, index: 1, context: new Uint8Array(1) },
   { ...envelope, kind: "read-index-response", readId: 4, index: 2 },
+  { ...envelope, kind: "read-index", readId: 4, senderTerm: 2 },
+  { ...envelope, kind: "read-index", readId: 4, senderTerm: 3 },
+  { ...envelope, kind: "read-index-response", readId: 4, index: 2, indexTerm: 2 },
+  { ...envelope, kind: "read-index-response", readId: 4, index: 2, indexTerm: 3 },
+  { ...envelope, kind: "append-entries", prev: id, entries: [], commitIndex: 1, isNotice: true },
 ];
 
 test("fingerprintMessage tells any two messages apart, and renames both ends", () => {

@@ -178,6 +178,16 @@ const wrongs: readonly [string, MessageKind, object][] = [
   ["the data of a snapshot is text", "install-snapshot", { data: "x" }],
   ["readId of an answer is none", "read-index-response", { readId: 0 }],
   ["an answered read has no term", "read-index-response", { term: 0 }],
+  ["a notice has entries", "append-entries", { isNotice: true }],
+  ["senderTerm is negative", "read-index", { senderTerm: -1 }],
+  ["senderTerm is text", "read-index", { senderTerm: "3" }],
+  [
+    "senderTerm has a context",
+    "read-index",
+    { senderTerm: 3, readId: 0, context: Uint8Array.of(1) },
+  ],
+  ["indexTerm is a fraction", "read-index-response", { indexTerm: 1.5 }],
+  ["indexTerm is newer than the message", "read-index-response", { indexTerm: 99 }],
 ];
 
 /** The numbers of each kind besides those of the envelope. */

@@ -175,7 +175,9 @@ function validateReadResponse(message: ReadIndexResponse): void {
   if (message.index !== none || message.term !== none) checkTerm(message.term);
   checkReadId(message);
   checkNumber("index", message.index);
-  if (message.indexTerm !== undefined) checkNumber("indexTerm", message.indexTerm);
+  if (message.indexTerm === undefined) return;
+  checkNumber("indexTerm", message.indexTerm);
+  if (message.indexTerm > message.term) throw invalid("indexTerm is newer than the message");
 }
 
 /**

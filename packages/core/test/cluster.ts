@@ -91,6 +91,8 @@ export class Cluster {
     stepdown: (args) => this.#drive(args, (host) => host.node.stepDown()),
     forget: ([node]) => this.#forget(this.#host(node)),
     read: (args) => this.#drive(args, (host) => host.node.readIndex()),
+    readinterm: (args) => this.#drive(args, (host) => host.node.readIndexInTerm()),
+    notify: ([node]) => this.#network.send(this.#host(node).node.commitNotices()),
     step: ([node, ...message]) => this.#forge(this.#host(node), parseMessage(message)),
     unreachable: ([node, peer]) =>
       this.#drive([node], (host) => host.node.reportUnreachable(parseNode(peer))),

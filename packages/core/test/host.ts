@@ -24,6 +24,8 @@ export interface World {
   snapshot(node: NodeId, snapshot: Snapshot): void;
   /** Something happened to a node, which must be checked now. */
   look(host: Host): void;
+  /** Reads were confirmed, or have failed. */
+  readsEnded?(reads: Ready["reads"]): void;
 }
 
 /** What a state machine must apply: entries, or a whole state that replaces earlier ones. */
@@ -137,6 +139,7 @@ export class Host {
     this.#seen = undefined;
     this.node.accept(ready);
     this.#world.send(ready.messages);
+    this.#world.readsEnded?.(ready.reads);
     this.#writing.push(ready);
     if (ready.snapshot !== undefined) this.#applying.push(ready.snapshot);
     this.#applying.push(...ready.committed);

@@ -109,6 +109,8 @@ export function parseMessage(args: readonly string[]): Message {
     readId: number("read"),
     index: number("index"),
     ...(args.includes("transfer") ? { transfer: true } : {}),
+    ...(args.includes("notice") ? { isNotice: true } : {}),
+    ...(number("sender-term") > 0 ? { senderTerm: number("sender-term") } : {}),
     snapshot: { ...id("snapshot"), confState: confStateOf(list("voters").map(parseNode)) },
   };
   return fields as unknown as Message;

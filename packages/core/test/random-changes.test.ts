@@ -59,7 +59,7 @@ test("a cluster whose members come and go keeps its promises, and converges in t
     ...["install-snapshot", "timeout-now", "append-entries-rejection", "read-index-response"],
     ...["change of 0", "change of 1", "change of 2", "change of 3", "joint", "joined"],
     ...["change_pending", "leader_not_ready", "invalid_change", "transferring", "snapshot_failed"],
-    ...["newer-term", "removed", "asked", "thrown away"],
+    ...["newer-term", "removed", "asked", "thrown away", "notice", "read without a round"],
   ];
   expect(sampled(wanted, 1).filter((each) => !seen.has(each))).toEqual([]);
 });

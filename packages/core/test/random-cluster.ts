@@ -2,6 +2,7 @@ import {
   emptyStorage,
   isMember,
   joiningSnapshot,
+  type LogIndex,
   type MemberChange,
   type Message,
   newConfChange,
@@ -10,6 +11,8 @@ import {
   RaftError,
   type RaftNode,
   type RaftOptions,
+  type ReadId,
+  type ReadState,
   SeededRandom,
   type Transition,
 } from "../src/index.ts";
@@ -50,6 +53,10 @@ export class RandomCluster {
   /** Who is cut off from the rest. */
   #away: ReadonlySet<NodeId> = new Set();
   #commandCount = 0;
+  #readCount = 0;
+  /** The highest commit index of any node so far, and what it was when each read began. */
+  #committedIndex: LogIndex = none;
+  readonly #floors = new Map<ReadId, LogIndex>();
   /** What happened at least once, so that the test can see that it tests something. */
   readonly seen = new Set<string>();
 
@@ -62,6 +69,7 @@ export class RandomCluster {
       applied: (node, entries) => this.#checks.applied(node, entries),
       snapshot: (node, snapshot) => this.#checks.snapshot(node, snapshot),
       look: (host) => this.#look(host),
+      readsEnded: (reads) => this.#checkReads(reads),
     };
     const start = (id: NodeId, peers: readonly NodeId[], more: RaftOptions): void => {
       const host = new Host(id, peers, { ...options, seed, ...more }, world);
@@ -176,7 +184,7 @@ export class RandomCluster {
       case 9:
         return this.#seldom(8, () => this.#part());
       case 10:
-        return void node.readIndex();
+        return this.#read(host);
       case 11:
         host.look();
         return;
@@ -206,6 +214,23 @@ export class RandomCluster {
   #propose({ node }: Host): void {
     this.#commandCount += 1;
     node.propose(Uint8Array.of(this.#commandCount % 256, Math.floor(this.#commandCount / 256)));
+  }
+
+  /** Begins a read of either kind. Now and then, a leader also sends its commit notices. */
+  #read({ node }: Host): void {
+    this.#readCount += 1;
+    if (this.#readCount % 4 === 0) this.#messages.push(...node.commitNotices());
+    const readId = this.#readCount % 3 === 0 ? node.readIndex() : node.readIndexInTerm();
+    // A host restarts with the same seed, so an old answer may end a read that has the same id.
+    if (!this.#floors.has(readId)) this.#floors.set(readId, this.#committedIndex);
+  }
+
+  #checkReads(reads: readonly ReadState[]): void {
+    for (const { readId, index } of reads) {
+      const floor = this.#floors.get(readId) ?? Infinity;
+      if (index === none || index >= floor) continue;
+      throw new Error(`I11: a read at ${index} began when entry ${floor} was committed`);
+    }
   }
 
   #change({ node }: Host): void {
@@ -239,6 +264,8 @@ export class RandomCluster {
       return;
     }
     this.seen.add(message.kind);
+    if ("isNotice" in message) this.seen.add("notice");
+    if ("indexTerm" in message) this.seen.add("read without a round");
     if (this.#random.below(16) === 0) rehearse(host.node, message);
     try {
       if (message.kind === "install-snapshot") host.receive(message.snapshot);
@@ -263,6 +290,7 @@ export class RandomCluster {
     host.check();
     const { node } = host;
     const status = node.status();
+    this.#committedIndex = Math.max(this.#committedIndex, status.commitIndex);
     if (status.stepDownReason !== undefined) this.seen.add(status.stepDownReason);
     if (status.confState.votersOutgoing.length > 0) this.seen.add("joint");
     if (status.confState.voters.length === 1) this.seen.add("single voter");

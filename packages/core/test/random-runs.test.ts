@@ -22,7 +22,8 @@ function act(node: RaftNode, random: SeededRandom, inbox: Message[]): void {
       if (random.below(8) === 0) node.campaign();
       return;
     case 2:
-      node.readIndex();
+      if (random.below(2) === 0) node.readIndex();
+      else node.readIndexInTerm();
       return;
     case 3:
       return node.reportUnreachable(1 + random.below(3));
