@@ -6,7 +6,8 @@ import { Progress } from "@quorate/scripts/progress";
 import { Counterexample, describeBound, explore } from "quorate/sim";
 
 const usage = `usage: npm run explore -- [--nodes N] [--terms N] [--entries N] [--crashes N|any]
-    [--duplicates N|any] [--heartbeats N|any] [--writes-max N|any] [--gather-max N] [--states-max N]`;
+    [--duplicates N|any] [--heartbeats N|any] [--notices] [--reads N]
+    [--writes-max N|any] [--gather-max N] [--states-max N]`;
 
 function main() {
   const { values } = parseArgs({
@@ -17,6 +18,8 @@ function main() {
       crashes: { type: "string", default: "1" },
       duplicates: { type: "string", default: "0" },
       heartbeats: { type: "string", default: "0" },
+      notices: { type: "boolean", default: false },
+      reads: { type: "string", default: "0" },
       "writes-max": { type: "string", default: "any" },
       "gather-max": { type: "string", default: "1" },
       "states-max": { type: "string", default: "20000000" },
@@ -29,6 +32,8 @@ function main() {
     crashes: count(values.crashes),
     duplicates: count(values.duplicates),
     heartbeats: count(values.heartbeats),
+    hasNotices: values.notices,
+    reads: count(values.reads),
   };
   console.log(`${describeBound(bound)}; ${values["writes-max"]} writes under way`);
   const begin = Date.now();

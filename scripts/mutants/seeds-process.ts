@@ -42,9 +42,8 @@ async function firstFailure(): Promise<SeedFailure | undefined> {
 async function errorOf(seed: number): Promise<unknown> {
   const run = memberOf(simulator, functionName);
   if (typeof run !== "function") throw new TypeError(`the simulator has no ${functionName}`);
-  const args = functionName === "exploreStandard" ? [] : [seed, { service }];
   try {
-    const result: unknown = await Reflect.apply(run, undefined, args);
+    const result: unknown = await Reflect.apply(run, undefined, [seed, { service }]);
     // An unhandled rejection is reported only when the event loop continues.
     await setImmediate();
     return memberOf(result, "failure") ?? unhandled[0];

@@ -20,6 +20,10 @@ export interface Bound {
    * number of duplicates, too, or there would be no end of messages.
    */
   readonly heartbeats: number;
+  /** How many linearizable reads begin, at any nodes, which must be of the class `RaftNode`. @internal */
+  readonly reads?: number;
+  /** Whether a `RaftNode` that leads may send commit notices in place of any of its heartbeats. @internal */
+  readonly hasNotices?: boolean;
 }
 
 /** The maximum number of nodes: each additional node multiplies the ways to rename them. */
@@ -30,7 +34,7 @@ const unlimited = 255;
 
 /** Throws `invalid_argument` for a bound that cannot be searched. */
 export function validateBound(bound: Bound): void {
-  const { nodes, terms, entries, crashes, duplicates, heartbeats } = bound;
+  const { nodes, terms, entries, crashes, duplicates, heartbeats, reads = 0 } = bound;
   requireRange("nodes", nodes, 1, nodesMax);
   requireRange("terms", terms, 1, unlimited - 1);
   requireRange("entries", entries, 0, unlimited - 1);
@@ -40,6 +44,7 @@ export function validateBound(bound: Bound): void {
   else if (duplicates !== Infinity) {
     throw new RaftError("invalid_argument", "any number of heartbeats takes any of duplicates");
   }
+  requireRange("reads", reads, 0, unlimited - 1);
 }
 
 function requireRange(name: string, value: number, least: number, most: number): void {
@@ -52,7 +57,7 @@ function requireRange(name: string, value: number, least: number, most: number):
  * Describes a bound in words, such as `3 nodes, 2 terms, 2 entries, 1 crash, any duplicates, …`.
  */
 export function describeBound(bound: Bound): string {
-  const { nodes, terms, entries, crashes, duplicates, heartbeats } = bound;
+  const { nodes, terms, entries, crashes, duplicates, heartbeats, reads = 0 } = bound;
   return [
     count(nodes, "node", "nodes"),
     count(terms, "term", "terms"),
@@ -60,6 +65,8 @@ export function describeBound(bound: Bound): string {
     count(crashes, "crash", "crashes"),
     count(duplicates, "duplicate", "duplicates"),
     count(heartbeats, "heartbeat", "heartbeats"),
+    ...(bound.hasNotices === true ? ["commit notices"] : []),
+    ...(reads > 0 ? [count(reads, "read", "reads")] : []),
   ].join(", ");
 }
 

@@ -1,13 +1,13 @@
 // @module-tag long
 import { expect, test } from "vitest";
 import { type Message, RaftNode } from "@quorate/core";
-import { sized } from "../../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { Violation } from "../checking/checker.ts";
 import type { Bound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
 import { explore, type ExploreOptions, modelOptions } from "./explore.ts";
 import type { CreateNode, ModelNode } from "./model-node.ts";
-import { exploreStandard, standardExplorations } from "./standard.ts";
+import { exploreAll, exploreStandard, standardExplorations } from "./standard.ts";
 
 const small: Bound = {
   nodes: 3,
@@ -50,6 +50,13 @@ test("the standard explorations are complete, find nothing, and report on their 
   expect(progressCount).toBe(Math.floor(Math.max(...stateCounts) / 65_536));
 });
 
+longTest("the explorations with reads are complete, and find nothing", () => {
+  const reports = exploreAll().filter(({ bound }) => bound.reads !== undefined);
+  expect(reports.map(({ complete, states }) => complete && states)).toEqual([
+    808_020, 164_604, 2_672_517,
+  ]);
+});
+
 test("nodes that hold their messages break nothing in a crash, even if hosts send all at once", () => {
   // A node holds each repeated answer, so any number of duplicates would give no end of states.
   const two = { ...small, nodes: 2, terms: sized(1, 2), duplicates: 1 };
@@ -78,8 +85,11 @@ test("every budget adds schedules", () => {
     { crashes: 1 },
     { duplicates: 1 },
     { heartbeats: 1 },
+    { reads: 1 },
   ];
   for (const part of more) expect(explore({ ...bound, ...part }).states).toBeGreaterThan(states);
+  const beating = { ...bound, heartbeats: 1 };
+  expect(explore({ ...beating, hasNotices: true }).states).toBeGreaterThan(explore(beating).states);
   const once = explore({ ...bound, crashes: 1 });
   expect(explore({ ...bound, crashes: Infinity }).complete).toBe(true);
   expect(explore({ ...bound, crashes: 1 }, { gatherMax: 2 }).states).toBeGreaterThan(once.states);
@@ -99,6 +109,7 @@ test.each([
   [{ nodes: 5 }, "nodes"],
   [{ terms: 0 }, "terms"],
   [{ entries: -1 }, "entries"],
+  [{ reads: Infinity }, "reads"],
   [{ crashes: 1.5 }, "crashes"],
   [{ duplicates: 255 }, "duplicates"],
   [{ heartbeats: Number.NaN }, "heartbeats"],

@@ -1,4 +1,4 @@
-import type { Entry, EntryId, LogIndex, Term } from "@quorate/core";
+import type { Entry, EntryId, LogIndex, ReadId, Term } from "@quorate/core";
 
 /** What a step of one node means for the whole group, and cannot be checked by looking at this node alone. */
 export type Fact =
@@ -21,5 +21,9 @@ export type Fact =
   | { readonly kind: "appended"; readonly log: readonly Entry[] }
   /** The state machine applied entries. */
   | { readonly kind: "applied"; readonly entries: readonly Entry[] }
+  /** A client began a linearizable read at the node. */
+  | { readonly kind: "read-began"; readonly readId: ReadId }
+  /** A read may proceed at `index`, or has failed if that is `none`. */
+  | { readonly kind: "read-ended"; readonly readId: ReadId; readonly index: LogIndex }
   /** A client was told that its command is committed. */
   | { readonly kind: "acknowledged"; readonly id: EntryId };

@@ -26,6 +26,7 @@ function leading(id: NodeId, term: number, entries: readonly Entry[]): HostState
 
 const nobody: readonly HostState[] = [];
 const committedOnce: GhostState = {
+  reads: [],
   leaders: [1],
   committed: [{ term: 1, by: 1 }],
   acknowledged: [],
@@ -142,4 +143,21 @@ test("ghostStateText tells ghost states apart, and renames", () => {
   ].map((ghostState) => ghostStateText(ghostState, (id) => id));
   expect(new Set(texts).size).toBe(texts.length);
   expect(ghostStateText(committedOnce, (id) => id + 1)).toBe(texts[2]);
+});
+
+test("I11: a read fails or sees what was committed when it began, and ends once", () => {
+  const committed = [1, 2].map(() => ({ term: 1, by: 1 }));
+  const begun = check(
+    { ...emptyGhostState, committed },
+    2,
+    [{ kind: "read-began", readId: 1 }],
+    [],
+  );
+  const end = (state: GhostState, index: number): GhostState =>
+    check(state, 2, [{ kind: "read-ended", readId: 1, index }], []);
+  expect(() => end(begun, 1)).toThrow("I11: node 2 reads at 1, but entry 2 was committed");
+  for (const index of [0, 2]) {
+    const ended = end(begun, index);
+    expect(() => end(ended, 2)).toThrow("I11: read 1 of node 2 ends, but does not wait");
+  }
 });

@@ -1,4 +1,15 @@
-import { at, type Entry, type EntryId, type NodeId, none, quorum, type Term } from "@quorate/core";
+import {
+  at,
+  type Entry,
+  type EntryId,
+  type LogIndex,
+  type NodeId,
+  none,
+  quorum,
+  type ReadId,
+  type ReadState,
+  type Term,
+} from "@quorate/core";
 import { lost } from "../checkers/acknowledged-kept.ts";
 import { Violation } from "../checking/checker.ts";
 import { sameContent } from "../checkers/log-matching.ts";
@@ -19,6 +30,15 @@ export interface GhostState {
    * entry that is committed is covered by `committed`.
    */
   readonly acknowledged: readonly EntryId[];
+  /** The reads that have begun and not ended. */
+  readonly reads: readonly OpenRead[];
+}
+
+/** A read, and the last index that any node knew to be committed when it began. */
+interface OpenRead {
+  readonly node: NodeId;
+  readonly readId: ReadId;
+  readonly floor: LogIndex;
 }
 
 /** A committed entry: its term, and the term of the node that was the first to consider it committed. */
@@ -28,14 +48,22 @@ export interface Committed {
 }
 
 /** The ghost state of a group that has never run. */
-export const emptyGhostState: GhostState = { leaders: [], committed: [], acknowledged: [] };
+export const emptyGhostState: GhostState = {
+  leaders: [],
+  committed: [],
+  acknowledged: [],
+  reads: [],
+};
 
 /** A complete description of a ghost state in one line, with `nameOf` applied to every node. */
 export function ghostStateText(ghostState: GhostState, nameOf: (id: NodeId) => NodeId): string {
   const leaders = ghostState.leaders.map((id) => (id === none ? none : nameOf(id)));
   const committed = ghostState.committed.map(({ term, by }) => `${term}.${by}`);
   const acknowledged = ghostState.acknowledged.map(({ term, index }) => `${term}/${index}`);
-  return `${leaders.join()} ${committed.join()} ${acknowledged.join()}`;
+  const reads = ghostState.reads.map(
+    ({ node, readId, floor }) => `${nameOf(node)}.${readId}@${floor}`,
+  );
+  return `${leaders.join()} ${committed.join()} ${acknowledged.join()} ${reads.toSorted().join()}`;
 }
 
 /** Whether `fact` is already recorded, and so neither adds to the ghost state nor contradicts it. */
@@ -83,7 +111,28 @@ function checkFact(
       return ghostState;
     case "acknowledged":
       return acknowledge(ghostState, fact.id);
+    case "read-began": {
+      const read = { node, readId: fact.readId, floor: ghostState.committed.length };
+      return { ...ghostState, reads: [...ghostState.reads, read] };
+    }
+    case "read-ended":
+      return endRead(ghostState, node, fact);
   }
+}
+
+/** I11: a read sees all that was committed when it began, and ends at most once. */
+function endRead(ghostState: GhostState, node: NodeId, { readId, index }: ReadState): GhostState {
+  const read = ghostState.reads.find((each) => each.node === node && each.readId === readId);
+  if (read === undefined) {
+    throw new Violation("I11", `read ${readId} of node ${node} ends, but does not wait`);
+  }
+  if (index !== none && index < read.floor) {
+    throw new Violation(
+      "I11",
+      `node ${node} reads at ${index}, but entry ${read.floor} was committed when the read began`,
+    );
+  }
+  return { ...ghostState, reads: ghostState.reads.filter((each) => each !== read) };
 }
 
 /** I1, Election Safety. */

@@ -30,6 +30,8 @@ export interface HostState {
   readonly promised: Promised;
   /** How many inputs the node has received since its host last asked it for a Ready. */
   readonly gatheredCount: number;
+  /** How many reads have begun here, in all runs of the node. */
+  readonly readCount: number;
 }
 
 /** What a disk is certain to keep. */
@@ -65,6 +67,7 @@ export function newHost(id: NodeId, voters: readonly NodeId[], create: CreateNod
     reportedCount: 0,
     promised: { term: 0, vote: none },
     gatheredCount: 0,
+    readCount: 0,
   };
 }
 
@@ -103,6 +106,7 @@ export function hostText(host: HostState, nameOf: (id: NodeId) => NodeId): strin
     entriesText(disk.entries),
     ...host.writes.map((write) => writeText(write, name)),
     `${host.reportedCount} ${promised.term}.${name(promised.vote)} ${host.gatheredCount}`,
+    host.readCount,
   ].join("#");
 }
 

@@ -1,6 +1,8 @@
 import {
+  assert,
   at,
   checkStep,
+  Continuation,
   type Entry,
   fingerprintMessage,
   isError,
@@ -8,6 +10,7 @@ import {
   type NodeId,
   none,
   origin,
+  RaftNode,
   type Ready,
   type Status,
   type Term,
@@ -28,6 +31,8 @@ import type { CreateNode, ModelNode } from "./model-node.ts";
 export type HostInput =
   | { readonly kind: "deliver"; readonly message: Message }
   | { readonly kind: "campaign" | "propose" | "heartbeat" | "persist" }
+  /** A read begins with `readIndex` or with `readIndexInTerm`, or a leader sends its `commitNotices`. */
+  | { readonly kind: "read" | "read-in-term" | "notify" }
   /** The host asks its node for a Ready before the maximum number of inputs has accumulated. */
   | { readonly kind: "turn" }
   /** The power fails and comes back; the first `keep` of the uncertain writes survive. */
@@ -89,6 +94,7 @@ class MutableHost {
   #reportedCount: number;
   #promised: Promised;
   #gatheredCount: number;
+  #readCount: number;
   readonly #sent: Message[] = [];
   readonly #facts: Fact[] = [];
 
@@ -101,6 +107,7 @@ class MutableHost {
     this.#reportedCount = host.reportedCount;
     this.#promised = host.promised;
     this.#gatheredCount = host.gatheredCount;
+    this.#readCount = host.readCount;
   }
 
   get outcome(): HostOutcome {
@@ -112,6 +119,7 @@ class MutableHost {
       reportedCount: this.#reportedCount,
       promised: this.#promised,
       gatheredCount: this.#gatheredCount,
+      readCount: this.#readCount,
     };
     return { host, sent: this.#sent, facts: this.#facts };
   }
@@ -152,7 +160,27 @@ class MutableHost {
       case "persist":
         this.#persist();
         break;
+      case "read":
+      case "read-in-term":
+        this.#read(input.kind === "read-in-term");
+        break;
+      case "notify":
+        this.#send(realNode(raft).commitNotices());
+        break;
     }
+  }
+
+  /**
+   * Begins a read. The host numbers its reads from 1, also across crashes: random ids would tell nodes apart
+   * that differ only in their names.
+   */
+  #read(namesTerm: boolean): void {
+    this.#readCount += 1;
+    const image = { ...realNode(this.#raft).image(), nextReadId: this.#readCount };
+    const raft = new RaftNode(this.#raft.id, [], Continuation.fromImage(image));
+    this.#raft = raft;
+    const readId = namesTerm ? raft.readIndexInTerm() : raft.readIndex();
+    this.#facts.push({ kind: "read-began", readId });
   }
 
   #deliver(message: Message): void {
@@ -179,6 +207,7 @@ class MutableHost {
     this.#submit({ number, hardState, entries, mustSync, promises });
     this.#reportLazy();
     this.#apply(ready);
+    for (const read of ready.reads) this.#facts.push({ kind: "read-ended", ...read });
   }
 
   /**
@@ -379,6 +408,14 @@ class MutableHost {
     }
     this.#facts.push({ kind: "committed", term, after: before.commitIndex, log });
   }
+}
+
+function realNode(raft: ModelNode): RaftNode {
+  assert(
+    raft instanceof RaftNode,
+    "reads and notices are explored with nodes of the class RaftNode",
+  );
+  return raft;
 }
 
 function isSame(a: Message, b: Message): boolean {

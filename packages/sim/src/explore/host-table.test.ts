@@ -55,7 +55,7 @@ test.each([
   [3, true],
 ])("what is looked up is what the nodes do (gatherMax %i, set %s)", (gatherMax, isSet) => {
   const own = rules(gatherMax, isSet);
-  const hostTable = new HostTable(own, names, 4);
+  const hostTable = new HostTable(own, names, { terms: 4 });
   const seedCount = sized(2, 30);
   for (let seed = 0; seed < seedCount; seed++) {
     const random = new SeededRandom(seed);

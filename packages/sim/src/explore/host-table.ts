@@ -1,6 +1,6 @@
 import { fingerprintMessage, type Message, type NodeId, none } from "@quorate/core";
 import { Violation } from "../checking/checker.ts";
-import type { Cost } from "./bound.ts";
+import type { Bound, Cost } from "./bound.ts";
 import { Catalogue } from "./catalogue.ts";
 import type { Fact } from "./fact.ts";
 import { type HostState, hostText, newHost } from "./host-state.ts";
@@ -18,10 +18,13 @@ export interface Transition {
 /** A step that a host can take by itself, and what it consumes from the budget. */
 export interface Move {
   readonly input: HostInput;
-  readonly cost: Cost | undefined;
+  readonly cost: Cost | "reads" | undefined;
   /** The result; computed when it is first needed. */
   to: Transition | undefined;
 }
+
+/** The part of a bound that decides which moves a host has. */
+type MoveBound = Pick<Bound, "terms" | "reads" | "hasNotices">;
 
 /** What is known about one host, independently of the others. */
 interface HostInfo {
@@ -51,14 +54,13 @@ export class HostTable {
   readonly hosts: Catalogue<HostState>;
   readonly messages: Catalogue<Message>;
   readonly #rules: HostRules;
-  readonly #terms: number;
+  readonly #bound: MoveBound;
   readonly #places: (HostInfo | undefined)[] = [];
   readonly #messageInfos: (MessageInfo | undefined)[] = [];
 
-  /** Contains the hosts of nodes that campaign only up to term `terms`. */
-  constructor(rules: HostRules, names: readonly (readonly NodeId[])[], terms: number) {
+  constructor(rules: HostRules, names: readonly (readonly NodeId[])[], bound: MoveBound) {
     this.#rules = rules;
-    this.#terms = terms;
+    this.#bound = bound;
     this.hosts = new Catalogue(names, hostText);
     this.messages = new Catalogue(names, fingerprintMessage);
   }
@@ -145,17 +147,21 @@ export class HostTable {
     };
   }
 
-  #movesOf({ raft, writes, reportedCount }: HostState): readonly Move[] {
+  #movesOf(host: HostState): readonly Move[] {
+    const { raft, writes, reportedCount, readCount } = host;
+    const { terms, reads = 0, hasNotices = false } = this.#bound;
     const moves: Move[] = [];
-    const add = (input: HostInput, cost?: Cost): void => {
+    const add = (input: HostInput, cost?: Move["cost"]): void => {
       moves.push({ input, cost, to: undefined });
     };
     if (raft.role === "leader") {
       add({ kind: "propose" }, "entries");
       add({ kind: "heartbeat" }, "heartbeats");
-    } else if (raft.term < this.#terms) {
+      if (hasNotices) add({ kind: "notify" }, "heartbeats");
+    } else if (raft.term < terms) {
       add({ kind: "campaign" });
     }
+    if (readCount < reads) for (const input of readsAt(host)) add(input, "reads");
     if (raft.hasReady) add({ kind: "turn" });
     if (writes.length > reportedCount) add({ kind: "persist" });
     for (let keep = 0; keep <= writes.length; keep++) add({ kind: "crash", keep }, "crashes");
@@ -169,6 +175,13 @@ export class HostTable {
     const isIdle = next === id && ids.length === 0 && facts.length === 0;
     return { host: next, sent: this.#rules.isSet ? [...new Set(ids)] : ids, facts, isIdle };
   }
+}
+
+/** The reads that a node would not refuse. At a leader, the two kinds are the same. */
+function readsAt({ raft, log }: HostState): readonly HostInput[] {
+  const { role, leader, term, commitIndex } = raft.status();
+  if (role === "leader") return log[commitIndex - 1]?.term === term ? [{ kind: "read" }] : [];
+  return leader === none ? [] : [{ kind: "read" }, { kind: "read-in-term" }];
 }
 
 function newMessageInfo(message: Message): MessageInfo {

@@ -5,7 +5,7 @@ import { Catalogue, renamings } from "./catalogue.ts";
 import { type GhostState, ghostStateText, emptyGhostState, isKnown, check } from "./ghost-state.ts";
 import type { Fact } from "./fact.ts";
 import type { HostRules, HostInput } from "./host-step.ts";
-import { HostTable, type Transition } from "./host-table.ts";
+import { HostTable, type Move, type Transition } from "./host-table.ts";
 import type { GroupStep } from "./replay.ts";
 import { type Hash, mix } from "./text-hash.ts";
 
@@ -31,6 +31,7 @@ export type Visit = (low: number, high: number) => void;
 export class Space {
   readonly #rules: HostRules;
   readonly #budget: Budget;
+  readonly #readCountMax: number;
   /** Whether messages are a set that only grows, since each of them may arrive again. */
   readonly #isSet: boolean;
   readonly #hostTable: HostTable;
@@ -68,8 +69,9 @@ export class Space {
     const names = renamings(bound.nodes);
     this.#rules = rules;
     this.#budget = wholeBudget(bound);
+    this.#readCountMax = bound.reads ?? 0;
     this.#isSet = rules.isSet;
-    this.#hostTable = new HostTable(rules, names, bound.terms);
+    this.#hostTable = new HostTable(rules, names, bound);
     this.#ghostStates = new Catalogue(names, ghostStateText);
     this.#messagesOffset = hostsOffset + bound.nodes;
     this.#sums = new Int32Array(2 * names.length);
@@ -129,7 +131,7 @@ export class Space {
       this.#used = 0;
       const host = this.#hostAt(slot);
       for (const move of this.#hostTable.movesOf(host)) {
-        const left = move.cost === undefined ? budget : spend(budget, move.cost);
+        const left = this.#budgetAfter(move, budget);
         if (left === undefined) continue;
         this.#input = move.input;
         this.#nextBudget = left;
@@ -164,6 +166,16 @@ export class Space {
     return length;
   }
 
+  /** What `move` leaves of `budget`; undefined if the bound rules it out. The hosts count the reads. */
+  #budgetAfter({ cost }: Move, budget: Budget): Budget | undefined {
+    if (cost !== "reads") return cost === undefined ? budget : spend(budget, cost);
+    let count = 0;
+    for (let slot = 0; slot < this.#rules.voters.length; slot++) {
+      count += this.#hostTable.hosts.at(this.#hostAt(slot)).readCount;
+    }
+    return count < this.#readCountMax ? budget : undefined;
+  }
+
   #hostAt(slot: number): number {
     return this.#state[hostsOffset + slot] ?? 0;
   }
@@ -194,14 +206,16 @@ export class Space {
     const id = this.#messageAt(offset);
     // If two messages are equal, it is enough to try one of them.
     if (!this.#isSet && this.#isAmong(id, offset)) return;
-    const { to, input } = this.#hostTable.messageInfoOf(id);
+    const { to, input, message } = this.#hostTable.messageInfoOf(id);
     this.#slot = to;
     this.#input = input;
     const transition = this.#hostTable.deliver(this.#hostAt(to), id);
     // A message without any effect may as well stay: additional messages only make more things possible.
     if (transition.isIdle) return;
     this.#nextBudget = budget;
-    this.#used = this.#isSet ? 0 : offset;
+    // Each repetition of such a request would start another round, so there would be no end of states.
+    const startsRound = message.kind === "read-index" && transition.host !== this.#hostAt(to);
+    this.#used = this.#isSet && !startsRound ? 0 : offset;
     this.#look(transition, visit);
     const left = this.#isSet ? undefined : spend(budget, "duplicates");
     if (left === undefined) return;
@@ -329,7 +343,7 @@ export class Space {
     this.#takeSilently(to, input, transition);
   }
 
-  /** Sends heartbeats, if their number is unlimited. */
+  /** Sends heartbeats and notices, if their number is unlimited. */
   #moveSilently(): void {
     if (spend(this.#nextBudget, "heartbeats") !== this.#nextBudget) return;
     for (const move of this.#hostTable.movesOf(this.#nextHost)) {
