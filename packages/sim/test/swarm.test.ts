@@ -1,4 +1,5 @@
 // @module-tag long
+import type { Message } from "@quorate/core";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { coverageKinds, simulate } from "../src/index.ts";
@@ -19,6 +20,19 @@ if (chosen !== undefined) {
     for (const seed of seedsFor(unseen, choice)) {
       const { coverage } = simulate(seed);
       for (const [kind, count] of coverage) if (count > 0) unseen.delete(kind);
+    }
+    expect([...unseen]).toEqual([]);
+  });
+
+  test("some seeds have reads with and without a round, and commit notices", () => {
+    const unseen = new Set(["with a round", "without a round", "notice"]);
+    const sent = (message: Message): void => {
+      if ("isNotice" in message) unseen.delete("notice");
+      if (message.kind !== "read-index-response") return;
+      unseen.delete(message.indexTerm === undefined ? "with a round" : "without a round");
+    };
+    for (let seed = 101; seed < 400 && unseen.size > 0; seed += 3) {
+      simulate(seed, { observe: () => [{ sent }] });
     }
     expect([...unseen]).toEqual([]);
   });

@@ -140,6 +140,17 @@ test("a run under faults follows the rules", () => {
   expect(() => check(events)).not.toThrow();
 });
 
+longTest("commit notices follow the rules, as appends whose answers are lost", () => {
+  for (let seed = 1; seed <= 15; seed++) {
+    const { events, stopped = "" } = trace(
+      { ...untouched(drawPlan(seed)), savesMessages: true },
+      1000,
+    );
+    expect(() => check(events), `seed ${seed}`).not.toThrow();
+    expect(stopped).not.toContain("append-entries");
+  }
+});
+
 longTest("runs under faults follow the rules, and use every word", () => {
   const seen = new Set<string>();
   const types = new Set<string>();

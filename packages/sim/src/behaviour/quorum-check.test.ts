@@ -28,3 +28,18 @@ test("a leader that steps down, or does not count, is in order", () => {
   careless.elected(leader(0));
   careless.stepped(leader(9), leader(0));
 });
+
+test("a request for a read index does not count", () => {
+  const checker = new QuorumCheck({});
+  checker.elected(leader(0));
+  const request: Message = {
+    kind: "read-index",
+    from: 3,
+    to: 1,
+    term: 0,
+    readId: 1,
+    senderTerm: 2,
+  };
+  for (const message of [alive(2), request]) checker.received(leader(5), leader(5), message);
+  expect(() => checker.stepped(leader(9), leader(0))).toThrow("heard from [1 2] alone");
+});

@@ -20,8 +20,9 @@ export class QuorumCheck implements Observer {
     this.#heard.set(id, new Set([id]));
   }
 
-  received(_: Status, { id }: Status, { from }: Message): void {
-    this.#heard.get(id)?.add(from);
+  received(_: Status, { id }: Status, { kind, from }: Message): void {
+    // A request for a read index does not show that its sender still hears the leader.
+    if (kind !== "read-index") this.#heard.get(id)?.add(from);
   }
 
   stepped(before: Status, after: Status): void {

@@ -279,6 +279,22 @@ test("I11 sees a read that no majority confirmed to one leader since it began", 
   alone.readEnded(1, 1);
 });
 
+test("I11 counts a voter's request that names the leader's term, but not for a later read", () => {
+  const checker = new ReadsConfirmed();
+  checker.elected(status(1, { term: 2, confState: confStateOf([1, 2, 3]) }));
+  const request = { kind: "read-index", from: 2, to: 1, term: 0, readId: 1 } as const;
+  checker.readStarted(1);
+  checker.readStarted(2);
+  checker.sent(request);
+  checker.sent({ ...request, senderTerm: 3 });
+  checker.sent({ ...request, from: 4, senderTerm: 2 });
+  expect(() => checker.readEnded(1, 7)).toThrow("confirmed by no majority");
+  checker.sent({ ...request, senderTerm: 2 });
+  checker.readStarted(3);
+  checker.readEnded(2, 7);
+  expect(() => checker.readEnded(3, 7)).toThrow("confirmed by no majority");
+});
+
 test("I12 sees an acknowledged entry missed by a leader, a state machine, and in the end", () => {
   const checker = new AcknowledgedKept();
   checker.elected(status(1, { term: 2 }), log([1]));

@@ -5,6 +5,7 @@ import {
   type NodeId,
   none,
   type Status,
+  type Term,
 } from "@quorate/core";
 import { type Checker, Violation } from "../checking/checker.ts";
 import { isMajority } from "./majority.ts";
@@ -12,7 +13,7 @@ import { isMajority } from "./majority.ts";
 /** What is known about one leader in one term. */
 interface LeaderTerm {
   readonly leader: NodeId;
-  /** When each follower last answered a heartbeat. */
+  /** When each follower last answered a round of heartbeats, or named the term in a request. */
   readonly answers: Map<NodeId, number>;
   /** The configurations under which it led. */
   readonly confStates: ConfState[];
@@ -50,9 +51,10 @@ export class ReadsConfirmed implements Checker {
   }
 
   sent(message: Message): void {
-    if (message.kind !== "heartbeat-response" || message.readRound === none) return;
+    const term = confirmedTerm(message);
+    if (term === undefined) return;
     this.#moment += 1;
-    const leaderTerm = this.#leaderTerms.get(`${message.term}/${message.to}`);
+    const leaderTerm = this.#leaderTerms.get(`${term}/${message.to}`);
     leaderTerm?.answers.set(message.from, this.#moment);
   }
 
@@ -71,6 +73,14 @@ export class ReadsConfirmed implements Checker {
     }
     throw new Violation("I11", `a read at ${index} was confirmed by no majority since it began`);
   }
+}
+
+/** The term whose leader `message` confirms, if it confirms any. */
+function confirmedTerm(message: Message): Term | undefined {
+  if (message.kind === "read-index") return message.senderTerm;
+  return message.kind === "heartbeat-response" && message.readRound !== none
+    ? message.term
+    : undefined;
 }
 
 /** How many terms are remembered. A read that outlasts them would be considered unconfirmed. */

@@ -189,6 +189,7 @@ export class Coverage implements Observer {
         this.count(message.granted ? "vote-granted" : "vote-refused");
         break;
       case "append-entries": {
+        if (message.isNotice === true) break;
         const peer = sender?.progress.find(({ id }) => id === message.to);
         if (message.entries.length === 0 && peer?.kind === "replicate") this.count("nudge");
         break;

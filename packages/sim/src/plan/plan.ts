@@ -135,6 +135,8 @@ export interface Plan {
   readonly options: RaftOptions;
   /** Whether the nodes start without the option `seed`. @internal */
   readonly isSeedless?: boolean;
+  /** Whether most reads name their term, and leaders send commit notices, as in a replica. @internal */
+  readonly savesMessages?: boolean;
   readonly doors: readonly Door[];
   readonly machines: readonly MachineKind[];
   readonly network: NetworkPlan;
@@ -150,7 +152,7 @@ export interface Plan {
 /**
  * Draws a plan: the seed decides what can happen, how often, and to what extent. With every fourth seed, the
  * nodes hold their messages, as the `RaftNode` of `quorate` does. With every seventh from 106 on, they have
- * all the defaults of that class, and get no seeds of their own.
+ * all the defaults of that class, and get no seeds of their own. Every third from 101 on has `savesMessages`.
  */
 export function drawPlan(seed: number): Plan {
   const draw = new Draw(seed, 1);
@@ -167,6 +169,7 @@ export function drawPlan(seed: number): Plan {
     voterCount,
     spareCount: 0,
     options,
+    ...(seed > 100 && seed % 3 === 2 && { savesMessages: true }),
     doors: draw.chance(300) ? ["simple", "pipelined"] : [anyDoor],
     machines: draw.chance(300) ? ["memory", "durable"] : [anyMachine],
     network: drawNetwork(draw, churn, electionUnits),

@@ -176,12 +176,18 @@ function parseStep(words: LineParser, known: Known): Exclude<Step, { readonly ki
   switch (kind) {
     case "tick":
     case "campaign":
-    case "read":
-    case "ready":
     case "discard":
     case "step-down":
     case "forget-leader":
       return { kind, node: known(words.node()) };
+    case "read":
+      return {
+        kind,
+        node: known(words.node()),
+        ...(words.maybe("in-term") && { namesTerm: true }),
+      };
+    case "ready":
+      return { kind, node: known(words.node()), ...(words.maybe("notify") && { notifies: true }) };
     case "start": {
       const node = known(words.node());
       const appliedIndex = words.number("applied", { fallback: 0 });

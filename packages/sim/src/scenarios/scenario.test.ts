@@ -164,3 +164,9 @@ test.each([
   expect(() => parseScenario(wrong)).toThrow(ScenarioError);
   expect(() => parseScenario(wrong)).toThrow(message);
 });
+
+test("a scenario keeps the kind of each read, and which Readys are followed by notices", () => {
+  const steps = "read n1 in-term\nread n1\nready n1 notify\nready n1\n";
+  const text = `level core\nnode n1 simple memory\nexpect holds\n${steps}`;
+  expect(printScenario(parseScenario(text))).toContain(steps);
+});

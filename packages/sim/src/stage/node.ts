@@ -238,12 +238,15 @@ export class SimNode {
   }
 
   /** A client starts a linearizable read here. */
-  read(): Answer {
+  read(): Answer;
+  /** See `namesTerm` of the step `read`. @internal */
+  read(namesTerm: boolean | undefined): Answer;
+  read(namesTerm = false): Answer {
     let answer: Answer = "not_leader";
     this.#step((raft, run) => {
       answer = attempt(() => {
         const read = this.#world.nextRead();
-        const readId = raft.readIndex();
+        const readId = namesTerm ? raft.readIndexInTerm() : raft.readIndex();
         run.reads.set(readId, read);
         this.#world.jury.readStarted(read);
       });
@@ -273,15 +276,21 @@ export class SimNode {
   }
 
   /** The host asks for a Ready, and starts to process it. */
-  ready(): void {
+  ready(): void;
+  /** See `notifies` of the step `ready`. @internal */
+  ready(notifies: boolean | undefined): void;
+  ready(notifies = false): void {
     const run = this.#run;
     assert(run !== undefined && this.mayTakeReady, "the host is free to take a Ready");
     const ready = this.#ask(run);
     if (ready === undefined) return;
     const isSimple = this.host.door === "simple";
     if (!isSimple) run.raft.accept(ready);
-    this.#world.jury.readied(run.status, ready);
-    for (const message of ready.messages) this.#world.send(message);
+    const sent = notifies
+      ? { ...ready, messages: [...ready.messages, ...run.raft.commitNotices()] }
+      : ready;
+    this.#world.jury.readied(run.status, sent);
+    for (const message of sent.messages) this.#world.send(message);
     if (this.#world.flaw === "sends-early") this.#sendPromises(ready);
     this.disk.submit(ready);
     run.writing.push(ready);

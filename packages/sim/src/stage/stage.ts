@@ -118,9 +118,9 @@ export class Stage implements HostEnvironment, Disks {
       case "propose":
         return node.propose(newCommand(step.command, step.bytes));
       case "read":
-        return node.read();
+        return node.read(step.namesTerm);
       case "ready":
-        node.ready();
+        node.ready(step.notifies);
         break;
       case "discard":
         node.discard();

@@ -47,12 +47,22 @@ export type Step =
       readonly bytes: number;
     }
   /** A client requests a linearizable read. */
-  | { readonly kind: "read"; readonly node: NodeId }
+  | {
+      readonly kind: "read";
+      readonly node: NodeId;
+      /** Whether the read begins with `readIndexInTerm`. @internal */
+      readonly namesTerm?: boolean;
+    }
   /**
    * The host takes a Ready: it sends the messages that may be sent at once, and hands over what must be
    * written and applied.
    */
-  | { readonly kind: "ready"; readonly node: NodeId }
+  | {
+      readonly kind: "ready";
+      readonly node: NodeId;
+      /** Whether the node's commit notices follow those messages. @internal */
+      readonly notifies?: boolean;
+    }
   /** The host asks for a Ready and throws it away. */
   | { readonly kind: "discard"; readonly node: NodeId }
   /**
@@ -130,6 +140,10 @@ export function describeStep(step: Step): string {
       return `deliver ${nameMessage(step.message)}`;
     case "propose":
       return `${who} command=${step.command} bytes=${step.bytes}`;
+    case "read":
+      return step.namesTerm === true ? `${who} in-term` : who;
+    case "ready":
+      return step.notifies === true ? `${who} notify` : who;
     case "persist":
       return `${who} count=${step.count}${step.each ? " each" : ""}`;
     case "lie":

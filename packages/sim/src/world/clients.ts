@@ -74,7 +74,7 @@ export class Clients {
     if (node !== undefined) {
       const isRead = draw.chance(readPerMille);
       for (let count = draw.between(1, burstCountMax); count > 0; count--) {
-        if (isRead) this.#count(readAnswers, { kind: "read", node });
+        if (isRead) this.#count(readAnswers, this.#read(node));
         else this.#count(proposalAnswers, this.#proposal(node));
       }
     }
@@ -99,6 +99,12 @@ export class Clients {
     const toLeader = draw.chance(plan.clients.toLeaderPerMille);
     const candidates = (toLeader ? leaders : nodes).filter(({ id }) => isActive(id));
     return candidates.length === 0 ? undefined : draw.pick(candidates);
+  }
+
+  #read(node: NodeId): Step {
+    const { draw, plan } = this.#service;
+    const namesTerm = plan.savesMessages === true && draw.chance(750);
+    return { kind: "read", node, ...(namesTerm && { namesTerm }) };
   }
 
   /** A unique command: its number, and padding. */

@@ -341,8 +341,7 @@ export class World {
       case "ready": {
         const roomy = node.writingCount < host.writingCountMax;
         if (!roomy || !node.mayTakeReady) return;
-        const isDiscarded = draw.chance(host.discardPerMille);
-        this.take({ kind: isDiscarded ? "discard" : "ready", node: node.id });
+        this.take(this.#readyStep(node));
         break;
       }
       case "disk": {
@@ -369,6 +368,13 @@ export class World {
       default:
         unreachable(kind);
     }
+  }
+
+  #readyStep({ id: node, status }: SimNode): Step {
+    const { draw, host, plan } = this;
+    if (draw.chance(host.discardPerMille)) return { kind: "discard", node };
+    const notifies = plan.savesMessages === true && status?.role === "leader" && draw.chance(200);
+    return { kind: "ready", node, ...(notifies && { notifies }) };
   }
 
   #compact(node: SimNode): void {
