@@ -63,6 +63,11 @@ test.each([
   ["read n1", "No read without a leader"],
   [`${elected}; read n1`, "§8 Too early for a read"],
   [asked, "Node 2 might be behind, so it asks its leader, node 1,"],
+  [`${settled}; read n2 in-term; 2>1 read-index`, "the read needs no round of heartbeats"],
+  [
+    `${settled}; read n2 in-term; 2>1 read-index; 1>2 read-index-response`,
+    "up to entry 1. The answer also tells it that this entry is committed.",
+  ],
   [`${asked}; 2>1 read-index`, "Node 1 might have been replaced"],
   [
     `${asked}; 2>1 read-index; 1>2 heartbeat; 2>1 heartbeat-response; 1>2 read-index-response`,
@@ -142,4 +147,18 @@ test("ruleOf says nothing of an idle tick, nor of a node that breaks the rule", 
 test("ruleOf explains only the effect of a step whose cause is not known", () => {
   expect(said({ ...lastOf(voted), cause: "other" })).toContain("The newer term wins");
   expect(said({ ...lastOf(settled), cause: "other" })).toContain("A majority commits");
+});
+
+test.each([0, 1])("a notice after entry %i is not said to be confirmed", (index) => {
+  const step = lastOf(`${settled}; tick n1; 1>2 heartbeat; tick n1; 1>2 heartbeat`);
+  const body = {
+    prev: { term: index, index },
+    entries: [],
+    commitIndex: index,
+    isNotice: true,
+  } as const;
+  const received = { kind: "append-entries", from: 1, to: 2, term: 1, ...body } as const;
+  expect(said({ ...step, received, sent: [] })).toContain(
+    "Node 2 learns nothing new, and does not answer",
+  );
 });

@@ -43,6 +43,7 @@ export function appendRule(turn: Turn, append: AppendEntries): Rule | undefined 
     return takingRule(turn, append);
   }
   if (prev.index < old.commitIndex) {
+    if (append.isNotice === true) return noticeRule(turn, append);
     return rule(
       "§5.3",
       "Committed entries stay",
@@ -61,8 +62,15 @@ export function appendRule(turn: Turn, append: AppendEntries): Rule | undefined 
     );
   }
   if (own === undefined || prev.index + entries.length > now.last.index) return commitRule(turn);
+  if (append.isNotice === true) return commitRule(turn) ?? noticeRule(turn, append);
   const text = `${who} already has all that node ${from} sends, and confirms it.`;
   return commitRule(turn) ?? rule("§5.3", "The logs match", text);
+}
+
+/** A commit notice has changed nothing. */
+function noticeRule({ who }: Turn, { from }: AppendEntries): Rule {
+  const text = `Node ${from} only says what is committed. ${who} learns nothing new, and does not answer.`;
+  return rule("Quorate", "A notice needs no answer", text);
 }
 
 /** The log has changed by an append. */

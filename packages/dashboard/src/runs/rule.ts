@@ -137,7 +137,11 @@ function reportRule(turn: Turn, message: Message): Rule | undefined {
   if (message.kind === "read-index-response") {
     if (now.pendingReadCount >= old.pendingReadCount || message.index === none) return undefined;
     const text = `${who} may answer the read once it has applied the log up to entry ${message.index}.`;
-    return rule("thesis §6.4", "A follower reads", text);
+    const news =
+      now.commitIndex > old.commitIndex
+        ? " The answer also tells it that this entry is committed."
+        : "";
+    return rule("thesis §6.4", "A follower reads", text + news);
   }
   if (!now.progress.some(({ id }) => id === message.from)) return undefined;
   switch (message.kind) {
@@ -225,6 +229,14 @@ function snapshotRule({ old, now, who }: Turn): Rule | undefined {
 /** Nothing has changed that matters, but something has left. */
 function sendingRule({ cause, now, who, sent }: Turn): Rule | undefined {
   for (const message of sent) {
+    if (message.kind === "read-index-response" && message.indexTerm !== undefined) {
+      return rule(
+        "Quorate",
+        "A request confirms its read",
+        `Node ${message.to} was in term ${message.term} when it asked, and so was node ${now.id} when the ` +
+          "request arrived. The two are a majority, so the read needs no round of heartbeats.",
+      );
+    }
     const promise = cause === "persist" ? promiseOf(message) : undefined;
     if (promise !== undefined) {
       const text = `${who} has ${promise}. A crash cannot make it go back on its word.`;
