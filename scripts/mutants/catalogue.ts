@@ -9,6 +9,7 @@ import { digestMutants } from "./digest-mutants.ts";
 import { evictionMutants } from "./eviction-mutants.ts";
 import { heldMutants } from "./held-mutants.ts";
 import { failoverMutants } from "./failover-mutants.ts";
+import { followerReadMutants } from "./follower-read-mutants.ts";
 import { arbiterMutants } from "./forming/arbiter.ts";
 import { backupMutants } from "./forming/backups.ts";
 import { confusionMutants } from "./forming/confusion.ts";
@@ -78,6 +79,7 @@ export const catalogue: readonly Mutant[] = [
   ...memberMutants,
   ...retirementMutants,
   ...readMutants,
+  ...followerReadMutants,
   ...writeMutants,
   ...sessionMutants,
   ...versionMutants,

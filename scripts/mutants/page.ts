@@ -64,6 +64,9 @@ ${subjectTable(subjects, entries)}
 
 ${catcherTable(entries)}
 
+Three conditions of a follower's read are [precautions](reads.md#which-conditions-are-precautions).
+Their mutants are caught by scenarios that compare messages, and not by a stale read.
+
 ## Survivors
 
 ${listOf(entries.filter(isSurvivor).map(survivorLine))}
