@@ -8,6 +8,7 @@ test("runMixed finds that nodes of one kind agree, and repeats itself", async ()
     expect(appliedCount).toBeGreaterThan(20);
     expect(changeCount + readCount).toBeGreaterThan(0);
   }
+  expect(runs.some(({ directAnswerCount }) => directAnswerCount > 0)).toBe(true);
   const events: string[][] = [[], []];
   for (const list of events) await runMixed(1, undefined, (line) => list.push(line));
   expect(events[0]).toEqual(events[1]);

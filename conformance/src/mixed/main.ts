@@ -69,6 +69,11 @@ async function runAll(etcd: EtcdProcess, first: number, count: number): Promise<
     `${count} groups agree on ${sum((run) => run.appliedCount)} applied entries, ` +
       `${sum((run) => run.changeCount)} configurations and ${sum((run) => run.readCount)} reads`,
   );
+  console.log(
+    `etcd's nodes took ${sum((run) => run.noticeCount)} commit notices and ` +
+      `${sum((run) => run.termRequestCount)} requests that name a term; ` +
+      `${sum((run) => run.directAnswerCount)} answers to reads needed no round`,
+  );
   return 0;
 }
 

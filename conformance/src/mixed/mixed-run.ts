@@ -21,6 +21,11 @@ export interface MixedRun {
   /** How many configurations followed one another. */
   readonly changeCount: number;
   readonly readCount: number;
+  /** How many commit notices, and how many requests with their sender's term, etcd's nodes were given. */
+  readonly noticeCount: number;
+  readonly termRequestCount: number;
+  /** How many answers arrived for reads that had no round of heartbeats. */
+  readonly directAnswerCount: number;
 }
 
 const founders: readonly NodeId[] = [1, 2, 3];
@@ -63,6 +68,9 @@ class Run implements MixedRun {
   appliedCount = 0;
   readCount = 0;
   changeCount = 0;
+  noticeCount = 0;
+  termRequestCount = 0;
+  directAnswerCount = 0;
   readonly #random: SeededRandom;
   readonly #seed: number;
   readonly #etcd: EtcdProcess | undefined;
@@ -202,6 +210,9 @@ class Run implements MixedRun {
     const member = this.#members.get(message.to);
     if (member === undefined) return;
     this.#log?.(describeMessage(message));
+    if (member.kind === "etcd" && "isNotice" in message) this.noticeCount += 1;
+    if (member.kind === "etcd" && "senderTerm" in message) this.termRequestCount += 1;
+    if ("indexTerm" in message) this.directAnswerCount += 1;
     await this.#ask(member, { kind: "step", bytes });
   }
 

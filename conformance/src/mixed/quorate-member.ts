@@ -26,6 +26,16 @@ import type {
 
 const nothing = new Uint8Array(0);
 
+/** The methods that replicas use, and that the published types of `RaftNode` leave out. */
+interface ReplicaMethods {
+  readIndexInTerm(): number;
+  commitNotices(): readonly Message[];
+}
+
+function hasReplicaMethods(node: RaftNode): node is RaftNode & ReplicaMethods {
+  return "readIndexInTerm" in node && "commitNotices" in node;
+}
+
 /** What a node begins with. If the first members are in the log, it gets that from a founder of etcd's. */
 function firstStorage({ voters, from }: InitialState): Storage {
   if (voters.length === 0) return { ...emptyStorage, snapshot: joiningSnapshot };
@@ -42,7 +52,8 @@ export class QuorateMember implements Member {
   readonly kind = "quorate";
   /** Another one for every start, so that a late answer matches no later read. */
   #seed: number;
-  #node: RaftNode;
+  #node: RaftNode & ReplicaMethods;
+  #readCount = 0;
   #digest: Uint8Array = nothing;
   /** The states of snapshots, by index. */
   readonly #states = new Map<number, Uint8Array>([[1, nothing]]);
@@ -70,14 +81,16 @@ export class QuorateMember implements Member {
     return { ...this.#settle(), refusal };
   }
 
-  #start(storage: Storage, appliedIndex: number): RaftNode {
+  #start(storage: Storage, appliedIndex: number): RaftNode & ReplicaMethods {
     const seed = this.#seed++;
-    return new RaftNode(this.id, [], {
+    const node = new RaftNode(this.id, [], {
       ...{ seed, storage, appliedIndex },
       forwardProposals: true,
       // So few that leaders often have no room for another.
       pendingReadCountMax: 2,
     });
+    if (!hasReplicaMethods(node)) throw new Error("RaftNode lacks the methods that replicas use");
+    return node;
   }
 
   #restart(): void {
@@ -111,9 +124,12 @@ export class QuorateMember implements Member {
       case "propose":
         node.propose(request.bytes);
         return undefined;
-      case "read":
-        this.#reads.set(node.readIndex(), nameOf(request.bytes));
+      case "read": {
+        this.#readCount += 1;
+        const readId = this.#readCount % 3 === 0 ? node.readIndex() : node.readIndexInTerm();
+        this.#reads.set(readId, nameOf(request.bytes));
         return undefined;
+      }
       case "change":
         node.proposeChange(request.change);
         return undefined;
@@ -142,6 +158,9 @@ export class QuorateMember implements Member {
         this.#reads.delete(readId);
         if (index > 0 && name !== undefined) reads.push({ name, index });
       }
+    }
+    if (applied.at(-1)?.index === this.#node.lastIndex) {
+      for (const notice of this.#node.commitNotices()) messages.push(this.#send(notice));
     }
     return { messages, applied, reads };
   }
