@@ -1,11 +1,12 @@
+import { Client, connectStore } from "@quorate/client";
 import { storeFormat } from "@quorate/store";
-import { expect, test } from "vitest";
-import type { ClusterNode } from "../cluster.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { Cluster, type ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { earlierPrograms } from "../releases.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
-import { UpgradingGroup } from "../upgrading-group.ts";
+import { unpack, UpgradingGroup } from "../upgrading-group.ts";
 
 const programs = earlierPrograms();
 
@@ -57,6 +58,55 @@ test.for(programs)("a group of %s is upgraded node by node under load", async ([
   await watchOldKey(group);
 });
 
+const pairs = earlierPrograms("announceCommit").flatMap(([commit, packed]) =>
+  ["leader", "follower"].map((role) => [role, commit, packed] as const),
+);
+
+test.for(pairs)(
+  "with a %s of %s, a follower's watches and reads wait for no heartbeat",
+  async ([role, , packed]) => {
+    const earlier = await unpack(packed);
+    const cluster = await Cluster.prepare(3, []);
+    const [first, leader, follower] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+    // Node 1 wins the first election and hands over. Its successor's heartbeats are ten minutes apart.
+    const timeless = "--tick-ms 2000 --heartbeat-ticks 300 --election-timeout-ticks 1000".split(
+      " ",
+    );
+    first.start([], earlier);
+    leader.start(timeless, role === "leader" ? earlier : undefined);
+    follower.start(timeless, role === "follower" ? earlier : undefined);
+    const client = new Client({ endpoints: cluster.endpoints });
+    onTestFinished(() => client.close());
+    await cluster.settled();
+    await lead({ client }, leader);
+    const [writer, reader] = await Promise.all([storeAt(leader), storeAt(follower)]);
+    await until("the follower has caught up", async () => {
+      // A read at the leader sends heartbeats, which make up for whatever a new connection has missed.
+      await writer.get("key");
+      const [own, other] = await Promise.all([leader.status(), follower.status()]);
+      return other?.leader === leader.id && other.appliedIndex === own?.commitIndex;
+    });
+
+    let value = 0;
+    const { revision } = await writer.put("key", value);
+    for await (const change of reader.watch("key", { fromRevision: revision })) {
+      expect(change).toMatchObject({ kind: "put", value });
+      if (++value === 20) break;
+      await (value % 2 === 0 ? writer : reader).put("key", value);
+    }
+    for (; value < 60; value++) {
+      await writer.put("key", value);
+      expect(await reader.get("key")).toMatchObject({ value });
+    }
+  },
+);
+
+async function storeAt({ url }: ClusterNode): ReturnType<typeof connectStore> {
+  const store = await connectStore({ endpoints: [url], timeoutMs: 60_000 });
+  onTestFinished(() => store.close());
+  return store;
+}
+
 function quorate({ cluster }: UpgradingGroup, line: string): Promise<Ended> {
   return runHere([...line.split(" "), "--endpoints", cluster.endpoints.join()]);
 }
@@ -67,7 +117,7 @@ function statusSays(group: UpgradingGroup, text: string): Promise<void> {
   });
 }
 
-function lead({ client }: UpgradingGroup, { id }: ClusterNode): Promise<void> {
+function lead({ client }: { readonly client: Client }, { id }: ClusterNode): Promise<void> {
   return until(`node ${id} leads`, async () => {
     return (await client.transferLeadership(id).catch(() => 0)) === id;
   });
