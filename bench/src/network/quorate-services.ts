@@ -42,6 +42,7 @@ export async function storeService(launch: Launch): Promise<Service> {
       const entry = await store.get(`registers/${key}`);
       return entry === undefined ? null : Number.parseInt(String(entry.value), 10);
     },
+    count: async () => (await store.update<number>("counter", (n = 0) => n + 1)).value,
     withLock: (work) =>
       store.withLock(host, async ({ signal }) => {
         await work();

@@ -40,6 +40,8 @@ export interface Service {
   lead?(): Promise<unknown>;
   /** Shuts this member down gracefully. */
   close?(): Promise<unknown>;
+  /** Adds 1 to a shared counter with `update`, and resolves with the sum. */
+  count?(): Promise<number>;
   /** Holds a lock during `work`, and rejects if the lock is lost. */
   withLock?(work: () => Promise<void>): Promise<void>;
 }

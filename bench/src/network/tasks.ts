@@ -51,6 +51,8 @@ export interface Tasks {
   load(load: Load): Promise<Tally>;
   write(key: number, value: number, bytes: number): Promise<CallResult>;
   read(key: number): Promise<CallResult>;
+  /** Updates the shared counter until it has reached `last`, and resolves with the sums that it wrote. */
+  countTo(last: number): Promise<number[]>;
   /** Takes a lock, if the system has locks. */
   lock(): Promise<void>;
   /** Releases that lock, and says whether it was held until now. */
@@ -78,6 +80,12 @@ export function tasksOf(service: Service): Tasks {
     load: (load) => tallyOf(service, load),
     write: (key, value, bytes) => resultOf(service.write(key, value, bytes).then(() => null)),
     read: (key) => resultOf(service.read(key)),
+    async countTo(last) {
+      assert(service.count !== undefined, "the system has updates");
+      const sums: number[] = [];
+      while ((sums.at(-1) ?? 0) < last) sums.push(await service.count());
+      return sums;
+    },
     lock: () =>
       new Promise((resolve, reject) => {
         if (service.withLock === undefined) return resolve();

@@ -106,6 +106,14 @@ export {
   type RangeResult,
   type TransactionOperation,
 } from "./model/operations.ts";
+export {
+  bareTurnRequest,
+  turnMsMax,
+  type TurnRequest,
+  type TurnState,
+  turnStates,
+  withTurnRequest,
+} from "./model/turns.ts";
 export { isSeries, overlapping, series } from "./model/operations.ts";
 export type {
   Idempotency,

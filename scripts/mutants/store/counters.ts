@@ -44,6 +44,19 @@ export const counterMutants: readonly Mutant[] = [
     why: "Updates that share a write undo those of another store.",
   },
   {
+    id: "K44-turn-trusted",
+    ...sharing,
+    ...simulated,
+    patches: [
+      {
+        file: series,
+        find: "withTurnRequest(compared, request)",
+        replace: "withTurnRequest({ ...compared, comparisons: [] }, request)",
+      },
+    ],
+    why: "An update that asks for a turn compares no revision, and undoes the update of another store.",
+  },
+  {
     id: "K44-refused-on-a-guess",
     ...sharing,
     ...tested,

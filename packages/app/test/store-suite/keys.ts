@@ -1,3 +1,4 @@
+import { bareTurnRequest } from "@quorate/store";
 import { expect } from "vitest";
 import { type Check, refused } from "./check.ts";
 
@@ -56,6 +57,13 @@ export function updateCases(check: Check): void {
     const all = await Promise.all(numbers.map(() => store.update<number>("n", (n = 0) => n + 1)));
     expect(all.map(({ value }) => value)).toEqual(numbers);
     expect(all.at(-1)).toEqual(await store.get("n"));
+  });
+
+  check("lets an update wait until the turn of another has run out", ["update"], async (store) => {
+    const startMs = performance.now();
+    const { revision } = await store.raw.write(bareTurnRequest({ key: "n", id: 7, turnMs: 200 }));
+    expect(await store.update("n", () => 1)).toMatchObject({ revision: revision + 1 });
+    expect(performance.now() - startMs).toBeGreaterThan(190);
   });
 
   check(

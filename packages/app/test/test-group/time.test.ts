@@ -117,6 +117,17 @@ describe("work", () => {
     expect([(await a.get("n"))?.value, group.now]).toEqual([3, start]);
   });
 
+  test("instances that keep updating one key take turns, and need no time for that", async () => {
+    const { group } = await open();
+    const counts = group.stores.map(async (store) => {
+      let count = 1;
+      while ((await store.update<number>("n", (n = 0) => n + 1)).value < 60) count += 1;
+      return count;
+    });
+    expect(Math.min(...(await Promise.all(counts)))).toBeGreaterThan(10);
+    expect(group.now).toBe(start);
+  });
+
   test("what it throws is told and recorded, and it is retried", async () => {
     const { group, told, a } = await open();
     const fail = (): Promise<never> => Promise.reject(new Error("no mail"));

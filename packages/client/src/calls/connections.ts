@@ -18,9 +18,10 @@ import { UsableTls } from "./tls.ts";
  * lane.
  *
  * A `hedge` repeats a request that is overdue, and a `probe` asks whether a node can serve. A
- * `stream` has a connection to itself, and its answer may never end.
+ * `stream` has a connection to itself, and its answer may never end. In `turn`, reads wait for the
+ * turns of their updates.
  */
-export type Lane = "ordinary" | "urgent" | "hedge" | "probe" | "stream";
+export type Lane = "ordinary" | "urgent" | "hedge" | "probe" | "stream" | "turn";
 
 /** A request, without its body. */
 export interface RequestHead {
@@ -71,6 +72,7 @@ export class ClientConnections {
       hedge: agents({ keepAlive: true, maxSockets: 32, timeout: idleMs }),
       probe: agents({ keepAlive: true, timeout: idleMs }),
       stream: agents({}),
+      turn: agents({ keepAlive: true, maxSockets: 64, timeout: idleMs }),
     };
     this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
     if (user !== undefined) this.#headers["x-quorate-login"] = loginHeader(user);

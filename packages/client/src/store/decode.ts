@@ -1,10 +1,11 @@
-import type {
-  Incremented,
-  LeaseId,
-  LeaseState,
-  OperationResult,
-  RawPage,
-  RawWritten,
+import {
+  type Incremented,
+  type LeaseId,
+  type LeaseState,
+  type OperationResult,
+  type RawPage,
+  type RawWritten,
+  turnStates,
 } from "@quorate/store";
 import { bufferAt, type JsonFields } from "../api/json-fields.ts";
 import { incrementedIn } from "../api/store/increment-json.ts";
@@ -14,10 +15,12 @@ import type { Reply } from "../calls/exchange.ts";
 
 /** Decodes a page of keys. Throws `bad_answer` if the answer is malformed. */
 export function decodePage(reply: Reply): RawPage {
-  return fromFields(reply, (fields) => ({
-    ...rangeResultIn(fields),
-    revision: fields.count("storeRevision"),
-  }));
+  return fromFields(reply, (fields) => {
+    const page = { ...rangeResultIn(fields), revision: fields.count("storeRevision") };
+    const told = fields.text("turn");
+    const turn = turnStates.find((state) => state === told);
+    return turn === undefined ? page : { turn, ...page };
+  });
 }
 
 /**

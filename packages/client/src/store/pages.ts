@@ -167,7 +167,10 @@ function pageRequest(request: RangeRequest, options: StoreReadOptions): ClientRe
   // A query has only integers.
   const stalenessMsMax = typeof ms === "number" ? Math.floor(Math.min(ms, 2 ** 52)) : ms;
   const path = pageTarget(request, { ...options, stalenessMsMax });
-  return { method: "GET", path, need, replyBytesMax: resultBytesMax };
+  const asked = { method: "GET", path, need, replyBytesMax: resultBytesMax } as const;
+  if (options.turnId === undefined) return asked;
+  // A header, since earlier versions refuse a parameter that they do not know.
+  return { headers: { "x-quorate-turn": String(options.turnId) }, lane: "turn", ...asked };
 }
 
 /** Whether `page` has all that `request` asks for, or has reached a limit of that. */

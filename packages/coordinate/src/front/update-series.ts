@@ -11,6 +11,8 @@ import {
   type RawWritten,
   series,
   type TransactionOperation,
+  type TurnRequest,
+  withTurnRequest,
 } from "@quorate/store";
 import type { CallScope, Connection } from "./connection.ts";
 import { ifUnchanged } from "./writes.ts";
@@ -95,10 +97,14 @@ export class Series {
     return true;
   }
 
-  /** Puts the values if the key is unchanged, and otherwise reads it. Settles `outcome`. */
-  async write(connection: Connection, options: CallOptions): Promise<Tried> {
+  /** Puts the values if the key is unchanged, or else reads it and makes `request`. Settles `outcome`. */
+  async write(
+    connection: Connection,
+    request: TurnRequest | undefined,
+    options: CallOptions,
+  ): Promise<Tried> {
     try {
-      const { result, ...written } = await connection.write(this.#operation(), options);
+      const { result, ...written } = await connection.write(this.#operation(request), options);
       assert(result.kind === "transaction", "a transaction has the result of one");
       const entries = result.succeeded ? this.#entriesAfter(written, result.results) : undefined;
       this.#settle?.(entries);
@@ -113,7 +119,7 @@ export class Series {
     }
   }
 
-  #operation(): TransactionOperation {
+  #operation(request: TurnRequest | undefined): TransactionOperation {
     const lease = this.#lease?.id;
     const ttlMs = lease === undefined ? this.#terms.ttlMs : undefined;
     const keepLease = this.#terms.ttlMs === undefined && this.#current !== undefined;
@@ -121,7 +127,8 @@ export class Series {
       (value) => ({ kind: "put", key: this.#key, value, lease, ttlMs, keepLease }) as const,
     );
     assert(puts[0] !== undefined, "a series has a value");
-    const first = ifUnchanged(puts[0], this.#current?.modRevision ?? 0, false);
+    const compared = ifUnchanged(puts[0], this.#current?.modRevision ?? 0, false);
+    const first = request === undefined ? compared : withTurnRequest(compared, request);
     return puts.length === 1 ? first : series({ ...first, success: puts });
   }
 

@@ -1,10 +1,11 @@
 import { assert, at, hasCode, RaftError } from "@quorate/core";
 import { allEnded, type CallOptions, isPromiseLike } from "@quorate/runtime";
-import type { Bytes, ByteString, KeyValue, Revision } from "@quorate/store";
+import type { Bytes, ByteString, KeyValue, Revision, TurnRequest } from "@quorate/store";
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { CallScope, type Connection } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
+import { Contender } from "./update-contender.ts";
 import { QueuedUpdate, type Turn, UpdateQueue, type Updates } from "./update-queue.ts";
 import { Series, type SeriesLease, type SeriesTerms, type Tried } from "./update-series.ts";
 import { withoutLease } from "./writes.ts";
@@ -28,11 +29,11 @@ export interface UpdateDeps {
 type Change = (value: unknown) => unknown;
 
 const updateFields: Fields = { ttlMs: "positive", ...callFields };
-const pauseMsMax = 1000;
 
 /**
- * Changes the value of a key. Updates from one store take turns, since only one of them could win. Those that
- * wait join the write of the first, so a key takes many updates in one round trip.
+ * Changes the value of a key. Updates from one store run in order, since only one of them could win. Those
+ * that wait join the write of the first, so a key takes many updates in one round trip. The first one takes
+ * turns with other stores, as a `Contender`.
  */
 export async function update(
   deps: UpdateDeps,
@@ -141,32 +142,37 @@ class Update {
   }
 
   async #compareAndSet(): Promise<KeyValue> {
-    const { clock, random } = this.#connection.platform;
-    const scope = this.#scope;
-    let current = await this.#read();
-    for (let attempt = 1; ; attempt++) {
-      const value = await this.#valueAfter(current);
-      const startMs = clock.now();
-      const tried = await this.#write(current, value);
-      if (tried.isWritten) return tried.entry;
-      if (scope.leftMs <= 1) {
-        const message =
-          `the update gave up, because other writers changed ${this.#entries.shown(this.#key)} first, ` +
-          `${attempt} times: try again, or use increment for a counter`;
-        throw new RaftError("unavailable", message);
+    const { clock } = this.#connection.platform;
+    const contender = new Contender(this.#connection, this.#key, this.#scope);
+    try {
+      let current = await contender.read();
+      for (;;) {
+        // The function runs before the update joins a queue, so one that throws or hangs delays nobody.
+        const calledAt = clock.now();
+        const value = await this.#valueAfter(current);
+        const returnedAt = clock.now();
+        contender.functionMs = returnedAt - calledAt;
+        if (contender.mustJoin) current = await contender.join();
+        else {
+          const tried = await this.#write(current, value, contender.request);
+          if (tried.isWritten) return tried.entry;
+          this.#checkTimeLeft();
+          current = await contender.afterLoss(tried.entry, clock.now() - returnedAt);
+        }
+        this.#checkTimeLeft();
       }
-      // The loser has the new value, while the winner must read before its next update: so they alternate.
-      current = tried.entry;
-      if (attempt % 2 === 1) continue;
-      const boundMs = Math.min(Math.max(1, clock.now() - startMs) * attempt, pauseMsMax);
-      const pauseMs = (boundMs * random.uint32()) / 2 ** 32;
-      await this.#connection.pause(scope, "a turn to update the key", pauseMs);
-      current = await this.#read();
+    } catch (error) {
+      contender.leave();
+      throw error;
     }
   }
 
-  async #read(): Promise<KeyValue | undefined> {
-    return (await this.#connection.raw.range({ key: this.#key }, this.#scope.next)).entries[0];
+  #checkTimeLeft(): void {
+    if (this.#scope.leftMs > 1) return;
+    const message =
+      `the update gave up, because other writers changed ${this.#entries.shown(this.#key)} first: ` +
+      "try again, or use increment for a counter";
+    throw new RaftError("unavailable", message);
   }
 
   async #valueAfter(current: KeyValue | undefined): Promise<Bytes> {
@@ -185,7 +191,11 @@ class Update {
   }
 
   /** Puts `value` and those of the updates that follow, if the key is still `current`. Says what it is. */
-  async #write(current: KeyValue | undefined, value: Bytes): Promise<Tried> {
+  async #write(
+    current: KeyValue | undefined,
+    value: Bytes,
+    request: TurnRequest | undefined,
+  ): Promise<Tried> {
     const { platform, implicitLeases } = this.#connection;
     const { clock } = platform;
     const isLeaseOld = this.#lease !== undefined;
@@ -203,14 +213,14 @@ class Update {
     const isShared = series.length > 1;
     try {
       return await (isShared
-        ? this.#unlessAborted(series.write(this.#connection, options), "unknown")
-        : series.write(this.#connection, { ...options, signal }));
+        ? this.#unlessAborted(series.write(this.#connection, request, options), "unknown")
+        : series.write(this.#connection, request, { ...options, signal }));
     } catch (error) {
       if (isImplicit && implicitLeases.wasRefused(error)) this.#lease = await this.#grant();
       else if (isShared && isOfSeries(error)) this.#queue.onRefused(clock.now());
       else if (isLeaseOld && hasCode(error, "lease_not_found")) this.#lease = undefined;
       else throw error;
-      return this.#write(current, value);
+      return this.#write(current, value, request);
     }
   }
 

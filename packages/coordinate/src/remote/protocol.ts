@@ -55,6 +55,7 @@ const isSent: Readonly<Record<string, boolean>> = {
   consistency: true,
   stalenessMsMax: true,
   atLeast: true,
+  turnId: true,
   idempotency: true,
   isHeld: true,
   granted: true,

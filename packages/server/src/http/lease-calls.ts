@@ -5,7 +5,7 @@ import { bytesJson, JsonFields, pageMax, targetOf } from "@quorate/client/intern
 import { shortened } from "@quorate/core";
 import { type Idempotency, type LeaseId, newLeaseId, noLease } from "@quorate/store";
 import { type HttpAnswer, jsonAnswer } from "./answer.ts";
-import { pageAnswer, pageDefault, type StoreCall, writtenAnswer } from "./store-calls.ts";
+import { hintIn, pageAnswer, pageDefault, type StoreCall, writtenAnswer } from "./store-calls.ts";
 
 /**
  * The id for a new lease. For a request that may be repeated, every node of every version must choose the
@@ -48,7 +48,7 @@ export async function renew(
 ): Promise<HttpAnswer> {
   query.finish();
   // A header, since earlier versions refuse a parameter that they do not know.
-  const granted = /^\d{1,16}$/.test(String(given)) ? Number(given) : undefined;
+  const granted = hintIn(given);
   const ttlMs = await store.renew(id, { ...options, granted });
   if (ttlMs === 0) throw leaseNotFound(id);
   return jsonAnswer(200, { id, ttlMs });

@@ -49,6 +49,7 @@ import {
   compact,
   deleteKeys,
   getHistory,
+  hintIn,
   increment,
   limitHistory,
   listKeys,
@@ -163,7 +164,7 @@ function batchHostOf(parts: StoreParts, batch: StoreRequest): BatchDeps {
 
 function callOf(
   { replica, store: served, users }: StoreParts,
-  { caller, query }: Asked,
+  { caller, query, request }: Asked,
   body: Uint8Array,
   options: StoreCall["options"],
 ): StoreCall {
@@ -178,6 +179,7 @@ function callOf(
     },
     checkRead: (range) => guardRead(users.access, caller, range),
     query: fields,
+    turnId: hintIn(request.headers["x-quorate-turn"]),
     options,
     body,
   };

@@ -40,6 +40,8 @@ export interface StoreCall {
   readonly checkRead: (range: KeyRange) => void;
   readonly query: QueryFields;
   readonly body: Uint8Array;
+  /** The update for whose turn a read of one key is to wait. */
+  readonly turnId?: number | undefined;
   readonly options: RawWriteOptions & { readonly timeoutMs: number };
 }
 
@@ -61,17 +63,28 @@ export function askedListOf(query: QueryFields): AskedList {
 
 /** Answers with a page of keys, and a link to the next page of that revision, which any node can serve. */
 export async function listKeys(
-  { store, query, options }: StoreCall,
+  { store, query, options, turnId }: StoreCall,
   { request, freshness }: AskedList = askedListOf(query),
 ): Promise<HttpAnswer> {
   const limit = Math.min(given(request.limit) ?? pageDefault.limit, pageMax.limit);
   const bytesMax = Math.min(given(request.bytesMax) ?? pageDefault.bytesMax, pageMax.bytesMax);
-  const page = await store.range({ ...request, limit, bytesMax }, { ...options, ...freshness });
+  const page = await store.range(
+    { ...request, limit, bytesMax },
+    { turnId, ...options, ...freshness },
+  );
   const revision = given(request.revision) ?? page.revision;
   const last = page.more ? page.entries.at(-1) : undefined;
   const rest = last && restOf({ ...request, revision }, last.key);
   const next = rest && pageTarget(rest, { ...freshness, atLeast: revision });
-  return pageAnswer({ revision, storeRevision: page.revision, ...rangeResultJson(page) }, next);
+  return pageAnswer(
+    { revision, storeRevision: page.revision, turn: page.turn, ...rangeResultJson(page) },
+    next,
+  );
+}
+
+/** Returns the number in a header that only gives a hint, so that any other text is ignored. */
+export function hintIn(header: string | string[] | undefined): number | undefined {
+  return typeof header === "string" && /^\d{1,16}$/.test(header) ? Number(header) : undefined;
 }
 
 /** In a read, 0 is the same as nothing. */

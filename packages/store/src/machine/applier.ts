@@ -23,7 +23,9 @@ import {
   type Operation,
   type OperationResult,
   type PutOperation,
+  type TransactionOperation,
 } from "../model/operations.ts";
+import { turnRequestIn } from "../model/turns.ts";
 import { allHold, Execution } from "../state/execution.ts";
 import type { State } from "../state/state.ts";
 import { type Change, plainKey, tombstone, type Version } from "../state/version.ts";
@@ -147,6 +149,7 @@ export class Applier {
               ? this.#execution(entry.index).put(operation)
               : yield* this.#run(operation, entry.index);
           while (!this.#commit()) yield;
+          if (operation.kind === "transaction") this.#reportTurnRequest(operation, result);
           outcome = { kind: "written", revision: state.revision, result };
         } else if (step.kind === "increment") {
           const result = this.#increment(step, entry.index);
@@ -166,6 +169,12 @@ export class Applier {
       if (this.#slicer.spend(0.25)) yield;
     }
     return this.#results.take();
+  }
+
+  #reportTurnRequest(transaction: TransactionOperation, result: OperationResult): void {
+    const request = turnRequestIn(transaction);
+    if (request === undefined || result.kind !== "transaction") return;
+    this.#observer.onTurnRequest?.(request, result.results[0]?.kind === "put");
   }
 
   #checkFormat(step: Step): void {

@@ -1,5 +1,6 @@
 import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
+import type { TurnRequest } from "../model/turns.ts";
 import type { Change, Version } from "../state/version.ts";
 import type { Checkpoint, ReplicatedLease } from "../state/view.ts";
 
@@ -24,6 +25,8 @@ export interface MachineObserver {
   onExpired?(versions: readonly Version[]): void;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
+  /** Called after a transaction that asks for a turn, with whether it has put its key. @internal */
+  onTurnRequest?(request: TurnRequest, hasWritten: boolean): void;
   onGranted(lease: ReplicatedLease): void;
   /**
    * Called when a lease's checkpoint was replaced or removed, or the lease was marked as unheld.

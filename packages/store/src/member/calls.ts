@@ -30,6 +30,7 @@ import {
   checkWhole,
   onlyReads,
 } from "../model/rules.ts";
+import type { TurnState } from "../model/turns.ts";
 import { epochOf, restoreOf } from "../admin/restore.ts";
 import { CompactedError } from "../model/compacted-error.ts";
 import { checkCaller } from "../admin/rights.ts";
@@ -100,8 +101,11 @@ export class StoreCalls implements GuardedStore {
 
   async range(request: RangeRequest, options: StoreReadOptions = {}): Promise<RawPage> {
     checkRangeRequest(request);
-    const { pace, running } = this.#context;
+    const { pace, running, turns } = this.#context;
     const { views } = running;
+    if (options?.turnId !== undefined && request.end === undefined) {
+      return this.#rangeInTurn(request, options.turnId, options);
+    }
     // One key takes no walk.
     const scope = request.end === undefined ? undefined : views.deadlineOf(options);
     const view = views.atHand(options) ?? (await views.fresh(options));
@@ -110,7 +114,26 @@ export class StoreCalls implements GuardedStore {
       scope === undefined
         ? findKey(view, request)
         : await pace.runWithin(scope, findRange(view, request, pace));
-    return { entries, more, count, revision: view.revision };
+    const page = { entries, more, count, revision: view.revision };
+    return scope === undefined ? withTurn(page, turns.stateOf(request.key, undefined)) : page;
+  }
+
+  /** Reads one key once the update `id` has its turn, or has waited for a while. */
+  async #rangeInTurn(
+    request: RangeRequest,
+    id: number,
+    options: StoreReadOptions,
+  ): Promise<RawPage> {
+    const { running, turns } = this.#context;
+    const scope = running.views.deadlineOf(options);
+    const first = await running.views.fresh(options);
+    this.#guardRead(first, request);
+    await turns.untilTurn(request.key, id, scope);
+    // In this order, the view has the write that ended the turn before.
+    const turn = turns.stateOf(request.key, id);
+    const view = await running.views.reach(first.revision, scope);
+    this.#guardRead(view, request);
+    return withTurn({ revision: view.revision, ...findKey(view, request) }, turn);
   }
 
   async read(operation: Operation, options: StoreReadOptions = {}): Promise<RawRead> {
@@ -370,4 +393,8 @@ export class StoreCalls implements GuardedStore {
     const caller = { user: this.#caller.user, since: 0 };
     return () => guardRead(this.#context.admin.access, caller, { key, end });
   }
+}
+
+function withTurn(page: RawPage, turn: TurnState | undefined): RawPage {
+  return turn === undefined ? page : { turn, ...page };
 }

@@ -14,6 +14,7 @@ import { TimeSlicer } from "../tree/work.ts";
 import { WatchHub } from "../watches/hub.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { MemberParts } from "./parts.ts";
+import { TurnQueues } from "./turn-queues.ts";
 
 /** The facts about a member that callers can read without waiting. */
 interface Outline {
@@ -31,6 +32,8 @@ export class MemberContext {
   readonly pace: TimeSlicer;
   readonly watches: WatchHub;
   readonly counters: CounterPublisher;
+  /** @internal */
+  readonly turns: TurnQueues;
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** The parts that need a replica. Undefined until the replica has started. */
   parts: MemberParts | undefined;
@@ -54,6 +57,7 @@ export class MemberContext {
     const view = () => (this.#former === undefined ? this.machine.view : undefined);
     this.watches = new WatchHub(view, this.pace, watchQueueCountMax);
     this.watches.hold = () => options.application?.activities.hold("waiting");
+    this.turns = new TurnQueues(clock);
     const observer = this.#observer(times, keyTimes);
     this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), observer);
     this.counters = new CounterPublisher({
@@ -83,6 +87,7 @@ export class MemberContext {
       stop: () => {
         this.counters.retire();
         this.watches.stop(this.running.stop());
+        this.turns.clear();
       },
       onReplacing: () => {
         this.#former = { admin: this.admin, sizeBytes: this.sizeBytes, status: this.status() };
@@ -149,6 +154,7 @@ export class MemberContext {
       onRevision: (revision) => {
         if (this.#former === undefined) watches.onRevision(revision);
       },
+      onTurnRequest: (request, hasWritten) => this.turns.onRequest(request, hasWritten),
       onGranted: (lease) => {
         times.add(lease, clock.now());
         onAmended(lease);
@@ -163,6 +169,7 @@ export class MemberContext {
         this.counters.retire();
         times.clear();
         keyTimes.clear();
+        this.turns.clear();
         this.parts?.checkpoints.onRestoring();
         watches.onRestoring();
       },

@@ -5,6 +5,7 @@ import type { Increment, Incremented } from "./counter.ts";
 import type { KeyRange, KeyValue, LeaseId, Revision } from "./keys.ts";
 import type { HistoryLimits } from "./limits.ts";
 import type { Operation, OperationResult, RangeRequest, RangeResult } from "./operations.ts";
+import type { TurnState } from "./turns.ts";
 
 /** Options of a read from a store. */
 export interface StoreReadOptions extends Omit<ReadOptions, "atLeast"> {
@@ -13,6 +14,12 @@ export interface StoreReadOptions extends Omit<ReadOptions, "atLeast"> {
    * read sees that write.
    */
   readonly atLeast?: Revision | undefined;
+  /**
+   * Lets a `range` of one key wait for the turn of the update with this id, for up to a second.
+   *
+   * @internal
+   */
+  readonly turnId?: number | undefined;
 }
 
 /** How a repeated write is recognized. */
@@ -73,6 +80,12 @@ export interface RawWritten {
 export interface RawPage extends RangeResult {
   /** The revision of the store when it was read, even if the keys are from an older one. */
   readonly revision: Revision;
+  /**
+   * Is present after a `range` of one key for which updates are taking turns.
+   *
+   * @internal
+   */
+  readonly turn?: TurnState;
 }
 
 /** A read of any number of keys, in the order of their bytes. */

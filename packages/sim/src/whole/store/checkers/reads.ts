@@ -53,8 +53,10 @@ export function checkRange(
   request: RangeRequest,
   told: RawPage | RaftError,
 ): void {
+  // The turns of updates are no part of the state.
+  const turn = "turn" in told ? { turn: told.turn } : {};
   checkRead(states, request, told, (state) => {
-    return { ...rangeOf(state, request), revision: state.revision };
+    return { ...rangeOf(state, request), revision: state.revision, ...turn };
   });
 }
 

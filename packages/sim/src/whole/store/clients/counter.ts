@@ -40,9 +40,13 @@ async function update(client: Client): Promise<void> {
   const key = `updated/${context.world.timeline.now}`;
   const ttlMs = draw.pick([undefined, undefined, 4 * electionMs]);
   const appends: Append[] = [];
-  await inThreeStores(client, async (store, number) => {
+  const updateTogether = async (store: Store, number: number, round: number): Promise<void> => {
     const calls = Array.from({ length: draw.between(1, 5) }, async (_, place) => {
-      const append: Append = { name: `${number}.${place}`, store: number, told: undefined };
+      const append: Append = {
+        name: `${number}.${round}.${place}`,
+        store: number,
+        told: undefined,
+      };
       const kind = draw.pick(["plain", "plain", "plain", "late", "refusing"]);
       const change = (names: string[] = []): string[] | Promise<string[]> => {
         if (kind === "refusing") throw new RaftError("precondition_failed", "it refuses");
@@ -52,6 +56,12 @@ async function update(client: Client): Promise<void> {
       append.told = await outcomeOf(store.update(key, change, { ...client.options(), ttlMs }));
     });
     await Promise.all(calls);
+  };
+  await inThreeStores(client, async (store, number) => {
+    // The winner goes on, so that the stores have to take turns.
+    for (let round = 0; round < 3 && !client.isLate; round++) {
+      await updateTogether(store, number, round);
+    }
   });
   await client.rest(electionMs);
   checkAppends(context.reference.state, key, appends);
