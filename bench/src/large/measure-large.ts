@@ -8,16 +8,16 @@ import { inSteps } from "../progress.ts";
 import type { Build } from "../redis/systems.ts";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup, withGroup } from "../replica-group.ts";
-import type { LargeConfig } from "./large-process.ts";
+import type { LibraryConfig } from "../library-process.ts";
 
-const program = new URL("./large-process.js", import.meta.url);
+const program = new URL("../library-process.js", import.meta.url);
 const load = { kind: "load", clients: 256, bytes: 4096, writes: 1e9, seconds: 60 } as const;
 const heaps = [
   { name: "empty heap", liveBytes: 0 },
   { name: "120 MB of live objects", liveBytes: 120e6 },
 ];
 
-interface System extends Pick<LargeConfig, "library" | "keepsCommands"> {
+interface System extends Pick<LibraryConfig, "library" | "keepsCommands"> {
   readonly name: string;
 }
 
@@ -74,7 +74,7 @@ function start(
   const flags = isCounted ? [...collectionFlags, "--initial-old-space-size=1024"] : ["--expose-gc"];
   const launch: Launch = (processes, id, cluster, dataDir) => {
     const own = { library, keepsCommands, liveBytes, isCounted };
-    const config: LargeConfig = { id, cluster, dataDir, tickMs: 100, ...own };
+    const config: LibraryConfig = { id, cluster, dataDir, tickMs: 100, ...own };
     return channelTo(processes.fork([...flags, program]), config);
   };
   return ReplicaGroup.launch(launch, 3, dir);

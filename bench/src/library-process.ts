@@ -1,11 +1,11 @@
 import { constants, PerformanceObserver } from "node:perf_hooks";
 import type * as Quorate from "@quorate/app";
-import { BufferMeter } from "../counts/buffer-meter.ts";
-import type { Command, Reply, ReplicaConfig } from "../replica-protocol.ts";
-import { type Counted, counter, load } from "../workload.ts";
+import { BufferMeter } from "./counts/buffer-meter.ts";
+import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
+import { type Counted, counter, load } from "./workload.ts";
 
-/** How to set up a replica for large commands. Its process loads no other build than `library`. */
-export interface LargeConfig extends Omit<ReplicaConfig, "settings"> {
+/** How to set up a replica of any build. Its process loads no other build than `library`. */
+export interface LibraryConfig extends Omit<ReplicaConfig, "settings"> {
   readonly library: string;
   readonly keepsCommands: boolean;
   /** The size of the objects that stand for an application's heap. */
@@ -69,7 +69,7 @@ async function handle(replica: Counted, command: Command): Promise<Reply> {
   return { kind: "status", role, appliedIndex, commitIndex, leader };
 }
 
-async function main(config: LargeConfig): Promise<void> {
+async function main(config: LibraryConfig): Promise<void> {
   const { library, keepsCommands, liveBytes, isCounted, ...options } = config;
   if (liveBytes > 0) fillHeap(liveBytes);
   if (isCounted === true) countFreedBytes();
@@ -88,4 +88,4 @@ async function main(config: LargeConfig): Promise<void> {
 }
 
 process.on("disconnect", () => process.exit(0));
-process.once("message", (config: LargeConfig) => void main(config));
+process.once("message", (config: LibraryConfig) => void main(config));
