@@ -1,10 +1,12 @@
+import { Samples } from "./samples.ts";
+
 /** A measured figure, with its floor from the same run. */
 export interface Figure extends CallCosts {
   /**
    * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
    * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
-   * servers with a rate limit, keys that expire together, large commands, the replicated SQLite, or a
-   * group on a slow network.
+   * servers with a rate limit, keys that expire together, large commands, the replicated SQLite, a
+   * group on a slow network, or earlier releases.
    */
   readonly group:
     | "elections"
@@ -20,7 +22,8 @@ export interface Figure extends CallCosts {
     | "expiry"
     | "large"
     | "sqlite"
-    | "network";
+    | "network"
+    | "releases";
   /** What was measured, in which setting. */
   readonly name: string;
   readonly value: number;
@@ -66,6 +69,8 @@ export interface PeerValue extends CallCosts {
   readonly value: number;
   /** The lowest and the highest of the rounds. */
   readonly spread?: readonly [number, number];
+  /** How many times as good as this peer the product was in each turn, if turns are compared in pairs. */
+  readonly ratios?: readonly number[];
   /** How many times as good as this peer the product must be. */
   readonly ratioMin?: number;
 }
@@ -79,6 +84,7 @@ export function ratioOf(figure: Figure): number | undefined {
 
 /** How many times as good as a peer the product is: above 1 it is ahead, whichever direction is better. */
 export function peerRatioOf(figure: Figure, peer: PeerValue): number {
+  if (peer.ratios !== undefined) return new Samples(peer.ratios).median;
   return figure.better === "less" ? peer.value / figure.value : figure.value / peer.value;
 }
 

@@ -33,6 +33,7 @@ import { log, measureInOrder } from "./progress.ts";
 import { measureRedis, type RedisPlan, redisRows } from "./redis/measure-redis.ts";
 import { buildIn } from "./redis/systems.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
+import { formatReleases, measureReleases } from "./releases.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
 import { isOldRuntime, rerunOnNode24 } from "./runtime.ts";
 import { measureSkeleton } from "./skeleton/measure-skeleton.ts";
@@ -66,6 +67,7 @@ interface Choice {
   readonly quick: boolean;
   readonly core: boolean;
   readonly whole: boolean;
+  readonly releases: boolean;
   readonly failover: boolean;
   readonly server: boolean;
   readonly store: boolean;
@@ -101,6 +103,7 @@ const options = {
   quick: { type: "boolean", default: false },
   core: { type: "boolean", default: false },
   whole: { type: "boolean", default: false },
+  releases: { type: "boolean", default: false },
   failover: { type: "boolean", default: false },
   store: { type: "boolean", default: false },
   locks: { type: "boolean", default: false },
@@ -173,6 +176,7 @@ function formatAlone(figures: readonly Figure[]): string {
     redis: formatRedis,
     requests: formatRequests,
     expiry: formatExpiry,
+    releases: formatReleases,
     large: formatLarge,
     sqlite: formatSqlite,
     network: formatNetwork,
@@ -226,7 +230,7 @@ function isBeside({ peers, whole, "catch-up": catchUp, against }: Values): boole
   return peers || ((whole || catchUp) && against !== undefined);
 }
 
-/** Decides what to measure: by default, the core, the whole product, the counts and Redis. */
+/** Decides what to measure: by default, the core, the whole product, the releases, the counts and Redis. */
 function choiceOf(values: Values): Choice {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
@@ -240,6 +244,7 @@ function choiceOf(values: Values): Choice {
     spread,
     values.sqlite,
     values.large,
+    values.releases,
     values.redis,
     isService,
   ].includes(true);
@@ -262,6 +267,7 @@ function choiceOf(values: Values): Choice {
     ...values,
     core: isAll || core,
     whole: isAll || whole,
+    releases: isAll || values.releases,
     failover: isAll || failover,
     server: isAll || server,
     only,
@@ -275,10 +281,17 @@ function choiceOf(values: Values): Choice {
 function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
   const { redis, seconds, keys, alone, against } = values;
   if (!redis && alone) throw new Error("--alone needs --redis");
-  const comparable = [redis, values.arbiter, values.whole, values.large, values["catch-up"]];
+  const comparable = [
+    redis,
+    values.arbiter,
+    values.whole,
+    values.large,
+    values.releases,
+    values["catch-up"],
+  ];
   if (!comparable.includes(true) && against !== undefined) {
     throw new Error(
-      "--against needs --redis, --arbiter, --whole, --large, --catch-up or --network",
+      "--against needs --redis, --arbiter, --whole, --large, --releases, --catch-up or --network",
     );
   }
   if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
@@ -346,6 +359,7 @@ async function measureAlone(choice: Choice): Promise<PeerFigures> {
     [choice.core, () => measureCoreRecorder(entryCount)],
     [choice.whole, (dir) => measureWhole(dir, effort)],
     [choice.whole, (dir) => measureWholeOverheads(dir, effort)],
+    [choice.releases, (dir) => measureReleases(dir, isQuick, choice.redisPlan.against)],
     [choice.failover, (dir) => measureFailover(dir, effort.elections)],
     [choice.counts, (dir) => measureCounts(dir, isQuick)],
     [choice.redis, (dir) => measureRedis(dir, choice.redisPlan)],

@@ -5,7 +5,7 @@ import { threadParts } from "./thread/measure-thread.ts";
 
 /** What `--help` prints. */
 export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whole] [--failover] [--counts]
-                            [--catch-up]
+                            [--catch-up] [--releases [--against DIR]]
                             [--growth] [--store] [--locks] [--jobs] [--typed] [--forming] [--skeleton]
                             [--backup] [--http] [--hosts] [--spread] [--peers [--server] [--only NAME,...]]
                             [--thread [--only PART,...]] [--minutes N] [--json FILE] [--dir DIR]
@@ -22,6 +22,7 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
   --whole      the whole, in a process for each replica, with 3, 5 and 7 voters
   --failover   how long a group cannot write after it has lost its leader, with default options
   --counts     what an entry costs in allocations, copies, syncs, calls and frames
+  --releases   the rate of three replicas, in turns with those of 0.3.0 and of the last release
   --redis      rate limits, locks, expiring keys and reads of three instances, beside plain and replicated
                Redis, and HTTP servers that limit their requests; starts redis-server from the PATH, or the
                program in REDIS_BIN
@@ -41,11 +42,12 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
   --http       the leader's processor time for a write to quorate serve, beside node:http alone
   --hosts      1,000 groups on three hosts: idle, starting, after a kill; 16 and 64 busy groups
   --spread     the work and memory of each of 3, 9, 27 and 81 hosts, counted in the simulator
-               Without any of these: the first five.
+               Without any of these: the first six.
   --seconds N  how long one measurement of --redis takes (4; with --quick 0.5)
   --keys N     how many keys expire together in --redis (1000000; with --quick 10000)
   --alone      with --redis: only Quorate's side, with the processor time of a call
   --against DIR with --redis, --large or --arbiter: only Quorate, in turns with the built checkout in DIR
+               with --releases: also a group of DIR
                with --whole or --catch-up: the loads of --peers, in turns with DIR after npm run build there
                with --network: also groups of DIR ("old"), or with a leader of one build and followers of
                the other ("new-leader", "old-leader")

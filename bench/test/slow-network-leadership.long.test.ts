@@ -1,11 +1,8 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { brotliDecompressSync } from "node:zlib";
 import { at } from "@quorate/core";
 import { expect, test, vi } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
+import { releaseOf, unpackRelease } from "../../scripts/processes/released.ts";
 import { causeFault, soundMembersOf } from "../src/network/faults.ts";
 import { NetworkGroup } from "../src/network/group.ts";
 import { zoneLink } from "../src/network/layouts.ts";
@@ -105,10 +102,8 @@ test.concurrent("a leader that shuts down passes over a follower that hangs", as
 
 test.concurrent("a group upgrades from 0.6.0 under load, and replaces a slow leader", async (context) => {
   const processes = testProcesses(context);
-  const packed = new URL("../../packages/cli/test/released/e3b4fb0.mjs.br", import.meta.url);
-  const release = pathToFileURL(join(processes.directory(), "quorate.mjs"));
-  writeFileSync(release, brotliDecompressSync(readFileSync(packed)));
-  const libraries = [release.href, release.href, release.href];
+  const release = unpackRelease(releaseOf("0.6.0"), processes.directory());
+  const libraries = [release, release, release];
   const group = await NetworkGroup.start(processes, { system: "replica", libraries });
   const whileLeading = async (id: number, work: () => Promise<void>): Promise<void> => {
     await makeLeader(group, id);

@@ -152,7 +152,8 @@ async function measureRound(
   return field.failed;
 }
 
-async function loadFor(
+/** Has the clients of `setting` write at the leader, for `seconds` or until they have made `writes`. */
+export async function loadFor(
   seconds: number,
   group: ReplicaGroup,
   { clients, bytes }: Setting,

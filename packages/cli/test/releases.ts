@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { onTestFinished } from "vitest";
+import { releaseOf } from "../../../scripts/processes/released.ts";
 
 const released = fileURLToPath(new URL("released", import.meta.url));
 
@@ -34,7 +35,7 @@ export async function copyOfReleased(release: string, part: string): Promise<str
  * with `RELEASES=last` and `RELEASES=older`.
  */
 export function earlierPrograms(word = ""): readonly (readonly [string, string])[] {
-  const last = lastRelease();
+  const last = releaseOf("last").commit;
   const given = process.env["UPGRADE_FROM"];
   const all = readdirSync(released)
     .filter((name) => process.env["RELEASES"] !== (name.startsWith(last) ? "older" : "last"))
@@ -43,13 +44,4 @@ export function earlierPrograms(word = ""): readonly (readonly [string, string])
     .filter((path) => path.endsWith(".mjs.br"))
     .filter((path) => brotliDecompressSync(readFileSync(path)).includes(word))
     .map((path) => [basename(path, ".mjs.br"), path]);
-}
-
-/** The commit of the last release. The page beside the data introduces the releases in their order. */
-function lastRelease(): string {
-  const page = readFileSync(join(released, "README.md"), "utf8");
-  const commits = page.match(/(?<=`)[\da-f]{7}(?=` is \d+\.\d+\.\d+)/g) ?? [];
-  const last = commits.at(-1);
-  if (last !== undefined && commits.length === releasesWith("node-1").length) return last;
-  throw new Error("released/README.md must say once of each release: `COMMIT` is VERSION");
 }

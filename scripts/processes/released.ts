@@ -1,0 +1,38 @@
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { brotliDecompressSync } from "node:zlib";
+import { root } from "../tree.ts";
+
+const folder = join(root, "packages/cli/test/released");
+
+/** A release whose data and packed program the repository keeps. */
+export interface Release {
+  readonly commit: string;
+  readonly version: string;
+}
+
+/** The page beside the programs introduces the releases in their order. */
+function releases(): readonly Release[] {
+  const page = readFileSync(join(folder, "README.md"), "utf8");
+  const named = [...page.matchAll(/`([\da-f]{7})` is (\d+\.\d+\.\d+)/g)];
+  const kept = readdirSync(folder, { withFileTypes: true }).filter((one) => one.isDirectory());
+  if (named.length !== kept.length) {
+    throw new Error("released/README.md must say once of each release: `COMMIT` is VERSION");
+  }
+  return named.map(([, commit = "", version = ""]) => ({ commit, version }));
+}
+
+/** The release with a version such as `0.3.0`, or the `last` one. */
+export function releaseOf(version: string): Release {
+  const release = releases().findLast((one) => version === "last" || one.version === version);
+  if (release === undefined) throw new Error(`released/README.md names no release ${version}`);
+  return release;
+}
+
+/** Unpacks a release's program into `dir`, and returns its URL. From 0.3.0 on, it is also the library. */
+export function unpackRelease({ commit }: Release, dir: string): string {
+  const path = join(dir, `${commit}.mjs`);
+  writeFileSync(path, brotliDecompressSync(readFileSync(join(folder, `${commit}.mjs.br`))));
+  return pathToFileURL(path).href;
+}
