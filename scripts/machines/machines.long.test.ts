@@ -27,9 +27,9 @@ const program = `
   process.on("message", async ([name, ...args]) => process.send([await tasks[name](...args)]));
   net.createServer((socket) => socket.resume()).listen(7000, () => process.send([]));`;
 
-async function threeMachines() {
+async function threeMachines(mtu?: number) {
   const processes = testProcesses();
-  const machines = await Machines.create(processes, 3);
+  const machines = await Machines.create(processes, 3, mtu);
   const children = machines.ids.map((id) =>
     machines.node(id, ["-e", program], { ipc: true, cwd: processes.directory() }),
   );
@@ -60,6 +60,14 @@ test("each link has a delay and a rate of its own, which can change", async () =
   expect(await msOf(1, "stream", machines.addressOf(2), 1)).toBeGreaterThan(600);
   machines.setLink(1, 2, { megabitsPerSecond: 8 });
   expect(await msOf(2, "stream", machines.addressOf(1), 1e6)).toBeGreaterThan(1000);
+});
+
+test.for([1500, 65_535])("packets of up to %i bytes are carried and counted", async (mtu) => {
+  const { machines, ask } = await threeMachines(mtu);
+  expect(machines.sentPacketCount()).toBe(0);
+  await ask(1, "stream", machines.addressOf(2), 1e6);
+  expect(machines.sentPacketCount()).toBeGreaterThan(1e6 / mtu);
+  expect(machines.sentPacketCount()).toBeLessThan(1e7 / mtu);
 });
 
 test("a link loses its share of packets", async () => {

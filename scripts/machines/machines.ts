@@ -50,8 +50,11 @@ export class Machines {
     this.#diskLibrary = diskLibrary;
   }
 
-  /** Creates `count` machines whose links and disks are not slowed yet. */
-  static async create(processes: ProcessGroup, count: number): Promise<Machines> {
+  /**
+   * Creates `count` machines whose links and disks are not slowed yet. The router takes processor time for
+   * each packet, so high rates need a larger `mtu` than Ethernet's, of up to 65,535 bytes.
+   */
+  static async create(processes: ProcessGroup, count: number, mtu = 1500): Promise<Machines> {
     needs("user namespaces");
     needs("gcc, iproute2 and TUN devices");
     const [program, diskLibrary] = await Promise.all([
@@ -64,8 +67,24 @@ export class Machines {
     // A real network does not wait for a processor. If this user may not raise priorities, the router has to.
     await run("renice", ["-n", "-10", "-p", String(router.pid)]);
     const machines = new Machines(processes, count, router, diskLibrary);
-    for (const id of machines.ids) await machines.#add(id);
+    for (const id of machines.ids) await machines.#add(id, mtu);
     return machines;
+  }
+
+  /** The id of the process that carries all packets, in a single thread. */
+  get routerPid(): number {
+    return this.#router.pid;
+  }
+
+  /** How many TCP segments with data all machines have sent, without retransmissions. */
+  sentPacketCount(): number {
+    let count = 0;
+    for (const { holder } of this.#machines.values()) {
+      const lines = readFileSync(`/proc/${holder.pid}/net/netstat`, "utf8").split("\n");
+      const [names = [], values = []] = lines.map((line) => line.split(" "));
+      count += Number(values[names.indexOf("TCPOrigDataSent")]);
+    }
+    return count;
   }
 
   /** The IP address at which the other machines reach this one. */
@@ -119,7 +138,7 @@ export class Machines {
     writeFileSync(this.#machine(id).diskPath, settings, { flag: "r+" });
   }
 
-  async #add(id: number): Promise<void> {
+  async #add(id: number, mtu: number): Promise<void> {
     const hold = [...within(this.#router), "unshare", "--net", "sh", "-c", "echo ready; exec cat"];
     const holder = this.#processes.start("nsenter", hold, { input: "open" });
     await holder.printed(/^ready$/m, startMsMax);
@@ -128,7 +147,7 @@ export class Machines {
     await configure(holder, [
       "link set lo up",
       // The device must not drop packets while the router waits for a processor.
-      `link set ${port} up txqueuelen 10000`,
+      `link set ${port} up mtu ${mtu} txqueuelen 10000`,
       `address add ${this.addressOf(id)}/32 dev ${port}`,
       // CUBIC is the usual default of Linux. Naming it makes figures independent of this machine's.
       `route add ${this.addressOf(0)}/24 dev ${port} congctl cubic`,

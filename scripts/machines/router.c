@@ -15,14 +15,16 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/queue.h>
 #include <time.h>
 #include <unistd.h>
 
 enum {
   PORTS_MAX = 16,
-  PACKET_BYTES_MAX = 1500,
+  PACKET_BYTES_MAX = 65535,
   // A link drops a packet that would have to wait longer than this for those before it.
   QUEUE_MS_MAX = 100,
   // The other ports get their turn after this many packets from one.
@@ -33,10 +35,7 @@ struct packet {
   STAILQ_ENTRY(packet) next;
   double arrival_ms;
   ssize_t length;
-  union {
-    struct iphdr header;
-    char bytes[PACKET_BYTES_MAX];
-  };
+  char bytes[];
 };
 
 struct link {
@@ -85,26 +84,30 @@ static void read_setting(void) {
 }
 
 // Puts a copy of the packet on its link, unless the packet is lost.
-static void route(int from, struct packet *packet) {
-  int to = ntohl(packet->header.daddr) & 0xff;
-  if (packet->header.version != 4 || !is_port(to)) return;
+static void route(int from, const struct iphdr *packet, ssize_t length) {
+  int to = ntohl(packet->daddr) & 0xff;
+  if (packet->version != 4 || !is_port(to)) return;
   struct link *link = &links[from][to];
   double now = now_ms();
   if (link->idle_ms - now > QUEUE_MS_MAX || drand48() < link->loss_share) return;
-  link->idle_ms = fmax(link->idle_ms, now) + packet->length / link->bytes_per_ms;
-  struct packet *copy = malloc(sizeof *copy);
+  link->idle_ms = fmax(link->idle_ms, now) + length / link->bytes_per_ms;
+  struct packet *copy = malloc(sizeof *copy + length);
   if (copy == NULL) err(1, "malloc");
-  *copy = *packet;
+  memcpy(copy->bytes, packet, length);
+  copy->length = length;
   copy->arrival_ms = link->idle_ms + link->delay_ms;
   STAILQ_INSERT_TAIL(&link->packets, copy, next);
 }
 
 static void receive(int port) {
-  struct packet packet;
+  union {
+    struct iphdr header;
+    char bytes[PACKET_BYTES_MAX];
+  } packet;
   for (int count = 0; count < BURST_MAX; count++) {
-    packet.length = read(inputs[port].fd, packet.bytes, sizeof packet.bytes);
-    if (packet.length < (ssize_t)sizeof packet.header) return;
-    route(port, &packet);
+    ssize_t length = read(inputs[port].fd, packet.bytes, sizeof packet.bytes);
+    if (length < (ssize_t)sizeof packet.header) return;
+    route(port, &packet.header, length);
   }
 }
 
@@ -126,6 +129,8 @@ int main(int count, char **arguments) {
   if (port_count < 1 || port_count > PORTS_MAX) errx(1, "there can be 1 to %d machines", PORTS_MAX);
   for (int port = 1; port <= port_count; port++) open_port(port);
   srand48(getpid());
+  // By default, Linux may end each wait 50 microseconds late, which is a tenth of a short link's delay.
+  prctl(PR_SET_TIMERSLACK, 1);
   // Lines in a buffer of the C library would not wake ppoll.
   setbuf(stdin, NULL);
   dprintf(STDOUT_FILENO, "ready\n");
