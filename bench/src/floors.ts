@@ -136,9 +136,9 @@ function received(socket: Socket, bytes: number): Promise<void> {
 }
 
 async function withEcho<T>(use: (socket: Socket) => Promise<T>): Promise<T> {
-  const program = new URL("./echo-process.js", import.meta.url);
+  const program = new URL("../dist/echo-process.js", import.meta.url);
   return ProcessGroup.with(async (processes) => {
-    const port = Number(await processes.fork([...process.execArgv, program]).nextMessage());
+    const port = Number(await processes.fork([program]).nextMessage());
     const socket = connect({ port, host: "127.0.0.1", noDelay: true });
     try {
       return await use(socket);

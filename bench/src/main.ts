@@ -91,6 +91,8 @@ interface Choice {
   readonly redisPlan: RedisPlan;
   /** Another checkout of Quorate. */
   readonly against?: string;
+  /** The round trip of emulated links between the replicas of `whole`. */
+  readonly roundTripMs: number | undefined;
   /** The peers to measure, the parts of `thread`, or the rows of `redis`. */
   readonly only: readonly string[];
   /** How long memory is observed. */
@@ -128,6 +130,7 @@ const options = {
   keys: { type: "string" },
   alone: { type: "boolean", default: false },
   against: { type: "string" },
+  "round-trip": { type: "string" },
   minutes: { type: "string", default: "1" },
   peers: { type: "boolean", default: false },
   server: { type: "boolean", default: false },
@@ -201,7 +204,8 @@ function formatBeside(parts: readonly PeerFigures[]): string {
 }
 
 /** The values from the command line. */
-interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan"> {
+interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan" | "roundTripMs"> {
+  readonly "round-trip"?: string;
   readonly seconds?: string;
   readonly keys?: string;
   readonly alone: boolean;
@@ -213,6 +217,7 @@ interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan"> {
 }
 
 async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
+  const roundTripMs = roundTripOf(values);
   if (values.network) {
     const plan = networkPlanOf(values);
     return measureAll(values.dir, [[true, (dir) => measureNetwork(dir, plan)]]);
@@ -220,7 +225,7 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
   if (values.etcd) {
     return measureAll(values.dir, [[true, (dir) => measureEtcd(dir, values.quick, log)]]);
   }
-  const choice = choiceOf(values);
+  const choice = { roundTripMs, ...choiceOf(values) };
   if (isBeside(values)) return measureBeside(choice);
   return [await measureAlone(choice)];
 }
@@ -231,7 +236,7 @@ function isBeside({ peers, whole, "catch-up": catchUp, against }: Values): boole
 }
 
 /** Decides what to measure: by default, the core, the whole product, the releases, the counts and Redis. */
-function choiceOf(values: Values): Choice {
+function choiceOf(values: Values): Omit<Choice, "roundTripMs"> {
   const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
   const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
   const isService =
@@ -311,17 +316,28 @@ function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly strin
 
 function networkPlanOf(values: Values): NetworkPlan {
   const { only, against, quick: isQuick } = values;
-  const own = ["network", "quick", "own-runtime"];
-  const other = Object.entries(values).find(
-    ([name, value]) => value === true && !own.includes(name),
-  );
-  if (other !== undefined) throw new Error(`--network does not go with --${other[0]}`);
+  refuseOtherParts(values, "network");
   return {
     only: only === undefined ? [] : someOf(networkWords.flat(), only),
     against: against === undefined ? undefined : buildIn(against),
     isQuick,
     minutes: positive("minutes", values.minutes),
   };
+}
+
+function roundTripOf(values: Values): number | undefined {
+  if (values["round-trip"] === undefined) return undefined;
+  if (!values.whole || !isBeside(values)) {
+    throw new Error("--round-trip needs --whole, with --peers or --against");
+  }
+  refuseOtherParts(values, "round-trip", "whole", "peers");
+  return positive("round-trip", values["round-trip"]);
+}
+
+function refuseOtherParts(values: Values, option: string, ...allowed: readonly string[]): void {
+  const own = new Set([option, ...allowed, "quick", "own-runtime"]);
+  const other = Object.entries(values).find(([name, value]) => value === true && !own.has(name));
+  if (other !== undefined) throw new Error(`--${option} does not go with --${other[0]}`);
 }
 
 function positive(option: string, text: string): number {
@@ -395,7 +411,10 @@ async function measureBeside(choice: Choice): Promise<readonly PeerFigures[]> {
   const [rounds, seconds] = choice.quick ? [2, 0.2] : [5, 0.5];
   return measureAll(choice.dir, [
     [choice.core, () => measureCorePeers(rounds, seconds, peers)],
-    [choice.whole, (dir) => measureWholePeers(dir, effort, peers, choice.against)],
+    [
+      choice.whole,
+      (dir) => measureWholePeers(dir, effort, peers, choice.against, choice.roundTripMs),
+    ],
     [choice.server, (dir) => measureServerPeers(dir, effort, peers)],
     [choice.failover, (dir) => measureFailoverPeers(dir, effort.elections, peers)],
     [choice["catch-up"], (dir) => measureCatchUpPeers(dir, effort.rounds, peers, choice.against)],

@@ -4,6 +4,12 @@ import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 /** The compiled program of a replica, for the source as well as for the build. */
 const program = new URL("../dist/replica-process.js", import.meta.url);
 
+/** Starts the processes of one replica, on this machine or on an emulated one. */
+export interface Spawner extends Pick<ProcessGroup, "start" | "fork"> {
+  /** Whether the processes are on an emulated machine, which reaches no real network. */
+  readonly isIsolated?: boolean;
+}
+
 /** A replica's process, and how to communicate with it. */
 export interface ReplicaChannel {
   readonly child: Subprocess;
@@ -15,7 +21,7 @@ export interface ReplicaChannel {
 
 /** Starts a replica of the product in a separate process, with IPC; `flags` are for Node.js. */
 export function forkReplica(
-  processes: ProcessGroup,
+  processes: Spawner,
   config: ReplicaConfig,
   flags: readonly string[] = [],
 ): ReplicaChannel {

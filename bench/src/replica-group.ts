@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/app/testing";
+import { Machines } from "@quorate/scripts/machines";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import { clog } from "./clog.ts";
-import { forkReplica, type ReplicaChannel } from "./replica-channel.ts";
+import { forkReplica, type ReplicaChannel, type Spawner } from "./replica-channel.ts";
 import type { Command, ReplicaSettings, Reply } from "./replica-protocol.ts";
 
 type Answer<K extends Reply["kind"]> = Extract<Reply, { readonly kind: K }>;
@@ -19,20 +20,27 @@ const waitMsMax = 60_000;
 
 /** Starts the process of replica `id` of `cluster`, with its files in `dir`. */
 export type Launch = (
-  processes: ProcessGroup,
+  processes: Spawner,
   id: number,
   cluster: Readonly<Record<number, string>>,
   dir: string,
 ) => ReplicaChannel;
 
-/** A group of replicas on loopback, each in a separate process, with real files. */
+/** Where the replicas of a group run: all on loopback, or each on an emulated machine. */
+export type Placement = "loopback" | "machines";
+
+/** Emulated links carry packets as large as loopback does, so that their router takes little of the cores. */
+const mtu = 65_535;
+
+/** A group of replicas, each in a separate process, with real files. */
 export class ReplicaGroup {
   readonly #processes = new ProcessGroup();
   readonly #launch: Launch;
-  readonly #cluster: Readonly<Record<number, string>>;
+  #cluster: Readonly<Record<number, string>>;
   readonly #dir: string;
   readonly #channels = new Map<number, ReplicaChannel>();
   readonly #waiting = new Map<number, (reply: Reply) => void>();
+  #machines: Machines | undefined;
   #nextId = 1;
 
   /** A group in which nothing is running yet; use `start` or `launch` for a running one. */
@@ -48,19 +56,24 @@ export class ReplicaGroup {
     dir: string,
     tickMs: number,
     settings?: ReplicaSettings,
+    placement?: Placement,
   ): Promise<ReplicaGroup> {
     const launch: Launch = (processes, id, cluster, dataDir) =>
       forkReplica(processes, { id, cluster, dataDir, tickMs, settings }, ["--expose-gc"]);
-    return ReplicaGroup.launch(launch, size, dir);
+    return ReplicaGroup.launch(launch, size, dir, placement);
   }
 
   /** Starts `size` replicas with their files in `dir`, and waits for a leader. */
-  static async launch(launch: Launch, size: number, dir: string): Promise<ReplicaGroup> {
-    const ports = await freePorts(size);
-    const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
-    const group = new ReplicaGroup(launch, cluster, dir);
+  static async launch(
+    launch: Launch,
+    size: number,
+    dir: string,
+    placement: Placement = "loopback",
+  ): Promise<ReplicaGroup> {
+    const group = new ReplicaGroup(launch, {}, dir);
     try {
-      await Promise.all(ports.map((_, i) => group.startReplica(i + 1)));
+      await group.#place(size, placement);
+      await Promise.all(group.ids.map((id) => group.startReplica(id)));
       await group.leader();
     } catch (error) {
       await group.close();
@@ -72,7 +85,7 @@ export class ReplicaGroup {
   /** Starts replica `id`, which must not be running. */
   async startReplica(id: number): Promise<void> {
     if (this.#cluster[id] === undefined) throw new Error(`the group has no replica ${id}`);
-    const channel = this.#launch(this.#processes, id, this.#cluster, this.directoryOf(id));
+    const channel = this.#launch(this.#spawnerOf(id), id, this.#cluster, this.directoryOf(id));
     this.#channels.set(id, channel);
     const started = new Promise<void>((resolve) => {
       channel.onReply((reply) => {
@@ -110,6 +123,11 @@ export class ReplicaGroup {
     const reply = await channel.child.awaiting(`the answer of replica ${id}`, answered);
     if (isAnswer(reply, kind)) return reply;
     throw new Error(`replica ${id} answered ${JSON.stringify(reply)}`);
+  }
+
+  /** The emulated machines, if the group runs on any. Their links have no delay at first. */
+  get machines(): Machines | undefined {
+    return this.#machines;
   }
 
   get running(): readonly number[] {
@@ -186,6 +204,26 @@ export class ReplicaGroup {
   async close(): Promise<void> {
     this.#channels.clear();
     await this.#processes.close();
+  }
+
+  async #place(size: number, placement: Placement): Promise<void> {
+    if (placement === "machines") {
+      this.#machines = await Machines.create(this.#processes, size, mtu);
+    }
+    const hostOf = (id: number): string => this.#machines?.addressOf(id) ?? "127.0.0.1";
+    const ports = await freePorts(size);
+    this.#cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `${hostOf(i + 1)}:${port}`]));
+  }
+
+  #spawnerOf(id: number): Spawner {
+    const machines = this.#machines;
+    if (machines === undefined) return this.#processes;
+    return {
+      isIsolated: true,
+      start: (command, args, options) => machines.start(id, command, args, options),
+      fork: (args, options) =>
+        machines.node(id, args, { ipc: true, showsOutput: true, ...options }),
+    };
   }
 
   #channelOf(id: number): ReplicaChannel {

@@ -12,6 +12,7 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                             [--redis [--only ROW,...] [--seconds N] [--keys N] [--alone | --against DIR]]
                             [--arbiter [--against DIR]] [--whole --against DIR] [--sqlite]
                             [--large [--against DIR]] [--catch-up --against DIR] [--own-runtime]
+       npm run bench -- --whole (--peers [--only NAME,...] | --against DIR) --round-trip MS [--quick]
        npm run bench -- --etcd [--quick] [--json FILE] [--dir DIR]
        npm run bench -- --network [--quick] [--only WORD,...] [--against DIR] [--minutes N]
                             [--json FILE] [--dir DIR]
@@ -55,6 +56,8 @@ export const usage: string = `Usage: npm run bench -- [--quick] [--core] [--whol
                with --network: how long the rows of "fault" and "even" are watched (1)
   --peers      beside other systems instead, the first three and --server, or some of them, or --catch-up or
                --hosts: builds the others first, and takes turns with them
+  --round-trip MS with --whole, and --peers or --against: on emulated links with this round trip instead of
+               loopback; needs what --network needs
   --server     with --peers: writes over HTTP to quorate serve, beside writes over gRPC to etcd
   --only NAMES with --peers: only these of ${peerWords.join(",")}
                with --thread: only these of ${threadParts.join(",")}

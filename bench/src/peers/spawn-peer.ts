@@ -19,6 +19,7 @@ export function peerLauncher(
       ...["--cluster", addresses.join(",")],
       ...["--dir", dir],
       ...["--election-ms", String(electionMs)],
+      ...(processes.isIsolated === true ? ["--isolated", "yes"] : []),
       ...flags,
     ];
     const child = processes.start(path, words, { input: "open", keptBytes: 0 });

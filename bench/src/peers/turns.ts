@@ -5,7 +5,8 @@ import type { Figure, Floor } from "../figure.ts";
 import { firstWrites } from "../first-writes.ts";
 import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
 import { channelTo } from "../replica-channel.ts";
-import { type Launch, ReplicaGroup } from "../replica-group.ts";
+import { type Launch, type Placement, ReplicaGroup } from "../replica-group.ts";
+import { processorSecondsOf } from "../processor-time.ts";
 import { reportShare } from "../progress.ts";
 import type { LoadResult, ReplicaSettings } from "../replica-protocol.ts";
 import type { Effort } from "../whole-figures.ts";
@@ -29,12 +30,18 @@ export interface Setting {
   readonly bytes: number;
 }
 
+/** The result of a system's turn. */
+interface Turn extends LoadResult {
+  /** The share of a core that the router of emulated links took meanwhile, which is 0 on loopback. */
+  readonly routerShare: number;
+}
+
 /** A system that takes part in a run, with its results: one of each kind for every round. */
 export interface System {
   readonly name: string;
-  readonly start: (dir: string) => Promise<ReplicaGroup>;
+  readonly start: (dir: string, placement?: Placement) => Promise<ReplicaGroup>;
   readonly firstWrites: LoadResult[];
-  readonly loads: Map<Setting, LoadResult[]>;
+  readonly loads: Map<Setting, Turn[]>;
 }
 
 /** The systems that take turns. */
@@ -56,11 +63,15 @@ export interface Plan {
   readonly warmUp: readonly WarmUp[];
   readonly settings: readonly Setting[];
   readonly effort: Effort;
+  /** The round trip of emulated links between the replicas. Without it, they talk over loopback. */
+  readonly roundTripMs?: number | undefined;
 }
 
 /** The product as a library, with its clients in the leader's process. */
 export function librarySystem(): System {
-  return newSystem("Quorate", (at) => ReplicaGroup.start(voters, at, electionMs / 10));
+  return newSystem("Quorate", (at, placement) =>
+    ReplicaGroup.start(voters, at, electionMs / 10, undefined, placement),
+  );
 }
 
 /** The product as it was built in another checkout. */
@@ -72,13 +83,15 @@ export function checkoutSystem(path: string, settings?: ReplicaSettings): System
   const tickMs = electionMs / 10;
   const launch: Launch = (processes, id, cluster, dataDir) =>
     channelTo(processes.fork(["--expose-gc", program]), { id, cluster, dataDir, tickMs, settings });
-  return newSystem("the other checkout", (at) => ReplicaGroup.launch(launch, voters, at));
+  return newSystem("the other checkout", (at, placement) =>
+    ReplicaGroup.launch(launch, voters, at, placement),
+  );
 }
 
 /** The system whose nodes are run by `program`. */
 export function peerSystem(name: string, program: PeerProgram): System {
   const launch = peerLauncher(program, electionMs);
-  return newSystem(name, (at) => ReplicaGroup.launch(launch, voters, at));
+  return newSystem(name, (at, placement) => ReplicaGroup.launch(launch, voters, at, placement));
 }
 
 function newSystem(name: string, start: System["start"]): System {
@@ -103,7 +116,7 @@ export async function measureTurns(
       for (const { name, reason } of await measureRound(systems, plan, roundDir)) {
         failed.push({ name, reason: `in round ${round}: ${reason}` });
       }
-      floors.push(await measureLoneWriteFloor(roundDir));
+      floors.push((await measureLoneWriteFloor(roundDir)) + (plan.roundTripMs ?? 0));
     } finally {
       rmSync(roundDir, { recursive: true, force: true });
     }
@@ -120,7 +133,7 @@ export async function measureTurns(
  */
 async function measureRound(
   { product, peers }: Systems,
-  { settings, warmUp, effort }: Plan,
+  { settings, warmUp, effort, roundTripMs }: Plan,
   dir: string,
 ): Promise<readonly MissingPeer[]> {
   const field = new Competitors(product);
@@ -129,18 +142,20 @@ async function measureRound(
       const own = join(dir, String(offset));
       mkdirSync(own);
       await field.attempt(system, async () => {
-        const group = await system.start(own);
+        const group = await system.start(own, roundTripMs === undefined ? "loopback" : "machines");
         field.groups.set(system, group);
-        system.firstWrites.push(await firstWrites(group));
+        if (roundTripMs === undefined) system.firstWrites.push(await firstWrites(group));
         for (const { setting, seconds, writes } of warmUp) {
           await loadFor(seconds, group, setting, writes);
         }
+        // The delay begins only now, since it would prolong the warm-up.
+        if (roundTripMs !== undefined) group.machines?.setAllLinks({ roundTripMs });
       });
     }
     for (const setting of settings) {
       for (const [system, group] of field.groups) {
         await field.attempt(system, async () => {
-          const load = await loadFor(effort.secondsPerLoad, group, setting);
+          const load = await turnOf(effort.secondsPerLoad, group, setting);
           system.loads.set(setting, [...(system.loads.get(setting) ?? []), load]);
         });
         await delay(pauseMs);
@@ -150,6 +165,14 @@ async function measureRound(
     await field.close();
   }
   return field.failed;
+}
+
+async function turnOf(seconds: number, group: ReplicaGroup, setting: Setting): Promise<Turn> {
+  const pid = group.machines?.routerPid;
+  const routerSeconds = (): number => (pid === undefined ? 0 : processorSecondsOf(pid));
+  const before = routerSeconds();
+  const load = await loadFor(seconds, group, setting);
+  return { routerShare: (routerSeconds() - before) / load.seconds, ...load };
 }
 
 /** Has the clients of `setting` write at the leader, for `seconds` or until they have made `writes`. */
@@ -168,8 +191,16 @@ export async function loadFor(
 }
 
 /** The results of `system` in `setting`. */
-export function sampledIn(setting: Setting, { name, loads }: System): Sampled<LoadResult> {
+export function sampledIn(setting: Setting, { name, loads }: System): Sampled<Turn> {
   return { name, samples: loads.get(setting) ?? [] };
+}
+
+/** How busy the router was with each system in `setting`. Near a whole core, the router limits the rate. */
+export function routerFigure(setting: Setting, { product, peers }: Systems): Figure {
+  const name = `the links' router, ${setting.clients} at a time, ${setting.bytes} B`;
+  const what = { group: "network", name, unit: "% of a core", better: "less" } as const;
+  const others = peers.map((peer) => sampledIn(setting, peer));
+  return figureBeside(what, (turn) => 100 * turn.routerShare, sampledIn(setting, product), others);
 }
 
 /** The writes per second of all systems in `setting`. */

@@ -1,4 +1,4 @@
-import type { Figure } from "../figure.ts";
+import type { Figure, Floor } from "../figure.ts";
 import { firstWritesName } from "../first-writes.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import { type Effort, warmUp } from "../whole-figures.ts";
@@ -16,10 +16,13 @@ import {
   librarySystem,
   measureTurns,
   peerSystem,
+  type Plan,
   rateFigure,
+  routerFigure,
   sampledIn,
   type Setting,
   type System,
+  type Systems,
   voters,
 } from "./turns.ts";
 
@@ -40,14 +43,20 @@ const wholePeers: readonly Peer[] = [
   { name: "openraft 0.10.0-alpha.37", build: rustProgram("whole-openraft") },
 ];
 
-const settings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
+const loopbackSettings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
   [16, 256, 4096].map((bytes) => ({ clients, bytes })),
 );
+const linkSettings: readonly Setting[] = [
+  { clients: 1, bytes: 16 },
+  ...[64, 256, 1024].map((clients) => ({ clients, bytes: 256 })),
+  { clients: 256, bytes: 4096 },
+];
 
 /**
  * Compares the product with its peers as whole systems: three processes of each on loopback, real files on
  * the same disk, and clients in the leader's process (for etcd, in a separate process beside the server).
- * With `checkout`, the only peer is the Quorate that was built there.
+ * With `checkout`, the only peer is the Quorate that was built there. With `roundTripMs`, emulated links
+ * take the place of loopback.
  *
  * We verified from the outside that every system syncs what it acknowledges, by counting the calls of fsync
  * and fdatasync of its three processes while one client was writing, with
@@ -58,6 +67,7 @@ export async function measureWholePeers(
   effort: Effort,
   { only, log }: PeerChoice,
   checkout?: string,
+  roundTripMs?: number,
 ): Promise<PeerFigures> {
   const chosen = checkout === undefined ? chosenOf(wholePeers, only) : [];
   if (chosen.length === 0 && checkout === undefined) return { figures: [], missing: [] };
@@ -65,8 +75,20 @@ export async function measureWholePeers(
   const product = librarySystem();
   const peers = built.map(({ peer, program }) => peerSystem(peer.name, program));
   if (checkout !== undefined) peers.push(checkoutSystem(checkout));
-  const plan = { settings, warmUp, effort };
-  const { floor, failed } = await measureTurns({ product, peers }, plan, dir, log);
+  const systems = { product, peers };
+  const settings = roundTripMs === undefined ? loopbackSettings : linkSettings;
+  const plan = { settings, warmUp, effort, roundTripMs };
+  const { floor, failed } = await measureTurns(systems, plan, dir, log);
+  return { figures: figuresIn(systems, plan, floor), missing: [...missing, ...failed] };
+}
+
+function figuresIn(
+  { product, peers }: Systems,
+  { settings, roundTripMs }: Plan,
+  floor: Floor,
+): Figure[] {
+  // The charts choose figures by the beginning of their names, and show only those of loopback.
+  const prefix = roundTripMs === undefined ? "" : `round trips of ${roundTripMs} ms, `;
   const latencies = (name: string, of: (system: System) => Sampled<LoadResult>): Figure[] => {
     const figure = (which: string, ms: (load: LoadResult) => number): Figure => {
       const what = {
@@ -86,16 +108,20 @@ export async function measureWholePeers(
   const figuresOf = (setting: Setting): Figure[] => {
     const { clients, bytes } = setting;
     if (clients === 1) {
-      return latencies(`lone write, ${bytes} B, ${voters} voters`, (system) =>
+      return latencies(`${prefix}lone write, ${bytes} B, ${voters} voters`, (system) =>
         sampledIn(setting, system),
       );
     }
-    const name = `whole, ${voters} voters, ${clients} clients, ${bytes} B`;
+    const name = `${prefix}whole, ${voters} voters, ${clients} clients, ${bytes} B`;
     return [rateFigure(name, setting, { product, peers })];
   };
+  const loads = settings.flatMap(figuresOf);
+  if (roundTripMs !== undefined) {
+    return [...loads, ...settings.map((setting) => routerFigure(setting, { product, peers }))];
+  }
   const first = latencies(firstWritesName(voters), ({ name, firstWrites }) => ({
     name,
     samples: firstWrites,
   }));
-  return { figures: [...first, ...settings.flatMap(figuresOf)], missing: [...missing, ...failed] };
+  return [...first, ...loads];
 }

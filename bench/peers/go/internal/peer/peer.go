@@ -191,6 +191,7 @@ func parse(args []string) (Config, error) {
 	dir := flags.String("dir", "", "this node's files")
 	electionMs := flags.Int("election-ms", 1000, "the least election timeout")
 	groups := flags.Int("groups", 1, "how many groups there are")
+	isolated := flags.String("isolated", "no", "yes on an emulated machine, which reaches no real network")
 	if err := flags.Parse(args[1:]); err != nil {
 		return Config{}, err
 	}
@@ -206,7 +207,7 @@ func parse(args []string) (Config, error) {
 		if err != nil {
 			return Config{}, err
 		}
-		if !strings.HasPrefix(address, "127.0.0.1:") {
+		if *isolated != "yes" && !strings.HasPrefix(address, "127.0.0.1:") {
 			return Config{}, fmt.Errorf("%q is not on loopback", address)
 		}
 		config.Cluster[id] = address

@@ -138,21 +138,26 @@ fn parse(mut args: impl Iterator<Item = String>) -> Result<Options, Box<dyn Erro
         dir: PathBuf::new(),
         election_ms: 1000,
     };
+    // An emulated machine reaches no real network, so its addresses need not be on loopback.
+    let mut is_isolated = false;
     while let (Some(name), Some(value)) = (args.next(), args.next()) {
         match name.as_str() {
             "--id" => options.id = value.parse()?,
             "--dir" => options.dir = PathBuf::from(value),
             "--election-ms" => options.election_ms = value.parse()?,
+            "--isolated" => is_isolated = value == "yes",
             "--cluster" => {
                 for pair in value.split(',') {
                     let (id, address) = pair.split_once('=').ok_or("a node is ID=HOST:PORT")?;
-                    if !address.starts_with("127.0.0.1:") {
-                        return Err(format!("{address} is not on loopback").into());
-                    }
                     options.cluster.insert(id.parse()?, BasicNode::new(address));
                 }
             }
             _ => return Err(format!("{name} is no option").into()),
+        }
+    }
+    for BasicNode { addr } in options.cluster.values() {
+        if !is_isolated && !addr.starts_with("127.0.0.1:") {
+            return Err(format!("{addr} is not on loopback").into());
         }
     }
     if !options.cluster.contains_key(&options.id) || options.dir.as_os_str().is_empty() {
