@@ -1,7 +1,15 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseArgs, type ParseArgsConfig } from "node:util";
 import { fullCatchUp, measureCatchUp, quickCatchUp } from "./catch-up/measure-catch-up.ts";
+import {
+  type Choice,
+  choiceOf,
+  isBeside,
+  networkPlanOf,
+  readCommandLine,
+  roundTripOf,
+  type Values,
+} from "./command-line.ts";
 import { measureCoreCatchUp } from "./core-catch-up.ts";
 import { measureCoreThroughput } from "./core-throughput.ts";
 import { measureCounts } from "./counts/count-figures.ts";
@@ -19,19 +27,16 @@ import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureSpread } from "./hosts/measure-spread.ts";
 import { formatLarge, measureLarge } from "./large/measure-large.ts";
 import { measureMessages } from "./messages.ts";
-import { measureNetwork, type NetworkPlan } from "./network/measure-network.ts";
-import { networkWords } from "./network/rows.ts";
+import { measureNetwork } from "./network/measure-network.ts";
 import { formatNetwork } from "./network/table.ts";
 import { measureCatchUpPeers } from "./peers/catch-up-peers.ts";
 import { measureCorePeers } from "./peers/core-peers.ts";
 import { measureServerPeers } from "./peers/server-peers.ts";
 import { measureFailoverPeers } from "./peers/failover-peers.ts";
-import { peerWords } from "./peers/peer-builds.ts";
 import type { PeerFigures } from "./peers/peer-figures.ts";
 import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log, measureInOrder } from "./progress.ts";
-import { measureRedis, type RedisPlan, redisRows } from "./redis/measure-redis.ts";
-import { buildIn } from "./redis/systems.ts";
+import { measureRedis } from "./redis/measure-redis.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
 import { formatReleases, measureReleases } from "./releases.ts";
 import { newReport, readReport, writeReport } from "./report.ts";
@@ -41,7 +46,7 @@ import { formatSqlite, measureSqlite } from "./sqlite/measure-sqlite.ts";
 import { measureJobs } from "./store/measure-jobs.ts";
 import { measureLocks } from "./store/measure-locks.ts";
 import { measureStore } from "./store/measure-store.ts";
-import { fullThread, measureThread, quickThread, threadParts } from "./thread/measure-thread.ts";
+import { fullThread, measureThread, quickThread } from "./thread/measure-thread.ts";
 import { formatThread } from "./thread/table.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { usage } from "./usage.ts";
@@ -62,89 +67,8 @@ const quick: Effort = {
   elections: 3,
 };
 
-/** What to measure, according to the command line. */
-interface Choice {
-  readonly quick: boolean;
-  readonly core: boolean;
-  readonly whole: boolean;
-  readonly releases: boolean;
-  readonly failover: boolean;
-  readonly server: boolean;
-  readonly store: boolean;
-  readonly locks: boolean;
-  readonly jobs: boolean;
-  readonly counts: boolean;
-  readonly "catch-up": boolean;
-  readonly growth: boolean;
-  readonly typed: boolean;
-  readonly forming: boolean;
-  readonly backup: boolean;
-  readonly arbiter: boolean;
-  readonly thread: boolean;
-  readonly skeleton: boolean;
-  readonly large: boolean;
-  readonly sqlite: boolean;
-  readonly http: boolean;
-  readonly hosts: boolean;
-  readonly spread: boolean;
-  readonly redis: boolean;
-  readonly redisPlan: RedisPlan;
-  /** Another checkout of Quorate. */
-  readonly against?: string;
-  /** The round trip of emulated links between the replicas of `whole`. */
-  readonly roundTripMs: number | undefined;
-  /** The peers to measure, the parts of `thread`, or the rows of `redis`. */
-  readonly only: readonly string[];
-  /** How long memory is observed. */
-  readonly minutes: number;
-  /** The directory, which determines the disk to measure. */
-  readonly dir: string;
-}
-
-const options = {
-  quick: { type: "boolean", default: false },
-  core: { type: "boolean", default: false },
-  whole: { type: "boolean", default: false },
-  releases: { type: "boolean", default: false },
-  failover: { type: "boolean", default: false },
-  store: { type: "boolean", default: false },
-  locks: { type: "boolean", default: false },
-  jobs: { type: "boolean", default: false },
-  counts: { type: "boolean", default: false },
-  "catch-up": { type: "boolean", default: false },
-  growth: { type: "boolean", default: false },
-  typed: { type: "boolean", default: false },
-  forming: { type: "boolean", default: false },
-  arbiter: { type: "boolean", default: false },
-  backup: { type: "boolean", default: false },
-  thread: { type: "boolean", default: false },
-  skeleton: { type: "boolean", default: false },
-  large: { type: "boolean", default: false },
-  "own-runtime": { type: "boolean", default: false },
-  sqlite: { type: "boolean", default: false },
-  http: { type: "boolean", default: false },
-  hosts: { type: "boolean", default: false },
-  spread: { type: "boolean", default: false },
-  redis: { type: "boolean", default: false },
-  seconds: { type: "string" },
-  keys: { type: "string" },
-  alone: { type: "boolean", default: false },
-  against: { type: "string" },
-  "round-trip": { type: "string" },
-  minutes: { type: "string", default: "1" },
-  peers: { type: "boolean", default: false },
-  server: { type: "boolean", default: false },
-  etcd: { type: "boolean", default: false },
-  network: { type: "boolean", default: false },
-  only: { type: "string" },
-  charts: { type: "boolean", default: false },
-  json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
-  dir: { type: "string", default: "bench/results" },
-  help: { type: "boolean", default: false },
-} satisfies ParseArgsConfig["options"];
-
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options });
+  const values = readCommandLine();
   if (values.help) {
     console.log(usage);
     return;
@@ -203,19 +127,6 @@ function formatBeside(parts: readonly PeerFigures[]): string {
   );
 }
 
-/** The values from the command line. */
-interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan" | "roundTripMs"> {
-  readonly "round-trip"?: string;
-  readonly seconds?: string;
-  readonly keys?: string;
-  readonly alone: boolean;
-  readonly only?: string;
-  readonly peers: boolean;
-  readonly etcd: boolean;
-  readonly network: boolean;
-  readonly minutes: string;
-}
-
 async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
   const roundTripMs = roundTripOf(values);
   if (values.network) {
@@ -228,140 +139,6 @@ async function measureChosen(values: Values): Promise<readonly PeerFigures[]> {
   const choice = { roundTripMs, ...choiceOf(values) };
   if (isBeside(values)) return measureBeside(choice);
   return [await measureAlone(choice)];
-}
-
-/** Whether the engine takes turns with other systems, or with another checkout. */
-function isBeside({ peers, whole, "catch-up": catchUp, against }: Values): boolean {
-  return peers || ((whole || catchUp) && against !== undefined);
-}
-
-/** Decides what to measure: by default, the core, the whole product, the releases, the counts and Redis. */
-function choiceOf(values: Values): Omit<Choice, "roundTripMs"> {
-  const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
-  const isService =
-    store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
-  const isAlone = [
-    counts,
-    growth,
-    typed,
-    skeleton,
-    spread,
-    values.sqlite,
-    values.large,
-    values.releases,
-    values.redis,
-    isService,
-  ].includes(true);
-  if (values.peers && isAlone) {
-    throw new Error(
-      "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
-    );
-  }
-  if (
-    (whole || catchUp) &&
-    values.against !== undefined &&
-    (core || failover || values.hosts || values.peers || isAlone)
-  ) {
-    throw new Error("with --against, --whole and --catch-up take no other part");
-  }
-  if (server && !values.peers) throw new Error("--server needs --peers");
-  const only = onlyOf(values);
-  const isAll = !(core || whole || failover || server || catchUp || values.hosts || isAlone);
-  return {
-    ...values,
-    core: isAll || core,
-    whole: isAll || whole,
-    releases: isAll || values.releases,
-    failover: isAll || failover,
-    server: isAll || server,
-    only,
-    counts: isAll || counts,
-    redis: isAll || values.redis,
-    redisPlan: redisPlanOf(values, isAll && !values.peers, only),
-    minutes: positive("minutes", values.minutes),
-  };
-}
-
-function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
-  const { redis, seconds, keys, alone, against } = values;
-  if (!redis && alone) throw new Error("--alone needs --redis");
-  const comparable = [
-    redis,
-    values.arbiter,
-    values.whole,
-    values.large,
-    values.releases,
-    values["catch-up"],
-  ];
-  if (!comparable.includes(true) && against !== undefined) {
-    throw new Error(
-      "--against needs --redis, --arbiter, --whole, --large, --releases, --catch-up or --network",
-    );
-  }
-  if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
-    throw new Error("--seconds and --keys need --redis");
-  }
-  const keyCount = positive("keys", keys ?? (values.quick ? "10000" : "1000000"));
-  if (!Number.isInteger(keyCount)) throw new Error(`--keys takes a whole number, not ${keyCount}`);
-  return {
-    only: redis ? only : redisRows,
-    seconds: positive("seconds", seconds ?? (values.quick ? "0.5" : "4")),
-    keyCount,
-    redis:
-      alone || against !== undefined ? undefined : (process.env["REDIS_BIN"] ?? "redis-server"),
-    against: against === undefined ? undefined : buildIn(against),
-  };
-}
-
-function networkPlanOf(values: Values): NetworkPlan {
-  const { only, against, quick: isQuick } = values;
-  refuseOtherParts(values, "network");
-  return {
-    only: only === undefined ? [] : someOf(networkWords.flat(), only),
-    against: against === undefined ? undefined : buildIn(against),
-    isQuick,
-    minutes: positive("minutes", values.minutes),
-  };
-}
-
-function roundTripOf(values: Values): number | undefined {
-  if (values["round-trip"] === undefined) return undefined;
-  if (!values.whole || !isBeside(values)) {
-    throw new Error("--round-trip needs --whole, with --peers or --against");
-  }
-  refuseOtherParts(values, "round-trip", "whole", "peers");
-  return positive("round-trip", values["round-trip"]);
-}
-
-function refuseOtherParts(values: Values, option: string, ...allowed: readonly string[]): void {
-  const own = new Set([option, ...allowed, "quick", "own-runtime"]);
-  const other = Object.entries(values).find(([name, value]) => value === true && !own.has(name));
-  if (other !== undefined) throw new Error(`--${option} does not go with --${other[0]}`);
-}
-
-function positive(option: string, text: string): number {
-  const number = Number(text);
-  if (number > 0 && Number.isFinite(number)) return number;
-  throw new Error(`--${option} takes a number above 0, not ${text}`);
-}
-
-/** The peers, the parts or the rows that `--only` names: by default, all. */
-function onlyOf({ only, peers, thread, redis }: Values): readonly string[] {
-  const words =
-    thread || redis ? [...(thread ? threadParts : []), ...(redis ? redisRows : [])] : peerWords;
-  if (only === undefined) return words;
-  if (!peers && !thread && !redis) {
-    throw new Error("--only needs --peers, --thread, --redis or --network");
-  }
-  return someOf(words, only);
-}
-
-function someOf(words: readonly string[], only: string): readonly string[] {
-  const chosen = only.split(",");
-  const unknown = chosen.find((word) => !words.includes(word));
-  if (unknown === undefined) return chosen;
-  throw new Error(`--only takes some of ${words.join(",")}, not "${unknown}"`);
 }
 
 /** Measures the five figures, each with its floor, and how they change as logs, groups and time grow. */
