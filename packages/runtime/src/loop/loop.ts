@@ -211,8 +211,9 @@ export class ReplicaLoop {
    */
   #sendable(messages: readonly Message[]): readonly Message[] {
     const { leadership, network, disk, snapshots } = this.rooms;
-    const needed = network.needed(leadership.own.redirect(messages));
-    return snapshots.sendInstalls(disk.reader.sendable(needed));
+    const addressed = leadership.own.redirect(messages);
+    if (addressed.length === 0) return addressed;
+    return snapshots.sendInstalls(disk.reader.sendable(network.needed(addressed)));
   }
 
   #sendNow(messages: readonly Message[]): void {
@@ -305,8 +306,13 @@ export class ReplicaLoop {
    * code inline to avoid a closure.
    */
   #event(work: () => void): void {
+    this.context(() => this.#run(work));
+  }
+
+  /** Like `#event`, for a caller that is already in the replica's context. */
+  #run(work: () => void): void {
     try {
-      this.context(work);
+      work();
     } catch (error) {
       this.#onBroken(error);
     }
@@ -315,8 +321,10 @@ export class ReplicaLoop {
 
   #eventAtOnce(work: () => void): void {
     const isHeld = this.#holdPump();
-    this.#event(work);
-    if (isHeld) this.#pumpEvent();
+    this.context(() => {
+      this.#run(work);
+      if (isHeld) this.#run(this.#pumpNow);
+    });
   }
 
   /** Stops the replica because an event has thrown, which means that an invariant is broken. */
@@ -345,7 +353,7 @@ export class ReplicaLoop {
     } catch (error) {
       this.#onBroken(error);
     }
-    if (isHeld) this.#pumpEvent();
+    if (isHeld) this.#run(this.#pumpNow);
     else this.rooms.leadership.shutdown.observe();
   }
 
