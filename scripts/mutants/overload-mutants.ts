@@ -57,7 +57,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "lost-commands-block",
     `${room}/admission.ts`,
-    "!this.#leads() && window.mayProbe(candidate.bytes)",
+    "!leads && window.mayProbe(candidate.bytes)",
     "false",
     "packages/runtime/src/calls/proposals.test.ts",
     "A follower waits for answers that will never come.",

@@ -64,7 +64,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/admission/admission.ts",
-        find: "!this.#hasTimeFor(candidate)",
+        find: "!this.#hasTimeFor(candidate, leads)",
         replace: "false",
       },
     ],

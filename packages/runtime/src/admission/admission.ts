@@ -123,8 +123,9 @@ export class Admission<Command extends Candidate> {
   /** The commands in flight under the present leader, if there have been any. */
   get window(): Window | undefined {
     const latest = this.#latest;
+    if (latest === undefined) return undefined;
     const { leader, term } = this.#deps.node;
-    return latest?.leader === leader && latest.term === term ? latest.window : undefined;
+    return latest.leader === leader && latest.term === term ? latest.window : undefined;
   }
 
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
@@ -178,11 +179,12 @@ export class Admission<Command extends Candidate> {
    */
   check(candidate: Command, pendingBytes: number): RaftError | "wait" | undefined {
     const isFirst = candidate === this.#first;
+    const leads = this.#leads();
     if (!candidate.overtakes) {
       if (this.#held.count > 0 && !isFirst) return "wait";
-      if (!this.#hasTimeFor(candidate)) return this.#waitFor("time");
+      if (!this.#hasTimeFor(candidate, leads)) return this.#waitFor("time");
     }
-    if (!this.#leads()) return undefined;
+    if (!leads) return undefined;
     const heldBytes = this.#held.bytes - (isFirst ? candidate.bytes : 0);
     const verdict = this.#deps.memory.check(candidate.command, pendingBytes, heldBytes);
     return verdict === "wait" ? this.#waitFor("memory") : verdict;
@@ -224,6 +226,11 @@ export class Admission<Command extends Candidate> {
   /** Commands wait, here or in a queue in front of the replica. */
   onWaiting(): void {
     this.#calmMs = 0;
+  }
+
+  /** Time may pass before the next command. */
+  endBatch(): void {
+    this.#latest?.window.endBatch();
   }
 
   /** The state machine may have applied entries, which makes room at a leader. */
@@ -328,22 +335,22 @@ export class Admission<Command extends Candidate> {
       return `${unpersistedBytes} bytes of entries are waiting for the disk`;
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#leads() ? this.#deps.applyBacklog.bytes : 0;
-    if (unappliedBytes <= this.#options.unappliedBytesMax) return undefined;
+    const unappliedBytes = this.#deps.applyBacklog.bytes;
+    if (unappliedBytes <= this.#options.unappliedBytesMax || !this.#leads()) return undefined;
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 
-  #hasTimeFor(candidate: Command): boolean {
+  #hasTimeFor(candidate: Command, leads: boolean): boolean {
     if (this.#deps.awaitsReturns()) return false;
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;
-    if (!this.#leads() && this.#isLinkFull(window)) return false;
+    if (!leads && this.#isLinkFull(window)) return false;
     const leftMs = candidate.leftMs(this.#options.clock);
     // A forwarded command and its answer spend about a round trip on their way.
     const travelMs = candidate.origin === none ? 0 : Math.min(window.fixedMs, leftMs / 4);
     if (window.hasRoom(candidate.bytes, leftMs - travelMs)) return true;
-    return !this.#leads() && window.mayProbe(candidate.bytes);
+    return !leads && window.mayProbe(candidate.bytes);
   }
 
   /** Whether a command would wait for the link to the leader, where it can no longer be refused. */

@@ -25,6 +25,8 @@ const probedMsMax = 1000;
 export class DelayLimit {
   #amount = 0;
   #targetMs = 0;
+  /** Whether this round is a larger one, which measures the fixed delay. */
+  #probes = false;
   /** The amount that is expected to be done in a millisecond, however far the limit may grow. */
   #rate: number;
   /** An amount that is taken to need no time, for lack of a measurement. */
@@ -43,10 +45,7 @@ export class DelayLimit {
 
   /** The limit for this round. */
   get amount(): number {
-    const { alikeCount } = this.#fixed;
-    const probes =
-      alikeCount > 0 && alikeCount % alikeCountMax === 0 && this.#targetMs <= probedMsMax;
-    return probes ? probeFactor * this.#amount : this.#amount;
+    return this.#probes ? probeFactor * this.#amount : this.#amount;
   }
 
   /** The part of the delay that does not depend on the amount. */
@@ -64,7 +63,8 @@ export class DelayLimit {
     const { amount, delayMs } = round;
     this.#fixed.onRound(round, this.#targetMs > probedMsMax);
     const targetMs = (this.#targetMs = queueMs + fixedFactor * this.#fixed.ms);
-    const { baseMs } = this.#fixed;
+    const { baseMs, alikeCount } = this.#fixed;
+    this.#probes = alikeCount > 0 && alikeCount % alikeCountMax === 0 && targetMs <= probedMsMax;
     const linear = (targetMs - baseMs) / (delayMs - baseMs);
     const scale = Math.max(targetMs / delayMs, round.isBurst ? Math.min(linear, growthMax) : 0);
     // A small round between large ones does not take back all that they have shown.

@@ -159,7 +159,7 @@ export class Proposals {
   startDeadline(): void {
     this.#deadline?.start(this.#deps.clock);
     this.#deadline = undefined;
-    this.#admission.window?.endBatch();
+    this.#admission.endBatch();
   }
 
   /** Retries commands that are held, or wait for a leader: one may now be known. */
