@@ -34,6 +34,13 @@ const usedShare = 0.8;
 /** A burst is divided into this many batches, so that each makes room as soon as it is done. */
 const batchesPerWindow = 8;
 
+/**
+ * A single small command that is done within this time shows little that the one before it has not. Of a long
+ * series of such rounds, only one in so many sets the limits.
+ */
+const lightMsMax = 2;
+const lightStride = 16;
+
 /** The delays that a window allows besides the fixed ones, in milliseconds. */
 export interface WindowTimes {
   /** The delay up to which no command has to wait. */
@@ -83,6 +90,8 @@ export class Window {
   #roundCount = 0;
   /** How many rounds have ended in this overload. */
   #overloadedCount = 0;
+  /** How many rounds in a row had one small command, which was done quickly. */
+  #lightCount = 0;
   #doneAt = -Infinity;
 
   /** A follower cannot see the leader's state machine, and gives no `takeCalls`. */
@@ -242,11 +251,14 @@ export class Window {
   }
 
   #endRound(isOverloaded: boolean): void {
-    const { delayMs } = this.#round;
+    const { count, peak, delayMs } = this.#round;
     this.#roundEnd = undefined;
     this.#overloadedCount = isOverloaded ? this.#overloadedCount + 1 : 0;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
     const calls = this.#takeCalls?.();
+    const isLight = count === 1 && peak < tellingBytes && delayMs < lightMsMax && !isOverloaded;
+    this.#lightCount = isLight ? this.#lightCount + 1 : 0;
+    if (this.#lightCount > lightStride && this.#lightCount % lightStride !== 0) return;
     this.#limitBytes(calls, queueMs);
     if (calls !== undefined && calls.count > 0) {
       this.#limitCount(calls, queueMs);

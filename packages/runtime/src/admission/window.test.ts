@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { leaderTimes } from "./admission.ts";
+import { Window } from "./window.ts";
+
+/** How many commands a leader lets in at once, after single ones that have taken `times` to apply. */
+function burstAfter(times: readonly number[]): number {
+  let now = 0;
+  let ms = 0;
+  let index = 0;
+  const window = new Window({ now: () => now }, leaderTimes, () => ({
+    count: 1,
+    commandCount: 1,
+    ms,
+  }));
+  for (ms of times) {
+    window.add(++index, 64);
+    now += ms;
+    window.onDone(index, false);
+  }
+  while (window.hasRoom(64, 5000)) window.add(++index, 64);
+  return window.count;
+}
+
+test("one slow command limits the next burst, however many quick ones came before it", () => {
+  for (let count = 1; count <= 50; count++) {
+    const quick = Array.from({ length: count }, () => 0.1);
+    expect(burstAfter(quick)).toBeGreaterThan(500);
+    expect(burstAfter([...quick, 100])).toBeLessThan(20);
+    expect(burstAfter([...quick, 100, 0.1])).toBeGreaterThan(500);
+  }
+});
