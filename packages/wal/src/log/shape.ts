@@ -1,4 +1,4 @@
-import { assert, at, type EntryId, type HardState, type LogIndex } from "@quorate/core";
+import { assert, at, type EntryId, type HardState, lastOf, type LogIndex } from "@quorate/core";
 
 /** Which entries a log holds, without the entries themselves: small, yet enough to identify each one. */
 export class LogShape {
@@ -65,6 +65,12 @@ export class LogShape {
       at(this.#stretches, this.#stretches.length - 1).index > prev.index
     ) {
       this.#stretches.pop();
+    }
+    const last = lastOf(entries) ?? prev;
+    // Nearly every batch stays in its term, and `contradiction` has checked each of its entries.
+    if (last.term === prev.term && last.index === prev.index + entries.length) {
+      this.#lastIndex = last.index;
+      return;
     }
     this.#lastIndex = prev.index;
     let term = prev.term;
