@@ -8,9 +8,9 @@ import { bytesOf, ChunkQueue } from "@quorate/wire";
 const batchBytesMax = 272 * 1024;
 /**
  * Chunks smaller than this on average are joined: copying them costs less than a system call with many
- * parts.
+ * parts. Larger copies also cost full garbage collections, which V8 starts after a few MiB of new buffers.
  */
-const joinChunkBytesMax = 8_192;
+const joinChunkBytesMax = 4_096;
 
 const nothing = Buffer.alloc(0);
 
