@@ -20,6 +20,11 @@ async function group() {
   /** Gives a turn to an update that never uses it. */
   const occupy = (turnMs: number, key = "n") =>
     members.done(a.raw.write(bareTurnRequest({ key, id: 7, turnMs })));
+  /** Changes keys while updates wait, so that their functions run again in their turns. */
+  const changeMeanwhile = async (...keys: string[]): Promise<void> => {
+    await members.settle();
+    for (const key of keys) await members.done(a.put(key, 0));
+  };
   const msOf = async (call: Promise<unknown>): Promise<number> => {
     const startMs = clock.now();
     const timing = call.then(() => clock.now() - startMs);
@@ -42,7 +47,7 @@ async function group() {
     (ms: number) =>
     (n = 0) =>
       sleep(ms).then(() => n + 1);
-  return { members, a, b, occupy, msOf, competeWith, slowly };
+  return { members, a, b, occupy, changeMeanwhile, msOf, competeWith, slowly };
 }
 
 test("an update without contention makes one plain read and one plain write", async () => {
@@ -85,10 +90,10 @@ test.for([
   ["throws", refuse, 100],
   ["hangs", never, 350],
 ] as const)("a function that %s in its turn loses that turn", async ([, fail, waitMs]) => {
-  const { members, a, b, occupy, msOf } = await group();
+  const { a, b, occupy, changeMeanwhile, msOf } = await group();
   await occupy(100);
   b.update("n", vi.fn<() => unknown>(fail).mockReturnValueOnce(1)).catch(ignoreError);
-  await members.settle();
+  await changeMeanwhile("n");
   expect(await msOf(a.update("n", next))).toBe(waitMs);
 });
 
@@ -101,25 +106,60 @@ test("only updates that have something to write wait for a turn", async () => {
   expect(await msOf(b.update("n", next))).toBe(1500);
 });
 
-test.for(["unavailable", "aborted"])("a wait that ends as %s gives up its place", async (code) => {
+test("a function is not called again if the key has not changed during the wait", async () => {
+  const { b, occupy, msOf, slowly } = await group();
+  await occupy(50);
+  expect(await msOf(b.update("n", slowly(400), { timeoutMs: 700 }))).toBe(400);
+});
+
+test("an update without time to wait writes out of turn, and others keep their places", async () => {
+  const { a, b, occupy, msOf } = await group();
+  await occupy(500);
+  expect(await msOf(b.update("n", next, { timeoutMs: 100 }))).toBe(50);
+  expect(await msOf(a.update("n", next))).toBe(450);
+});
+
+test("an update that overruns its turn and loses waits behind the others", async () => {
+  const { members, b, occupy, changeMeanwhile, msOf, slowly } = await group();
+  await occupy(100);
+  let runCount = 0;
+  const updating = b.update<number>("n", (n) => (++runCount === 2 ? slowly(400)(n) : next(n)));
+  await changeMeanwhile("n");
+  await members.run(400, 10);
+  await occupy(1000);
+  await changeMeanwhile("n");
+  expect(await msOf(updating)).toBe(1000);
+});
+
+test("a member that restarts does not revive the turns in its log", async () => {
+  const { members, occupy, msOf } = await group();
+  await occupy(2000);
+  await members.run(3000);
+  const restarted = storeOfMember(members, await members.start(members.followers[1].id));
+  await members.done(restarted.get("n"));
+  expect(await msOf(restarted.update("n", next))).toBe(0);
+});
+
+test("a wait that is aborted gives up its place", async () => {
   const { members, a, b, occupy, msOf } = await group();
   await occupy(500);
   const aborter = new AbortController();
-  const options = code === "aborted" ? { signal: aborter.signal } : { timeoutMs: 100 };
+  const options = { signal: aborter.signal };
   const failure = b.update("n", next, options).catch((error: unknown) => error);
   await members.run(100, 10);
   aborter.abort();
-  expect(await failure).toMatchObject({ code, outcome: "not-applied" });
+  expect(await failure).toMatchObject({ code: "aborted", outcome: "not-applied" });
   expect(await msOf(a.update("n", next))).toBe(400);
 });
 
-test("closing a store ends its wait for a turn", async () => {
-  const { members, b, occupy } = await group();
+test("closing a store ends its wait for a turn, and gives up its place", async () => {
+  const { members, a, b, occupy, msOf } = await group();
   await occupy(2000);
   const failure = b.update("n", next).catch((error: unknown) => error);
   await members.settle();
   await members.done(b.close());
   expect(await failure).toMatchObject({ code: "closed", outcome: "not-applied" });
+  expect(await msOf(a.update("n", next))).toBe(2000);
 });
 
 test("an update whose request for a turn fails writes without one", async () => {
@@ -130,7 +170,7 @@ test("an update whose request for a turn fails writes without one", async () => 
 });
 
 test("an update that loses its turn's write to a put tries again without another read", async () => {
-  const { a, b, occupy, msOf } = await group();
+  const { a, b, occupy, changeMeanwhile, msOf } = await group();
   await occupy(100);
   const range = vi.spyOn(b.raw, "range");
   let runCount = 0;
@@ -138,12 +178,13 @@ test("an update that loses its turn's write to a put tries again without another
     if (++runCount === 2) await a.put("n", 10);
     return next(n);
   });
+  await changeMeanwhile("n");
   await msOf(updating);
   expect([(await updating).value, range.mock.calls.length]).toEqual([11, 2]);
 });
 
 test("nested updates that wait for each other's turns both end", async () => {
-  const { members, a, b, occupy, msOf } = await group();
+  const { members, a, b, occupy, changeMeanwhile, msOf } = await group();
   for (const key of ["m", "n"]) await occupy(100, key);
   const nest = (store: QuorateStore, outer: string, inner: string) => {
     let runCount = 0;
@@ -152,7 +193,9 @@ test("nested updates that wait for each other's turns both end", async () => {
       return next(n);
     });
   };
-  expect(await msOf(Promise.all([nest(a, "m", "n"), nest(b, "n", "m")]))).toBe(350);
+  const both = Promise.all([nest(a, "m", "n"), nest(b, "n", "m")]);
+  await changeMeanwhile("m", "n");
+  expect(await msOf(both)).toBe(350);
   expect(await members.done(Promise.all([a.get("m"), a.get("n")]))).toMatchObject([
     { value: 2 },
     { value: 2 },

@@ -53,7 +53,7 @@ class Stage {
       membersOf(node.confState).map((each) => ({ id: each, incarnation: "known" }));
     const replica = {
       subscribe: (listener: (event: { kind: string }) => void) => (this.#listener = listener),
-      status: () => ({ memory: {} }),
+      status: () => ({ memory: {}, last: { index: 0 } }),
       members: { list: () => ({ index: node.confIndex, members: members() }) },
       read: async () => this.onRead(),
       propose: async (bytes: Uint8Array) => {

@@ -73,7 +73,8 @@ export class Pages {
   }
 
   async #fetch(request: RangeRequest, options: StoreReadOptions): Promise<Fetched> {
-    const asked = { ...pageRequest(request, options), isBatchable: true };
+    // A read that waits for its turn would hold up the batches behind it.
+    const asked = { ...pageRequest(request, options), isBatchable: options.turnId === undefined };
     const page = decodePage(await this.#requests.call(asked, options));
     return { page, isLast: isLast(request, page) };
   }

@@ -1,4 +1,4 @@
-import { ignoreError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import {
   bareTurnRequest,
   type ByteString,
@@ -28,7 +28,11 @@ export class Contender {
   /** Stands for the update in the queue. Undefined until it has met contention. */
   #id: number | undefined;
   #state: TurnState | undefined;
+  /** When the turn that the latest read found is over. */
+  #turnEndsAt = Infinity;
+  #unlisten: (() => void) | undefined;
   #hasJustJoined = false;
+  #isClosing = false;
   #lossCount = 0;
   /** How long the group took for the first read, or for the last write that lost, in milliseconds. */
   #callMs = 0;
@@ -45,13 +49,17 @@ export class Contender {
     return this.#state === "outside" && !this.#hasJustJoined && this.#turnMs > 0;
   }
 
-  /** What the next write asks for in case it loses. */
+  /** What the next write asks for in case it loses. A write out of turn gives up its place instead. */
   get request(): TurnRequest | undefined {
     const id = this.#id;
-    return id === undefined ? undefined : { key: this.#key, id, turnMs: this.#turnMs };
+    if (id === undefined) return undefined;
+    return { key: this.#key, id, turnMs: this.#state === "waiting" ? 0 : this.#turnMs };
   }
 
-  /** Reads the key. If the update has a place in the queue, this waits for its turn or its deadline. */
+  /**
+   * Reads the key. If the update has a place in the queue, this waits for its turn, or until the time that is
+   * left would only just do for one.
+   */
   async read(): Promise<KeyValue | undefined> {
     const { raw, platform } = this.#connection;
     const [scope, turnId, startMs] = [this.#scope, this.#id, platform.clock.now()];
@@ -59,15 +67,19 @@ export class Contender {
       const options = turnId === undefined ? scope.next : { turnId, ...scope.next };
       const { entries, turn } = await raw.range({ key: this.#key }, options);
       if (turnId === undefined) this.#callMs = platform.clock.now() - startMs;
+      if (this.#isClosing) throw new RaftError("closed", "the store was closed");
       this.#state = turn;
-      if (turn !== "waiting" || scope.leftMs <= 1) return entries[0];
+      this.#turnEndsAt = turn === "own" ? platform.clock.now() + this.#turnMs : Infinity;
+      if (turn !== "waiting" || scope.leftMs <= Math.max(spareMs, this.#turnMs)) {
+        return entries[0];
+      }
     }
   }
 
   /** Takes a place in the queue, and resolves with the key as it is at the update's turn. */
   async join(): Promise<KeyValue | undefined> {
-    const { raw, platform } = this.#connection;
-    this.#id ??= platform.random.uint32();
+    const { raw } = this.#connection;
+    this.#id ??= this.#newId();
     this.#hasJustJoined = true;
     const request = bareTurnRequest({ key: this.#key, id: this.#id, turnMs: this.#turnMs });
     // This write says nothing about the update's outcome. A lasting error also fails the next call.
@@ -77,14 +89,15 @@ export class Contender {
 
   /** Resolves with the key for the next attempt, after a write of `writeMs` has lost and `found` it so. */
   async afterLoss(found: KeyValue | undefined, writeMs: number): Promise<KeyValue | undefined> {
-    const { random } = this.#connection.platform;
-    this.#id ??= random.uint32();
+    const { random, clock } = this.#connection.platform;
+    this.#id ??= this.#newId();
     this.#hasJustJoined = false;
     this.#callMs = writeMs;
     this.#lossCount += 1;
     // The loser has the new value, while the winner must read first. So one more write ends most
     // conflicts, also those with a writer that takes no turns.
-    if (this.#state !== "outside" && this.#lossCount % 2 === 1) return found;
+    const mayRetry = this.#state !== "outside" && clock.now() < this.#turnEndsAt;
+    if (mayRetry && this.#lossCount % 2 === 1) return found;
     const current = await this.read();
     if (this.#state !== undefined) return current;
     // The member is too old to keep a queue, or the update has no place there.
@@ -95,10 +108,27 @@ export class Contender {
   }
 
   /** Gives up the place of an update that has failed. If this write fails too, the turn runs out. */
-  leave(): void {
+  async leave(): Promise<void> {
     if (this.#id === undefined) return;
     const request = bareTurnRequest({ key: this.#key, id: this.#id, turnMs: 0 });
-    this.#connection.raw.write(request, { timeoutMs: turnMsMax }).catch(ignoreError);
+    // A store that closes waits for this write, which is worth no more time than it saves the others.
+    await this.#connection.raw
+      .write(request, { timeoutMs: spareMs + Math.ceil(2 * this.#callMs) })
+      .catch(ignoreError);
+  }
+
+  /** Call this when the update has ended. */
+  end(): void {
+    this.#unlisten?.();
+  }
+
+  /** Throws `closed` if the store is closing. */
+  #newId(): number {
+    this.#unlisten = this.#connection.onClose(() => {
+      this.#isClosing = true;
+      return this.leave();
+    });
+    return this.#connection.platform.random.uint32();
   }
 
   get #turnMs(): number {

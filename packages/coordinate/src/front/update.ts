@@ -150,20 +150,23 @@ class Update {
         // The function runs before the update joins a queue, so one that throws or hangs delays nobody.
         const calledAt = clock.now();
         const value = await this.#valueAfter(current);
-        const returnedAt = clock.now();
-        contender.functionMs = returnedAt - calledAt;
+        contender.functionMs = clock.now() - calledAt;
+        const revision = current?.modRevision;
         if (contender.mustJoin) current = await contender.join();
-        else {
+        if (current?.modRevision === revision) {
+          const sentAt = clock.now();
           const tried = await this.#write(current, value, contender.request);
           if (tried.isWritten) return tried.entry;
           this.#checkTimeLeft();
-          current = await contender.afterLoss(tried.entry, clock.now() - returnedAt);
+          current = await contender.afterLoss(tried.entry, clock.now() - sentAt);
         }
         this.#checkTimeLeft();
       }
     } catch (error) {
-      contender.leave();
+      void contender.leave();
       throw error;
+    } finally {
+      contender.end();
     }
   }
 

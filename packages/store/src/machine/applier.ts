@@ -149,7 +149,7 @@ export class Applier {
               ? this.#execution(entry.index).put(operation)
               : yield* this.#run(operation, entry.index);
           while (!this.#commit()) yield;
-          if (operation.kind === "transaction") this.#reportTurnRequest(operation, result);
+          if (operation.kind === "transaction") this.#reportTurnRequest(operation, result, entry);
           outcome = { kind: "written", revision: state.revision, result };
         } else if (step.kind === "increment") {
           const result = this.#increment(step, entry.index);
@@ -171,10 +171,14 @@ export class Applier {
     return this.#results.take();
   }
 
-  #reportTurnRequest(transaction: TransactionOperation, result: OperationResult): void {
+  #reportTurnRequest(
+    transaction: TransactionOperation,
+    result: OperationResult,
+    entry: Entry,
+  ): void {
     const request = turnRequestIn(transaction);
     if (request === undefined || result.kind !== "transaction") return;
-    this.#observer.onTurnRequest?.(request, result.results[0]?.kind === "put");
+    this.#observer.onTurnRequest?.(request, result.results[0]?.kind === "put", entry.index);
   }
 
   #checkFormat(step: Step): void {

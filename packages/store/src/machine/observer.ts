@@ -26,7 +26,7 @@ export interface MachineObserver {
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   /** Called after a transaction that asks for a turn, with whether it has put its key. @internal */
-  onTurnRequest?(request: TurnRequest, hasWritten: boolean): void;
+  onTurnRequest?(request: TurnRequest, hasWritten: boolean, index: number): void;
   onGranted(lease: ReplicatedLease): void;
   /**
    * Called when a lease's checkpoint was replaced or removed, or the lease was marked as unheld.

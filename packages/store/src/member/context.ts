@@ -37,6 +37,8 @@ export class MemberContext {
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** The parts that need a replica. Undefined until the replica has started. */
   parts: MemberParts | undefined;
+  /** Where the log ended when the replica started. The turns that were asked for up to there are over. */
+  #replayedIndex = 0;
   /** The value of `admin` about which the listeners were last notified. */
   #admin = blankAdmin;
   #format = 1;
@@ -71,6 +73,7 @@ export class MemberContext {
       awaitsCommits: true,
       start: (host) => {
         assert(this.parts === undefined, "a member of a store has one replica");
+        this.#replayedIndex = host.replica.status().last.index;
         this.parts = new MemberParts(
           host,
           { machine: this.machine, times, keyTimes },
@@ -93,6 +96,7 @@ export class MemberContext {
         this.#former = { admin: this.admin, sizeBytes: this.sizeBytes, status: this.status() };
         this.counters.retire();
         this.machine.rewind();
+        this.#replayedIndex = 0;
         this.watches.onReplacing();
         this.parts?.onReplacing();
       },
@@ -154,7 +158,9 @@ export class MemberContext {
       onRevision: (revision) => {
         if (this.#former === undefined) watches.onRevision(revision);
       },
-      onTurnRequest: (request, hasWritten) => this.turns.onRequest(request, hasWritten),
+      onTurnRequest: (request, hasWritten, index) => {
+        if (index > this.#replayedIndex) this.turns.onRequest(request, hasWritten);
+      },
       onGranted: (lease) => {
         times.add(lease, clock.now());
         onAmended(lease);

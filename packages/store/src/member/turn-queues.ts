@@ -36,10 +36,11 @@ export class TurnQueues {
     const place = queue?.requests.findIndex(({ id }) => id === request.id) ?? -1;
     if (queue === undefined || place < 0) {
       if (!hasWritten && request.turnMs > 0) this.#add(request);
-    } else if (hasWritten) {
-      // The earlier turns are over too, which a member that replays its log cannot tell from its clock.
-      this.#remove(queue, 0, place + 1);
     } else if (request.turnMs === 0) this.#remove(queue, place, 1);
+    else if (hasWritten) {
+      // The earlier turns are over too, which a member that catches up cannot tell from its clock.
+      this.#remove(queue, 0, place + 1);
+    }
   }
 
   /** Returns where the update `id` stands, or undefined if `key` has no queue. */
