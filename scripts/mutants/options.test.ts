@@ -25,7 +25,11 @@ test("parseOptions chooses mutants by row, by level and by the beginning of thei
   // A row is not a prefix of another row's number.
   expect(chosen("E1")).toContain("E1-vote-before-durable");
   expect(chosen("E1")).not.toContain("E11-longer-log-wins");
-  expect(chosen("R6,D3-")).toEqual(["R6-empty-append-not-compared", "D3-commit-behind-applied"]);
+  expect(chosen("R6,D3-")).toEqual([
+    "R6-empty-append-not-compared",
+    "D3-commit-behind-applied",
+    "R6-notice-skips-prev",
+  ]);
   expect(chosen("unit")).toContain("R22-impostor-overwrites-leader");
   expect(chosen("nothing")).toEqual([]);
 });
