@@ -55,6 +55,8 @@ export class Timeline {
   readonly #trace: Trace;
   #held: TimelineEvent[] = [];
   #eventCount = 0;
+  /** How many more rounds of promise jobs the current event gets. */
+  #addedRoundCount = 0;
 
   constructor(trace: Trace) {
     this.#trace = trace;
@@ -93,6 +95,11 @@ export class Timeline {
     act();
   }
 
+  /** Gives the current event `count` more rounds of promise jobs, in which no time passes. */
+  prolong(count: number): void {
+    this.#addedRoundCount += count;
+  }
+
   /** Resumes a paused process: the events that waited happen next, in order. */
   resume(life: Life): void {
     life.isPaused = false;
@@ -123,6 +130,7 @@ export class Timeline {
     this.#trace.mix(eventKinds.indexOf(kind) + 16 * (life?.node ?? 0));
     act();
     await settle();
+    for (; this.#addedRoundCount > 0; this.#addedRoundCount--) await done;
     return kind === "defer" ? life : undefined;
   }
 }

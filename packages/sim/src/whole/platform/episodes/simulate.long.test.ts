@@ -64,3 +64,8 @@ test("a leaver needs no last backup once a member that has just restarted leads"
   const run = runPlatform({ ...drawPlatformPlan(141, "forming"), episodes });
   await expect(run).resolves.toHaveProperty("coverage");
 });
+
+test("instances that crash in turns have the time to open a long log", async () => {
+  const run = runPlatform(drawPlatformPlan(981_862_925_541, "forming"));
+  await expect(run).resolves.toHaveProperty("coverage");
+});
