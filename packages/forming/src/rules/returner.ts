@@ -76,7 +76,9 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
     const reason = `${twin.address} has a copy of this data directory, and their group has no leader`;
     return waitFor("twin", 5000, `${reason}. ${copyRemedy}`);
   }
-  const isHeard = view.probes.every(({ kind }) => kind !== "silent");
+  // After a failure of discovery, there may be nobody to ask yet.
+  const isHeard =
+    view.undiscovered === undefined && view.probes.every(({ kind }) => kind !== "silent");
   return isHeard || returner.waitedMs >= times.returning ? stay : asking();
 }
 

@@ -134,9 +134,15 @@ function leaderlessIn(view: View): Wait | undefined {
   if (first === undefined) return undefined;
   const able = members.find(({ member }) => hasMajority(member, view));
   if (able !== undefined) return electionOf(able.member.origin);
-  if (first.member.confState === undefined || first.member.last.index === none) {
-    return foundingOf(first.member.origin);
+  if (first.member.confState === undefined) {
+    return waitFor(
+      "unfinished",
+      times.unfinished,
+      `this instance waits for ${first.address} to open its log, which may have the newest data. If this ` +
+        "lasts, read the warnings of that instance, and check whether it keeps crashing",
+    );
   }
+  if (first.member.last.index === none) return foundingOf(first.member.origin);
   const group = shortOrigin(first.member.origin);
   return waitFor("leaderless", 5000, `${first.address} belongs to the group ${group}`);
 }

@@ -138,6 +138,11 @@ test.each<[string, Seeker, View]>([
   expect(textOf(stepOfSeeker(own, view))).toBe(expected);
 });
 
+test("an instance without a log names the instance that has yet to open one", () => {
+  const step = stepOfSeeker(seeker("a"), viewOf([member("x", { confState: undefined })]));
+  expect(step).toHaveProperty("reason", expect.stringContaining("waits for x to open its log"));
+});
+
 test.each<[string, (Announcement | ProbeResult)[]]>([
   ["wait: proposer", [empty("a", { accepted: ours })]],
   ["wait: proposer", [silent("a", times.unfinished - 1)]],
@@ -346,6 +351,8 @@ test.each<[string, Partial<Returner>, View]>([
   ["join x", {}, viewOf([led("x", older)])],
   ["wait: returning", { waitedMs: times.returning - 1 }, viewOf([silent("x", 0)])],
   ["stay", { waitedMs: times.returning }, viewOf([silent("x", 0)])],
+  ["wait: returning", {}, { ...viewOf([]), undiscovered: "no such name" }],
+  ["stay", { waitedMs: times.returning }, { ...viewOf([]), undiscovered: "no such name" }],
   ["join y", moved, viewOf([leader])],
   ["stay", { ...moved, isConfirmed: true }, viewOf([leader])],
   ["join y", { ...moved, isConfirmed: true }, viewOf([leader, twin])],

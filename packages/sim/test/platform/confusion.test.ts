@@ -176,6 +176,23 @@ test.each([
   expect(next.id).toBe(isOld ? 4 : id);
 });
 
+longTest(
+  "33: an old copy at its member's address is found out if a first lookup fails",
+  async () => {
+    const platform = await formed(3);
+    const victim = at(followersOf(platform), 0);
+    const folder = copyOf(victim);
+    await writesWithin(platform, 7000);
+    platform.kill([victim]);
+    platform.dns.blind = [victim.address];
+    const next = platform.startOne({ folder, address: victim.address });
+    await platform.pass(300);
+    platform.dns.blind = [];
+    await platform.heal();
+    expect(next.id).toBe(4);
+  },
+);
+
 longTest("33: an old copy that starts first gives way to the original", async () => {
   const platform = newPlatform();
   const original = platform.startOne({ expect: 1 });
