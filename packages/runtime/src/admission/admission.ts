@@ -22,8 +22,10 @@ const followerTimes: WindowTimes = { patienceMs: 1500, queueMs: 700 };
 
 /** Commands that have had to wait for this long are an overload, and not a burst. */
 const burstMsMax = 1500;
-/** An overload is over when no command has had to wait for this long. */
+/** An overload is not over until no command has had to wait for this long. */
 const calmMsMin = 500;
+/** After this long, an overload also lasts while the group works off the commands that it has let in. */
+const lastingMsMin = 3000;
 
 /** How much a follower lets wait for a slow link to its leader. */
 const linkBytesMax = 64 * 1024;
@@ -264,7 +266,7 @@ export class Admission<Command extends Candidate> {
     const isHeld = this.#held.count > 0 && this.#lack === "time";
     if (isHeld && this.#isHeldSinceTick) this.onWaiting();
     this.#isHeldSinceTick = isHeld;
-    this.#waitingMs = this.#calmMs < calmMsMin ? this.#waitingMs + ms : 0;
+    this.#waitingMs = this.#isCalm() ? 0 : this.#waitingMs + ms;
     this.#calmMs += ms;
     this.#unrefusedMs += ms;
     this.#busy = undefined;
@@ -305,6 +307,17 @@ export class Admission<Command extends Candidate> {
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
     for (const { command } of this.#held.byOrigin().flat()) this.#deps.refuse(command, error);
+  }
+
+  /**
+   * Whether the waiting has ended. Where commands are done or refused in large batches, none may be held
+   * between two batches, although those from the time of the last wait are still in flight.
+   */
+  #isCalm(): boolean {
+    if (this.#calmMs < calmMsMin) return false;
+    if (this.#waitingMs <= lastingMsMin) return true;
+    const { window } = this;
+    return window?.isMoving !== true || window.oldestMs < this.#calmMs;
   }
 
   #isOverloaded(): boolean {

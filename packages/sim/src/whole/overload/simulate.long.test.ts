@@ -84,3 +84,7 @@ test.for([4, 15])("seed %d holds, and gives the same run each time", async (seed
   const { hash } = await overloadSimulation().simulate(seed);
   expect((await overloadSimulation().simulate(seed)).hash).toBe(hash);
 });
+
+test("an overload stays reported while a session's commands arrive in waves", async () => {
+  await expect(overloadSimulation().simulate(68_000_477_768)).resolves.toHaveProperty("hash");
+});
