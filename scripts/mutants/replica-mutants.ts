@@ -143,7 +143,7 @@ export const spotMutants: readonly Mutant[] = [
     id: "L7-refused-while-handing-over",
     property: "AVAIL",
     level: "unit",
-    tests: ["packages/runtime/test/replica-end.test.ts"],
+    tests: ["packages/runtime/test/handover.test.ts"],
     patches: [
       {
         file: "packages/runtime/src/calls/proposals.ts",

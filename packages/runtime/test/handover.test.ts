@@ -37,6 +37,19 @@ test("a leader that shuts down serves commands while it waits for a follower tha
   expect(leads(second)).toBe(true);
 });
 
+test("a command that the leader gets during a transfer waits for the next leader", async () => {
+  const { cluster, leader, first } = await newGroup();
+  const resume = cluster.clockOf(first.id).pause();
+  const transfer = new Watched(leader.replica.transferLeadership(first.id));
+  await cluster.until(() => leader.replica.status().transferTarget === first.id);
+  const write = cluster.propose(leader, "a");
+  await cluster.run(100);
+  expect(write.code).toBe("pending");
+  resume();
+  await cluster.until(() => write.isSettled && transfer.isSettled);
+  expect([write.code, transfer.value]).toEqual(["resolved", first.id]);
+});
+
 test("the next voter is asked if the successor falls silent after its report", async () => {
   const { cluster, leader, first, second } = await newGroup();
   cluster.hub.meddle(({ to }) =>
