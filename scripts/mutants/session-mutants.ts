@@ -120,7 +120,7 @@ export const sessionMutants: readonly Mutant[] = [
     id: "L12-expired-session-repeated",
     property: "LIN",
     level: "unit",
-    tests: ["packages/runtime/test/session.test.ts"],
+    tests: ["packages/runtime/test/session-expiry.test.ts"],
     patches: [
       {
         file: "packages/runtime/src/sessions/session.ts",
