@@ -1,4 +1,4 @@
-import { assert, type NodeId, RaftError } from "@quorate/core";
+import { assert, type NodeId, RaftError, type RaftNode } from "@quorate/core";
 import {
   type Answered,
   type Applied,
@@ -11,9 +11,13 @@ import {
 } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
+import type { Rooms } from "../src/loop/rooms.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf, Journal, type JournalQuery, textOf } from "./journal.ts";
+import { Links } from "./links.ts";
 import { MemoryGroup, type MemoryProcess, replicaOptionsOf } from "./memory-group.ts";
+import type { ProcessClock } from "./process-clock.ts";
+import { roomsOf } from "./rooms.ts";
 
 /** What a test may choose about its replicas. */
 export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>>;
@@ -66,6 +70,10 @@ export interface Member {
   readonly disk: HoldingDisk;
   readonly buffers: OverwritingBuffers;
   readonly events: ReplicaEvent[];
+  readonly clock: ProcessClock;
+  /** The replica's own parts and its core, for what its interface can neither show nor cause. */
+  readonly rooms: Rooms;
+  readonly raft: RaftNode;
 }
 
 type StartArgs = [memory?: MemoryDisk | undefined, options?: ClusterOptions | undefined];
@@ -77,14 +85,16 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
   readonly disks: HoldingDisk[] = [];
   /** How long the frames take of the members that are started from now on. */
   latencyMs = 0;
+  readonly links: Links = new Links();
 
-  constructor(size: number, options: ClusterOptions = {}) {
+  constructor(size: number, options: ClusterOptions = {}, stepMs = 10) {
     super((process, memory, own) => this.#open(process, memory, { ...options, ...own }), {
       close: ({ disk, replica }) => {
         disk.release();
         return replica.close();
       },
       statusOf: ({ replica }) => replica.status(),
+      stepMs,
       waitMsMax: 60_000,
     });
     this.voters = Array.from({ length: size }, (_, offset) => offset + 1);
@@ -98,6 +108,25 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     // The leader records what its members' logs are called; tests begin after that.
     await cluster.run(1500);
     return cluster;
+  }
+
+  /** Starts `ids`, has node 1 elected, and waits until all have applied its record of the founders. */
+  async found(ids: readonly NodeId[] = this.voters): Promise<void> {
+    for (const id of ids) {
+      await this.start(id, undefined, { leadsFirst: id === 1, leadsAlone: true });
+    }
+    await this.until(() => this.nodes.every(({ raft }) => raft.confIndex > 0));
+    assert(this.leader.id === 1, "node 1 has won the first election");
+  }
+
+  /** All members but `member`. */
+  others(member: Member): readonly Member[] {
+    return this.nodes.filter((other) => other !== member);
+  }
+
+  /** Lets time pass until all `calls` have settled, and fails if that takes more than `ms`. */
+  untilSettled(calls: readonly Watched<unknown>[], ms = 30_000): Promise<void> {
+    return this.within(ms, () => calls.every(({ isSettled }) => isSettled));
   }
 
   /** Starts `id` on `memory` or an empty disk. No turn passes, so that a test sees the first ones. */
@@ -152,7 +181,7 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     given: MemoryDisk | undefined,
     options: ClusterOptions,
   ): Promise<Member> {
-    const { id, serial, buffers, disks } = process;
+    const { id, serial, clock, buffers, disks } = process;
     const memory = (disks.main = given ?? new MemoryDisk({ delaysRemovals: true }));
     const journal = new Journal();
     const disk = new HoldingDisk(memory);
@@ -164,9 +193,10 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
       ports.clock.setTimer(latencyMs, () => ports.network.send(to, copies));
       return true;
     };
+    const network = latencyMs === 0 ? ports.network : { ...ports.network, send };
     const replica = await openReplica<JournalQuery, readonly string[]>({
       ...ports,
-      network: latencyMs === 0 ? ports.network : { ...ports.network, send },
+      network: this.links.around(network, id, clock),
       voters: this.voters,
       stateMachine: journal,
       disk,
@@ -178,6 +208,18 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     });
     const events: ReplicaEvent[] = [];
     replica.subscribe((event) => events.push(event));
-    return { id, replica, journal, memory, disk, buffers, events };
+    const rooms = roomsOf(replica);
+    return {
+      id,
+      replica,
+      journal,
+      memory,
+      disk,
+      buffers,
+      events,
+      clock,
+      rooms,
+      raft: rooms.base.node,
+    };
   }
 }

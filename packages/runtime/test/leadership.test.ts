@@ -1,13 +1,7 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import {
-  electionTimeoutTicks,
-  firstOther,
-  newLed,
-  tickMs,
-  TimedGroup,
-  type TimedNode,
-} from "./timed-group.ts";
+import type { Cluster, Member } from "./cluster.ts";
+import { electionTimeoutTicks, endsOf, firstOther, led, ledWithLatency, tickMs } from "./led.ts";
 
 const timeoutMs = electionTimeoutTicks * tickMs;
 
@@ -35,173 +29,162 @@ function codeOf(work: () => unknown): string {
 }
 
 test("Leadership.transfer hands over to whom it is told, and says so", async () => {
-  const { group, old, term } = await newLed();
+  const { group, old, term } = await ledWithLatency();
   const target = group.others(old)[1];
   if (target === undefined) throw new Error("there are two others");
   const told = new Told();
-  old.leadership.transfer(target.id, told.reply);
+  old.rooms.leadership.own.transfer(target.id, told.reply);
   await group.until(() => told.results.length > 0);
   expect(told.results).toEqual([target.id]);
   expect([target.raft.role, target.raft.term]).toEqual(["leader", term + 1]);
-  expect(old.ends).toEqual(["transferred"]);
+  expect(endsOf(old)).toEqual(["transferred"]);
   await group.run(3 * timeoutMs);
   expect(told.results).toHaveLength(1);
   expect(group.leader).toBe(target);
-  group.stop();
 });
 
 test("Leadership.transfer to anybody chooses who is furthest", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const behind = firstOther(group, old);
-  group.loses = ({ to }) => to === behind.id;
-  old.propose("a");
+  group.links.loses = ({ to }) => to === behind.id;
+  group.propose(old, "a");
   await group.until(() => old.journal.commands.length === 1);
-  group.loses = () => false;
+  group.links.loses = undefined;
   const told = new Told();
-  old.leadership.transfer(0, told.reply);
+  old.rooms.leadership.own.transfer(0, told.reply);
   await group.until(() => told.results.length > 0);
   expect(told.results).not.toEqual([behind.id]);
   expect(told.results).toEqual([group.leader.id]);
-  group.stop();
 });
 
 test("Leadership.transfer to the leader itself is done at once", async () => {
-  const { group, old, term } = await newLed();
+  const { group, old, term } = await ledWithLatency();
   const told = new Told();
-  old.leadership.transfer(old.id, told.reply);
+  old.rooms.leadership.own.transfer(old.id, told.reply);
   expect(told.results).toEqual([old.id]);
   await group.run(timeoutMs);
   expect(old.raft.term).toBe(term);
-  group.stop();
 });
 
 test("Leadership.transfer refuses who does not lead, who cannot, and two at a time", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const other = firstOther(group, old);
   const told = new Told();
-  expect(codeOf(() => other.leadership.transfer(old.id, told.reply))).toBe("not_leader");
-  expect(codeOf(() => old.leadership.transfer(9, told.reply))).toBe("invalid_argument");
-  group.holds = ({ kind }) => kind === "timeout-now";
-  old.leadership.transfer(other.id, () => {});
-  expect(codeOf(() => old.leadership.transfer(0, told.reply))).toBe("transferring");
+  expect(codeOf(() => other.rooms.leadership.own.transfer(old.id, told.reply))).toBe("not_leader");
+  expect(codeOf(() => old.rooms.leadership.own.transfer(9, told.reply))).toBe("invalid_argument");
+  group.links.holds = ({ kind }) => kind === "timeout-now";
+  old.rooms.leadership.own.transfer(other.id, () => {});
+  expect(codeOf(() => old.rooms.leadership.own.transfer(0, told.reply))).toBe("transferring");
   expect(told.results).toEqual([]);
-  group.stop();
 });
 
 test("Leadership.transfer fails once the core gives up, and the leader goes on (L8)", async () => {
-  const { group, old, term } = await newLed();
+  const { group, old, term } = await ledWithLatency();
   const target = firstOther(group, old);
-  group.loses = ({ kind }) => kind === "timeout-now";
+  group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.leadership.transfer(target.id, told.reply);
-  expect(codeOf(() => old.propose("during"))).toBe("transferring");
+  old.rooms.leadership.own.transfer(target.id, told.reply);
+  expect(codeOf(() => old.raft.propose(Uint8Array.of(1)))).toBe("transferring");
   await group.run(timeoutMs - 2 * tickMs);
   expect(told.results).toEqual([]);
   await group.until(() => told.results.length > 0);
   expect(told.code).toBe("transfer_failed");
-  old.propose("after");
+  group.propose(old, "after");
   await group.until(() => old.journal.commands.includes("after"));
   expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
   // It is not the reason for what comes later, either.
-  group.isolate(old.id);
-  await group.until(() => old.ends.length > 0);
-  expect(old.ends).toEqual(["no-quorum"]);
-  group.stop();
+  group.links.silence(old.id);
+  await group.until(() => endsOf(old).length > 0);
+  expect(endsOf(old)).toEqual(["no-quorum"]);
 });
 
 /** Begins a transfer whose target campaigns in vain, so that `winner` is elected after it. */
-async function loseTransfer(group: TimedGroup, old: TimedNode, winner: TimedNode): Promise<Told> {
+async function loseTransfer(group: Cluster, old: Member, winner: Member): Promise<Told> {
   const { term } = old.raft;
   const told = new Told();
-  group.loses = ({ kind, from }) =>
+  group.links.loses = ({ kind, from }) =>
     (kind === "request-vote" || kind === "pre-vote") && from !== winner.id;
-  old.leadership.transfer(firstOther(group, old).id, told.reply);
+  old.rooms.leadership.own.transfer(firstOther(group, old).id, told.reply);
   await group.until(() => winner.raft.role === "leader" && winner.raft.term > term);
   await group.until(() => told.results.length > 0);
   return told;
 }
 
 test("Leadership.transfer that failed is not the reason for what comes later", async () => {
-  const { group, old } = await newLed();
-  group.loses = ({ kind }) => kind === "timeout-now";
+  const { group, old } = await ledWithLatency(3, { raft: { leaseReads: false } });
+  group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.leadership.transfer(0, told.reply);
+  old.rooms.leadership.own.transfer(0, told.reply);
   await group.until(() => told.results.length > 0);
-  // Others hear nothing of it, and it hears of them.
-  group.loses = ({ from, kind }) => from === old.id && kind === "heartbeat";
-  await group.until(() => old.ends.length > 0);
-  expect(old.ends).toEqual(["newer-term"]);
-  group.stop();
+  // The others elect a leader before this one can miss its majority.
+  group.links.loses = ({ from }) => from === old.id;
+  for (const { replica } of group.others(old)) replica.forgetLeader();
+  firstOther(group, old).raft.campaign();
+  await group.until(() => endsOf(old).length > 0);
+  expect(endsOf(old)).toEqual(["newer-term"]);
 });
 
 test("Leadership.transfer is not the reason if the majority is lost meanwhile", async () => {
-  const { group, old } = await newLed();
-  group.isolate(old.id);
+  const { group, old } = await ledWithLatency();
+  group.links.silence(old.id);
   await group.until(() => {
     const { electionElapsedTicks, progress } = old.raft.status();
     const isUnheard = progress.every(({ recentlyActive }) => !recentlyActive);
     return isUnheard && electionElapsedTicks === electionTimeoutTicks - 2;
   });
-  old.leadership.transfer(0, () => {});
-  await group.until(() => old.ends.length > 0);
-  expect(old.ends).toEqual(["no-quorum"]);
-  group.stop();
+  old.rooms.leadership.own.transfer(0, () => {});
+  await group.until(() => endsOf(old).length > 0);
+  expect(endsOf(old)).toEqual(["no-quorum"]);
 });
 
 test("Leadership.transfer survives the loss of a connection", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
-  group.holds = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.leadership.transfer(target.id, told.reply);
-  old.leadership.onDisconnected(target.id);
+  old.rooms.leadership.own.transfer(target.id, told.reply);
+  group.hub.cut(old.id, target.id);
   await group.run(3 * tickMs);
   expect(told.results).toEqual([]);
-  group.holds = () => false;
+  group.hub.join(old.id, target.id);
   await group.until(() => told.results.length > 0);
   expect(told.results).toEqual([target.id]);
-  group.stop();
 });
 
 test("Leadership.transfer tells who leads in the end, whoever that is", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const winner = group.others(old)[1];
   if (winner === undefined) throw new Error("there are two others");
   const told = await loseTransfer(group, old, winner);
   expect(told.results).toEqual([winner.id]);
-  group.stop();
 });
 
 test("Leadership.transfer fails if this node is elected again", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const told = await loseTransfer(group, old, old);
   expect(told.code).toBe("transfer_failed");
-  group.stop();
 });
 
 test("Leadership.transfer that nobody waits for goes on", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
   const told = new Told();
-  const forget = old.leadership.transfer(target.id, told.reply);
+  const forget = old.rooms.leadership.own.transfer(target.id, told.reply);
   forget();
   await group.until(() => target.raft.role === "leader");
   await group.run(timeoutMs);
   expect(told.results).toEqual([]);
-  expect(old.ends).toEqual(["transferred"]);
-  group.stop();
+  expect(endsOf(old)).toEqual(["transferred"]);
 });
 
 test("Leadership.stop tells those who wait", async () => {
-  const { group, old } = await newLed();
-  group.loses = ({ kind }) => kind === "timeout-now";
+  const { group, old } = await ledWithLatency();
+  group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.leadership.transfer(0, told.reply);
-  old.leadership.stop(new RaftError("stopped", "closed"));
+  old.rooms.leadership.own.transfer(0, told.reply);
+  old.rooms.leadership.own.stop(new RaftError("stopped", "closed"));
   expect(told.code).toBe("stopped");
   await group.run(2 * timeoutMs);
   expect(told.results).toHaveLength(1);
-  group.stop();
 });
 
 /** Whether a hand-over is over. */
@@ -212,52 +195,50 @@ function watch(handOver: Promise<void> | undefined): { isOver: boolean } {
 }
 
 test("Leadership.handOver waits for the next leader before a replica closes", async () => {
-  const { group, old } = await newLed();
-  const watched = watch(old.leadership.handOver(timeoutMs));
+  const { group, old } = await ledWithLatency();
+  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
   await Promise.resolve();
   expect(watched.isOver).toBe(false);
-  const start = group.now;
+  const start = group.clock.now();
   await group.until(() => watched.isOver);
   // Not only that it leads no more: the next leader may need its vote.
   expect(group.leader).not.toBe(old);
   expect(old.raft.leader).toBe(group.leader.id);
-  expect(group.now - start).toBeLessThan(timeoutMs / 2);
-  expect(old.ends).toEqual(["shutting-down"]);
-  group.stop();
+  expect(group.clock.now() - start).toBeLessThan(timeoutMs / 2);
+  expect(endsOf(old)).toEqual(["shutting-down"]);
 });
 
 test("Leadership.handOver chooses who is furthest", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const [behind, ahead] = group.others(old);
-  group.loses = ({ to, kind }) => to === behind?.id && kind === "append-entries";
-  old.propose("a");
+  group.links.loses = ({ to, kind }) => to === behind?.id && kind === "append-entries";
+  group.propose(old, "a");
   await group.until(() => old.journal.commands.length === 1);
-  const watched = watch(old.leadership.handOver(timeoutMs));
+  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
   await group.until(() => watched.isOver);
   expect(old.raft.leader).toBe(ahead?.id);
-  group.stop();
 });
 
 test("Leadership.handOver does not wait where nobody can take over", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const timers = old.clock.timerCount;
-  expect(firstOther(group, old).leadership.handOver(timeoutMs)).toBeUndefined();
-  expect(old.leadership.handOver(0)).toBeUndefined();
-  group.isConnected = () => false;
-  expect(old.leadership.handOver(timeoutMs)).toBeUndefined();
-  const alone = await TimedGroup.led(1);
-  expect(alone.leader.leadership.handOver(timeoutMs)).toBeUndefined();
+  expect(firstOther(group, old).rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
+  expect(old.rooms.leadership.own.handOver(0)).toBeUndefined();
+  group.hub.isolate(old.id);
+  expect(old.rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
+  const { group: alone } = await ledWithLatency(1);
+  expect(alone.leader.rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
   expect(old.clock.timerCount).toBe(timers);
   expect(old.raft.role).toBe("leader");
-  group.stop();
-  alone.stop();
 });
 
 test("Leadership.handOver waits no longer than it is told, nor for a lost connection", async () => {
-  const { group, old } = await newLed();
+  // Without latency, no frame has a timer.
+  const group = await led(3);
+  const old = group.leader;
   const timers = old.clock.timerCount;
-  group.loses = ({ kind }) => kind === "timeout-now";
-  const timed = watch(old.leadership.handOver(300));
+  group.links.loses = ({ kind }) => kind === "timeout-now";
+  const timed = watch(old.rooms.leadership.own.handOver(300));
   await group.run(250);
   expect(timed.isOver).toBe(false);
   await group.run(100);
@@ -265,24 +246,21 @@ test("Leadership.handOver waits no longer than it is told, nor for a lost connec
   expect(old.clock.timerCount).toBe(timers);
 
   // The transfer goes on, and with it whoever waits now.
-  const cut = watch(old.leadership.handOver(10 * timeoutMs));
-  group.isConnected = () => false;
-  for (const { id } of group.nodes) old.leadership.onDisconnected(id);
+  const cut = watch(old.rooms.leadership.own.handOver(10 * timeoutMs));
+  group.hub.isolate(old.id);
   await Promise.resolve();
   await Promise.resolve();
   expect(cut.isOver).toBe(true);
   expect(old.clock.timerCount).toBe(timers);
-  group.stop();
 });
 
 test("Leadership.handOver joins a transfer that is under way", async () => {
-  const { group, old } = await newLed();
+  const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
   const told = new Told();
-  old.leadership.transfer(target.id, told.reply);
-  const watched = watch(old.leadership.handOver(timeoutMs));
+  old.rooms.leadership.own.transfer(target.id, told.reply);
+  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
   await group.until(() => watched.isOver);
   expect(told.results).toEqual([target.id]);
-  expect(old.ends).toEqual(["shutting-down"]);
-  group.stop();
+  expect(endsOf(old)).toEqual(["shutting-down"]);
 });

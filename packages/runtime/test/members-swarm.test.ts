@@ -6,8 +6,8 @@ import { sized } from "../../../scripts/suite/effort.ts";
 import { goneOf } from "../src/members/table.ts";
 import type { MemberWish } from "../src/api/member-wish.ts";
 import type { MembersView } from "../src/api/members-view.ts";
-import { Watched } from "./cluster.ts";
-import { MemberGroup, type MemberNode } from "./member-group.ts";
+import { type Cluster, type Member, Watched } from "./cluster.ts";
+import { changesOf, compacting, join, newCluster, newestLeader, tickMs } from "./led.ts";
 
 /** A change that was asked for, and how it ended. */
 interface Asked {
@@ -17,39 +17,41 @@ interface Asked {
 
 /** A group in which chance decides what is asked for, and what goes wrong. */
 class Swarm {
-  readonly group: MemberGroup;
+  readonly group: Cluster;
   readonly asked: Asked[] = [];
   readonly #random: SeededRandom;
   /** What each entry that changed the configuration was, wherever it was applied. */
   readonly #changes = new Map<LogIndex, Uint8Array>();
+  readonly #cut = new Set<NodeId>();
   #nextId: NodeId = 4;
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed);
-    this.group = new MemberGroup(3, seed);
+    this.group = newCluster(3, compacting, 50);
   }
 
   draw(below: number): number {
     return this.#random.uint32() % below;
   }
 
-  #any(): MemberNode {
-    return at([...this.group.nodes.values()], this.draw(this.group.nodes.size));
+  #any(): Member {
+    return at(this.group.nodes, this.draw(this.group.nodes.length));
   }
 
   /** A new node, and what a member is to be told of it. */
-  #newcomer(): { id: NodeId; address: string } {
+  async #newcomer(): Promise<{ id: NodeId; address: string }> {
     const id = this.#nextId++;
-    this.group.join(id);
+    await join(this.group, id);
+    for (const cut of this.#cut) this.group.hub.cut(cut, id);
     return { id, address: `host-${id}` };
   }
 
-  #wish(): MemberWish {
+  async #wish(): Promise<MemberWish> {
     switch (this.#nextId > 12 ? 2 + this.draw(4) : this.draw(6)) {
       case 0:
-        return { kind: "add", ...this.#newcomer() };
+        return { kind: "add", ...(await this.#newcomer()) };
       case 1:
-        return { kind: "replace", id: this.#any().id, by: this.#newcomer() };
+        return { kind: "replace", id: this.#any().id, by: await this.#newcomer() };
       case 2:
         return { kind: "remove", id: this.#any().id };
       case 3:
@@ -62,45 +64,52 @@ class Swarm {
   }
 
   /** Something happens. */
-  act(): void {
+  async act(): Promise<void> {
     const { group } = this;
     switch (this.draw(8)) {
       case 0:
-        if (group.cut.size < group.nodes.size / 2) group.cutOff(this.#any().id);
+        if (this.#cut.size < group.nodes.length / 2) this.#cut.add(this.#any().id);
+        for (const id of this.#cut) group.hub.isolate(id);
         break;
       case 1:
-        group.cut.clear();
+        this.reconnect();
         break;
       case 2:
-        group.leader?.raft.stepDown();
+        newestLeader(group)?.raft.stepDown();
         break;
       case 3:
-        group.leader?.compact();
+        await group.done(newestLeader(group)?.replica.snapshot());
         break;
       case 4:
-        group.delayMs.set(this.#any().id, this.draw(300));
+        group.links.delayMs.set(this.#any().id, this.draw(300));
         break;
       case 5:
-        group.delayMs.clear();
+        group.links.delayMs.clear();
         break;
       default: {
-        const wish = this.#wish();
+        const wish = await this.#wish();
         const timeoutMs = 1000 + this.draw(5000);
-        const call = new Watched(this.#any().users.change(wish, { timeoutMs }));
+        const call = new Watched(this.#any().replica.members.change(wish, { timeoutMs }));
         this.asked.push({ wish, call });
       }
     }
   }
 
+  reconnect(): void {
+    for (const id of this.#cut) this.group.hub.rejoin(id);
+    this.#cut.clear();
+  }
+
   /** Checks what must hold at any time. */
   check(): void {
-    for (const { raft, members, gone, changes } of this.group.nodes.values()) {
+    for (const node of this.group.nodes) {
+      const { raft, rooms } = node;
       raft.check();
-      const { confState, table } = members.membership;
+      const { confState, table } = rooms.members.membership;
       expect(sameConfState(confState, raft.confState)).toBe(true);
-      expect(gone).toEqual(goneOf(table));
+      expect(this.group.links.removed.get(node.id)).toEqual(goneOf(table));
       expect(table.removed.filter((id) => isMember(confState, id))).toEqual([]);
-      for (const { index, data } of changes) {
+      for (const { index, data } of changesOf(node)) {
         const other = this.#changes.get(index);
         if (other === undefined) this.#changes.set(index, data);
         else expect(data).toEqual(other);
@@ -110,8 +119,8 @@ class Swarm {
 
   /** The views of all members, as their leader names them; none without a leader. */
   views(): MembersView[] {
-    const members = this.group.leader?.users.list().members ?? [];
-    return members.map(({ id }) => this.group.node(id).users.list());
+    const members = newestLeader(this.group)?.replica.members.list().members ?? [];
+    return members.map(({ id }) => this.group.node(id).replica.members.list());
   }
 }
 
@@ -148,20 +157,22 @@ const seeds = process.env["SEED"]
 test.each(seeds)("members change under faults, and all is as was told, seed %d", async (seed) => {
   const swarm = new Swarm(seed);
   const { group, asked } = swarm;
+  for (const id of group.voters) {
+    await group.start(id, undefined, { random: new SeededRandom(100 * seed + id) });
+  }
   for (let round = 0; round < 60; round++) {
-    swarm.act();
-    group.tick(1 + swarm.draw(8));
-    await group.settled([], 0);
+    await swarm.act();
+    await group.run((1 + swarm.draw(8)) * tickMs);
     swarm.check();
   }
-  group.cut.clear();
-  group.delayMs.clear();
-  await group.settled(
+  swarm.reconnect();
+  group.links.delayMs.clear();
+  await group.untilSettled(
     asked.map(({ call }) => call),
-    200,
+    20_000,
   );
   // All members agree in the end. Nodes that were removed may not know it, and nobody asks them.
-  group.until(() => {
+  await group.until(() => {
     const views = swarm.views().map(({ members, removed }) => JSON.stringify([members, removed]));
     return views.length > 0 && views.every((view) => view === views[0]);
   });

@@ -31,8 +31,6 @@ export interface MemoryGroupOptions<Node> {
   readonly close?: (node: Node) => Promise<unknown>;
   /** The status of a node, for `leader`, `followers` and `untilLed`. They ignore a node without one. */
   readonly statusOf?: (node: Node) => ReplicaStatus | undefined;
-  /** Called after each step of time, for nodes that have no timer for their ticks. */
-  readonly onStep?: (node: Node) => void;
   /** The clock of another group, if both are to share their time. */
   readonly clock?: ManualClock | undefined;
   /** Groups with different seeds draw different random numbers. The default is 0. */
@@ -214,7 +212,7 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
   /** Returns whether `condition` held by `endMs`. Time passes only while there is nothing else to do. */
   async #advance(endMs: number, stepMs: number, condition: () => boolean): Promise<boolean> {
     const { clock } = this;
-    const { checksEveryTurn = false, onStep } = this.#options;
+    const { checksEveryTurn = false } = this.#options;
     for (;;) {
       await (checksEveryTurn ? promiseJobsDone() : this.settle());
       if (condition()) return true;
@@ -224,7 +222,6 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
       }
       if (clock.now() >= endMs) return false;
       clock.advance(Math.min(stepMs, endMs - clock.now()));
-      if (onStep !== undefined) for (const node of this.#nodes.values()) onStep(node);
     }
   }
 

@@ -16,6 +16,10 @@ export class ProcessClock implements Clock {
   #pauseCount = 0;
   #blockedUntilMs = -Infinity;
   #suspendedMs = 0;
+  #rate = 1;
+  /** The shared time at which the rate was last set, and how far the clock had drifted by then. */
+  #rateSince = { atMs: 0, driftMs: 0 };
+  #wallAheadMs = 0;
   #isDead = false;
 
   constructor(shared: Clock) {
@@ -24,6 +28,10 @@ export class ProcessClock implements Clock {
 
   get isDead(): boolean {
     return this.#isDead;
+  }
+
+  get isPaused(): boolean {
+    return this.#pauseCount > 0;
   }
 
   /** How many timers are set. */
@@ -37,11 +45,22 @@ export class ProcessClock implements Clock {
   }
 
   now(): number {
-    return this.#shared.now() - this.#suspendedMs;
+    return this.#shared.now() + this.#driftMs() - this.#suspendedMs;
   }
 
   wall(): number {
-    return this.#shared.wall();
+    return this.#shared.wall() + this.#driftMs() + this.#wallAheadMs;
+  }
+
+  /** Lets the clock run `rate` times as fast as the shared one. Timers that are set keep their time. */
+  setRate(rate: number): void {
+    this.#rateSince = { atMs: this.#shared.now(), driftMs: this.#driftMs() };
+    this.#rate = rate;
+  }
+
+  /** Sets the time of day forward by `ms`, or back if that is negative. */
+  setWall(ms: number): void {
+    this.#wallAheadMs += ms;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
@@ -51,7 +70,9 @@ export class ProcessClock implements Clock {
       this.firedCount++;
       callback();
     };
-    const timer = this.#shared.setTimer(delayMs, () => this.dispatch(fire));
+    // Without rounding up, what is left of a delay could be too small to move the shared clock.
+    const sharedMs = this.#rate === 1 ? delayMs : Math.ceil(delayMs / this.#rate);
+    const timer = this.#shared.setTimer(sharedMs, () => this.dispatch(fire));
     this.#timers.add(timer);
     return { cancel: () => void (this.#timers.delete(timer) && timer.cancel()) };
   }
@@ -93,5 +114,10 @@ export class ProcessClock implements Clock {
 
   kill(): void {
     this.#isDead = true;
+  }
+
+  #driftMs(): number {
+    const { atMs, driftMs } = this.#rateSince;
+    return driftMs + (this.#shared.now() - atMs) * (this.#rate - 1);
   }
 }

@@ -3,8 +3,8 @@ import { type NodeId, none, RaftError, SeededRandom } from "@quorate/core";
 import type { Answered, ReadOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
-import type { Watched } from "./cluster.ts";
-import { TimedGroup, type TimedNode, withLearners } from "./timed-group.ts";
+import type { Cluster, Member, Watched } from "./cluster.ts";
+import { addLearner, endsOf, ledWithLatency } from "./led.ts";
 
 /** One read, and what an answer to it must hold. */
 interface Question {
@@ -23,7 +23,7 @@ const seen = { answered: 0, refused: 0, byLease: 0, oldLeaders: 0, endings: new 
  */
 class Swarm {
   readonly #random: SeededRandom;
-  readonly #group: TimedGroup;
+  readonly #group: Cluster;
   readonly #questions: Question[] = [];
   /** How many commands had been acknowledged, and since when. */
   readonly #acknowledged: { at: number; length: number }[] = [{ at: 0, length: 0 }];
@@ -32,20 +32,19 @@ class Swarm {
   #heldKind = "";
   #writeCount = 0;
 
-  constructor(group: TimedGroup, random: SeededRandom) {
+  constructor(group: Cluster, random: SeededRandom) {
     this.#group = group;
     this.#random = random;
-    group.loses = ({ from, to }) => this.#cut.has(from) !== this.#cut.has(to);
-    group.holds = ({ kind }) => kind === this.#heldKind;
+    group.links.loses = ({ from, to }) => this.#cut.has(from) !== this.#cut.has(to);
+    group.links.holds = ({ kind }) => kind === this.#heldKind;
     for (const node of group.nodes) {
-      node.rate = 0.9 + random.below(201) / 1000;
-      group.priorities.set(node.id, random.below(3));
+      node.clock.setRate(0.9 + random.below(201) / 1000);
     }
   }
 
   async run(ms: number): Promise<void> {
-    const end = this.#group.now + ms;
-    while (this.#group.now < end) {
+    const end = this.#group.clock.now() + ms;
+    while (this.#group.clock.now() < end) {
       this.#act();
       await this.#group.run(5);
       this.#look();
@@ -61,25 +60,24 @@ class Swarm {
     const last = this.#questions.slice(-this.#group.nodes.length);
     expect(last.map(({ read }) => read.code)).toEqual(last.map(() => "resolved"));
     this.#check();
-    for (const end of this.#group.nodes.flatMap(({ ends }) => ends)) seen.endings.add(String(end));
-    this.#group.stop();
+    for (const end of this.#group.nodes.flatMap(endsOf)) seen.endings.add(end);
   }
 
   #act(): void {
     const { nodes } = this.#group;
     const node = nodes[this.#random.below(nodes.length)];
     if (node === undefined) return;
-    const now = this.#group.now;
+    const now = this.#group.clock.now();
     for (const due of this.#repairs.filter(({ at }) => at <= now)) {
       this.#repairs.splice(this.#repairs.indexOf(due), 1);
       due.repair();
     }
-    if (node.state === "running") {
+    if (!node.clock.isPaused) {
       if (this.#chance(3)) this.#ask(node, this.#drawOptions());
       if (node.raft.role === "leader" && this.#chance(4)) this.#write(node);
       // Where a lease is at stake: whoever leads, or believes so.
       for (const leader of nodes) {
-        const isAwake = leader.state === "running" && leader.raft.role === "leader";
+        const isAwake = !leader.clock.isPaused && leader.raft.role === "leader";
         if (isAwake) this.#ask(leader, { consistency: "lease" });
       }
     }
@@ -87,7 +85,7 @@ class Swarm {
   }
 
   /** Does some harm, which ends by itself. */
-  #break(node: TimedNode): void {
+  #break(node: Member): void {
     const forMs = 50 + this.#random.below(2500);
     switch (this.#random.below(8)) {
       case 0:
@@ -96,19 +94,18 @@ class Swarm {
         break;
       case 1:
       case 2:
-        if (node.state !== "running") break;
-        node.state = this.#chance(2) ? "paused" : "suspended";
-        this.#later(forMs, () => (node.state = "running"));
+        if (node.clock.isPaused) break;
+        this.#later(forMs, this.#chance(2) ? node.clock.pause() : node.clock.suspend());
         break;
       case 3:
         node.clock.setWall(this.#random.below(4001) - 2000);
         break;
       case 4:
-        this.#try(() => node.leadership.transfer(none, () => {}));
+        this.#try(() => node.rooms.leadership.own.transfer(none, () => {}));
         break;
       case 5:
         this.#try(() => node.raft.role === "follower" && node.raft.campaign());
-        node.wake();
+        node.rooms.base.loop.wake();
         break;
       case 6:
         this.#heldKind =
@@ -127,7 +124,9 @@ class Swarm {
   }
 
   #drawOptions(): ReadOptions {
-    const atLeast = this.#chance(8) ? this.#group.appliedIndex : 0;
+    const atLeast = this.#chance(8)
+      ? Math.max(...this.#group.nodes.map(({ raft }) => raft.appliedIndex))
+      : 0;
     switch (this.#random.below(4)) {
       case 0:
         return { atLeast };
@@ -140,26 +139,26 @@ class Swarm {
     }
   }
 
-  #ask(node: TimedNode, options: ReadOptions): void {
-    const since = this.#group.now - (options.stalenessMsMax ?? 0);
+  #ask(node: Member, options: ReadOptions): void {
+    const since = this.#group.clock.now() - (options.stalenessMsMax ?? 0);
     const known = this.#acknowledged.findLast(({ at }) => at <= since);
-    const read = node.ask(options, 20_000);
+    const read = this.#group.ask(node, { ...options, timeoutMs: 20_000 });
     this.#questions.push({ read, options, lengthMin: known?.length ?? 0 });
   }
 
-  #write(leader: TimedNode): void {
-    this.#try(() => leader.propose(`w${this.#writeCount++}`));
+  #write(leader: Member): void {
+    this.#group.propose(leader, `w${this.#writeCount++}`);
   }
 
   /** What a leader has applied may be acknowledged. */
   #look(): void {
-    const { now, nodes } = this.#group;
+    const { clock, nodes } = this.#group;
     const leaders = nodes.filter(({ raft }) => raft.role === "leader");
     const newest = Math.max(...leaders.map(({ raft }) => raft.term));
     if (leaders.some(({ raft }) => raft.term < newest)) seen.oldLeaders++;
     const length = Math.max(0, ...leaders.map(({ journal }) => journal.commands.length));
     if (length > (this.#acknowledged.at(-1)?.length ?? 0)) {
-      this.#acknowledged.push({ at: now, length });
+      this.#acknowledged.push({ at: clock.now(), length });
     }
   }
 
@@ -182,7 +181,7 @@ class Swarm {
   }
 
   #later(ms: number, repair: () => void): void {
-    this.#repairs.push({ at: this.#group.now + ms, repair });
+    this.#repairs.push({ at: this.#group.clock.now() + ms, repair });
   }
 
   #chance(oneIn: number): boolean {
@@ -205,9 +204,14 @@ const seeds = process.env["SEED"]
 for (const seed of seeds) {
   test(`no read is older than it may be, and each ends, seed ${seed}`, async () => {
     const size = 3 + (seed % 3);
-    const learners = seed % 2 === 0 ? withLearners(size) : {};
-    const group = await TimedGroup.led(size, { seed: seed + 1, ...learners });
-    const swarm = new Swarm(group, new SeededRandom(seed, 1));
+    const voterCount = seed % 2 === 0 ? 3 : size;
+    const { group, old } = await ledWithLatency(voterCount, { readCountMax: 100 });
+    for (let id = voterCount + 1; id <= size; id++) await addLearner(group, id);
+    const random = new SeededRandom(seed, 1);
+    for (const id of group.ids) {
+      await group.done(old.replica.members.update({ id, priority: random.below(3) }));
+    }
+    const swarm = new Swarm(group, random);
     await swarm.run(sized(8000, 20_000));
     await swarm.heal();
   });

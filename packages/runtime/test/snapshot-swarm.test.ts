@@ -2,9 +2,9 @@
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
-import type { BareNode, Machine } from "./bare-node.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
-import { Trio, voters } from "./trio.ts";
+import type { Member } from "./cluster.ts";
+import { type Machine, propose, toldBy, Trio, turn, voters } from "./trio.ts";
 
 /** What a seed decides. */
 class Choices {
@@ -46,7 +46,7 @@ class Swarm {
       return new DurableLedger(disk);
     };
     const chunkBytes = choices.one([1, 7, 64]);
-    const trio = await Trio.ready(newMachine, {
+    const trio = await Trio.led(newMachine, {
       snapshotEveryCount: choices.one([3, 10, 25]),
       snapshotTailCount: choices.one([0, 2, 30]),
       snapshotTailBytes: choices.one([0, 100]),
@@ -61,76 +61,76 @@ class Swarm {
   }
 
   async #round(): Promise<void> {
-    const { land } = this.#trio;
+    const trio = this.#trio;
     const id = this.#choices.one(voters);
     switch (this.#choices.below(10)) {
       case 0:
       case 5:
-        land.hub.isolate(id);
+        trio.hub.isolate(id);
         break;
       case 1:
       case 6:
-        land.hub.rejoin(id);
+        trio.hub.rejoin(id);
         break;
       case 2:
         await this.#restart(id);
         break;
       case 3: {
         const odds = this.#choices.below(20);
-        land.hub.meddle(() => [0, 2][this.#choices.below(20 + odds)] ?? 1);
+        trio.hub.meddle(() => [0, 2][this.#choices.below(20 + odds)] ?? 1);
         break;
       }
       case 4: {
         const isFull = this.#choices.below(2) === 0;
-        this.#trio.post(id).memory.intercept = ({ kind, name }) =>
+        this.#trio.node(id).memory.intercept = ({ kind, name }) =>
           isFull && kind === "write" && name.includes("snap") ? "full" : undefined;
         break;
       }
       default:
         this.#propose();
     }
-    await land.run(this.#choices.below(20) * 10);
+    await trio.run(this.#choices.below(20) * 10);
   }
 
   #propose(): void {
     const leader = this.#leader();
     const count = 1 + this.#choices.below(30);
     if (leader === undefined) return;
-    leader.propose(this.#commandCount + 1, this.#commandCount + count);
+    propose(this.#trio, leader, this.#commandCount + 1, this.#commandCount + count);
     this.#commandCount += count;
   }
 
-  #leader(): BareNode | undefined {
-    return this.#trio.land.nodes.find(({ node }) => node.role === "leader");
+  #leader(): Member | undefined {
+    return this.#trio.nodes.find(({ raft }) => raft.role === "leader");
   }
 
   /** Ends a node at any moment, and starts it with what its disk holds. */
   async #restart(id: number): Promise<void> {
-    const { land } = this.#trio;
-    for (let turns = this.#choices.below(5); turns > 0; turns--) await land.turn();
-    const left = await this.#trio.land.crash(id, () => this.#choices.below(2) === 0);
-    await land.run(this.#choices.below(30) * 10);
+    const trio = this.#trio;
+    for (let turns = this.#choices.below(5); turns > 0; turns--) await turn(trio);
+    const left = await this.#trio.crash(id, () => this.#choices.below(2) === 0);
+    await trio.run(this.#choices.below(30) * 10);
     await this.#trio.start(id, left);
   }
 
   async #settle(): Promise<{ installCount: number }> {
-    const { land } = this.#trio;
-    land.hub.meddle(() => 1);
-    for (const id of voters) land.hub.rejoin(id);
-    for (const { memory } of land.nodes) memory.intercept = undefined;
-    await land.until(() => this.#leader() !== undefined);
+    const trio = this.#trio;
+    trio.hub.meddle(() => 1);
+    for (const id of voters) trio.hub.rejoin(id);
+    for (const { memory } of trio.nodes) memory.intercept = undefined;
+    await trio.until(() => this.#leader() !== undefined);
     this.#propose();
     const isEqual = (): boolean => {
-      const indexes = land.nodes.map(({ node }) => node.appliedIndex);
-      return new Set(indexes).size === 1 && indexes[0] === this.#leader()?.node.lastIndex;
+      const indexes = trio.nodes.map(({ raft }) => raft.appliedIndex);
+      return new Set(indexes).size === 1 && indexes[0] === this.#leader()?.raft.lastIndex;
     };
-    await land.until(isEqual);
+    await trio.until(isEqual);
     const [first, ...others] = voters.map((id) => this.#trio.machine(id).commands);
     for (const commands of others) expect(commands).toEqual(first);
     // No command was applied twice.
     expect(new Set(first).size).toBe(first?.length);
-    for (const { failure } of land.nodes) expect(failure).toBeUndefined();
-    const told = land.nodes.flatMap((post) => post.told);
+    for (const id of voters) expect(trio.status(id).failure).toBeUndefined();
+    const told = trio.nodes.flatMap(toldBy);
     await this.#trio.close();
     return { installCount: told.filter((text) => text.startsWith("restored")).length };
   }

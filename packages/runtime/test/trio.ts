@@ -1,34 +1,90 @@
-import type { SnapshotOptions } from "@quorate/runtime";
+import { RaftError } from "@quorate/core";
+import type { ReplicaStatus, SnapshotOptions, StateMachine } from "@quorate/runtime";
 import type { LoopbackFrame } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { decodeSnapshotChunk, decodeSnapshotOffer, decodeSnapshotReceipt } from "@quorate/wire";
 import { expect } from "vitest";
-import { type BareNode, BareWorld, type Machine } from "./bare-node.ts";
+import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
+
+/** A state machine that lists its commands. */
+export type Machine = StateMachine<unknown, readonly string[]> & {
+  readonly commands: readonly string[];
+};
+
+/** With these options, a few commands lead to a snapshot, which is sent in many chunks. */
+export const smallSnapshots: ClusterOptions = {
+  tickMs: 10,
+  segmentBytes: 2048,
+  snapshotEveryCount: 10,
+  snapshotTailCount: 0,
+  snapshotTailBytes: 0,
+  snapshotKeepBytesMax: 0,
+  snapshotChunkBytes: 16,
+  snapshotWindowBytes: 64,
+  snapshotStallMs: 1000,
+  snapshotRetryMs: 100,
+};
+
+/** Proposes `command <from>` to `command <to>` in one turn. */
+export function propose(cluster: Cluster, member: Member, from: number, to: number): void {
+  for (let number = from; number <= to; number++) cluster.propose(member, `command ${number}`);
+}
+
+/** Runs the deferred work and only a few promise jobs, so that a fault can hit work that is half done. */
+export async function turn({ clock }: Cluster): Promise<void> {
+  clock.runDeferred();
+  for (let job = 0; job < 32; job++) await Promise.resolve();
+}
+
+/** Returns the events of `member` that concern snapshots and failures, as text. */
+export function toldBy({ events }: Member): string[] {
+  return events.flatMap((event) => {
+    switch (event.kind) {
+      case "snapshot-taken":
+        return `taken ${event.index}`;
+      case "snapshot-failed":
+        return `not taken ${event.error.code}`;
+      case "snapshot-sent":
+        return `sent ${event.index} to ${event.peer}`;
+      case "snapshot-given-up":
+        return `given up ${event.peer} ${event.error.code}`;
+      case "snapshot-received":
+        return `received ${event.index} from ${event.peer}`;
+      case "snapshot-restored":
+        return `restored ${event.index}`;
+      case "message-refused":
+        return `refused ${event.peer} ${codeOf(event.error)}`;
+      case "failed":
+        return `failed ${codeOf(event.error)}`;
+      default:
+        return [];
+    }
+  });
+}
+
+function codeOf(error: Error): string {
+  return error instanceof RaftError ? error.code : error.message;
+}
 
 /** The nodes of a trio. */
 export const voters: readonly number[] = [1, 2, 3];
 
-/** Three nodes, the first of which leads. */
-export class Trio<M extends Machine> {
-  readonly land: BareWorld = new BareWorld();
+/** Three replicas, the first of which leads. */
+export class Trio<M extends Machine> extends Cluster {
   readonly machines = new Map<number, M>();
   readonly #newMachine: (id: number) => M;
-  readonly #snapshots: SnapshotOptions;
 
   constructor(newMachine: (id: number) => M, snapshots: SnapshotOptions) {
+    super(3, { ...smallSnapshots, ...snapshots });
     this.#newMachine = newMachine;
-    this.#snapshots = snapshots;
   }
 
-  static async ready<M extends Machine>(
+  static async led<M extends Machine>(
     newMachine: (id: number) => M,
     snapshots: SnapshotOptions = {},
   ): Promise<Trio<M>> {
     const trio = new Trio(newMachine, snapshots);
-    for (const id of voters) await trio.start(id);
-    await trio.land.settle();
-    trio.post(1).do((node) => node.campaign());
-    await trio.land.until(() => voters.every((id) => trio.post(id).node.appliedIndex === 1));
+    await trio.found();
     return trio;
   }
 
@@ -37,29 +93,23 @@ export class Trio<M extends Machine> {
     newMachine: (id: number) => M,
     snapshots: SnapshotOptions = {},
   ): Promise<Trio<M>> {
-    const trio = await Trio.ready(newMachine, snapshots);
-    trio.land.hub.isolate(3);
+    const trio = await Trio.led(newMachine, snapshots);
+    trio.hub.isolate(3);
     // Long enough for nobody to count on it any more.
-    await trio.land.run(300);
-    await trio.write(1, 40);
-    expect(trio.post(1).firstIndex).toBeGreaterThan(30);
+    await trio.run(300);
+    await trio.writeEach(1, 40);
+    expect(trio.status(1).firstIndex).toBeGreaterThan(30);
     return trio;
   }
 
-  async start(id: number, memory?: MemoryDisk): Promise<BareNode> {
-    const machine = this.#newMachine(id);
-    const post = await this.land.launch(id, {
-      voters,
-      machine,
-      memory,
-      snapshots: this.#snapshots,
-    });
-    this.machines.set(id, machine);
-    return post;
+  override start(id: number, memory?: MemoryDisk, options?: ClusterOptions): Promise<Member> {
+    const stateMachine = this.#newMachine(id);
+    this.machines.set(id, stateMachine);
+    return super.start(id, memory, { stateMachine, ...options });
   }
 
-  post(id: number): BareNode {
-    return this.land.node(id);
+  status(id: number): ReplicaStatus {
+    return this.node(id).replica.status();
   }
 
   machine(id: number): M {
@@ -67,27 +117,20 @@ export class Trio<M extends Machine> {
   }
 
   /** Has the first propose commands, one by one. */
-  async write(from: number, to: number): Promise<void> {
+  async writeEach(from: number, to: number): Promise<void> {
     for (let number = from; number <= to; number++) {
-      this.post(1).propose(number, number);
-      await this.land.settle();
+      propose(this, this.node(1), number, number);
+      await this.settle();
     }
   }
 
   /** Waits until all have the same commands, as many as there are. */
   async untilEqual(count: number): Promise<void> {
-    await this.land.until(() => voters.every((id) => this.machine(id).commands.length === count));
+    await this.until(() => voters.every((id) => this.machine(id).commands.length === count));
     for (const id of voters) {
       expect(this.machine(id).commands).toEqual(this.machine(1).commands);
-      expect(this.post(id).failure).toBeUndefined();
+      expect(this.status(id).failure).toBeUndefined();
     }
-  }
-
-  async close(): Promise<void> {
-    const closing = this.land.nodes.map((post) => post.close());
-    await this.land.settle();
-    await Promise.all(closing);
-    expect(this.land.clock.timerCount).toBe(0);
   }
 }
 
@@ -103,8 +146,8 @@ export class Wiretap {
   #sentTo = 0;
   copies: (frame: LoopbackFrame) => number = () => 1;
 
-  constructor(land: BareWorld) {
-    land.hub.meddle((frame) => {
+  constructor(cluster: Cluster) {
+    cluster.hub.meddle((frame) => {
       this.#note(frame);
       return this.copies(frame);
     });
