@@ -189,7 +189,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",
     "Largest reserve for locks, leaders and jobs": "reserveBytesMax",
   },
-  "store/src/member/proposer.ts": {
+  "runtime/src/sessions/once.ts": {
     "Time for which an idempotency key is remembered": "onceTtlMs",
   },
   "store/src/model/limits.ts": {

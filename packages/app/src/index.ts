@@ -6,7 +6,7 @@
 //   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store
 //   quorate/testing   free ports; disk, network and clock in memory; test suites for your own
 //   quorate/sim       `simulateApp`, `checkHistory`: your state machine under simulated faults
-//   quorate/core      `RaftNode` for any runtime, and what changes its members
+//   quorate/core      the protocol alone, for a browser; elsewhere, take `RaftNode` from this entry
 //   quorate/runtime   `openReplica`: a replica on another platform than Node.js
 //   quorate/wal       `openWal`: the durable log
 //   quorate/wire      messages and entries as bytes
@@ -35,7 +35,7 @@ export { replicated, startReplica } from "@quorate/node";
 
 // Raft without I/O, for your own storage and transport.
 export { RaftNode } from "./raft-node.ts";
-export { emptyStorage } from "@quorate/core";
+export { emptyStorage, newConfChange, decodeConfChange, isJoint } from "@quorate/core";
 
 // Many groups in one process, and shards over many hosts.
 export { startHost } from "@quorate/node";
@@ -54,7 +54,7 @@ export {
   encodeSessionResult,
   decodeSessionResult,
 } from "@quorate/runtime";
-export { openSession } from "@quorate/node";
+export { openSession, proposeOnce } from "@quorate/node";
 
 // Ask what is wrong with a node, a group or an entry. `none` is the id of no node.
 export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";

@@ -19,8 +19,6 @@ const random = { uint32: (): number => crypto.getRandomValues(new Uint32Array(1)
  * 3. apply its `committed` entries of the kind `"command"`;
  * 4. call `advance(ready)`, and repeat while `hasReady` is true.
  *
- * This is the class of `quorate/core`, except that `holdMessages` is on by default, that unknown options
- * are refused, and that the ids of reads are random unless you give a `seed`, which makes a restart safe.
  * See `docs/guides/raft-node.md` for restarts, reads and snapshots.
  */
 export class RaftNode extends CoreNode {

@@ -86,6 +86,7 @@ export {
   type SnapshotInfo,
 } from "./recovery/snapshot-archive.ts";
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
+export { proposeOnce } from "./replica/propose-once.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";

@@ -102,7 +102,8 @@ export {
 } from "./sessions/life.ts";
 export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
-export { appliedOnce, ReplicaSession } from "./sessions/session.ts";
+export { idempotencyKeyOf, onceTtlMs, outcomeOfNamed, proposeWithKey } from "./sessions/once.ts";
+export { ReplicaSession } from "./sessions/session.ts";
 export { submit } from "./sessions/submission.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
 export {

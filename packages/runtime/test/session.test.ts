@@ -1,5 +1,11 @@
 import { RaftError } from "@quorate/core";
-import { decodeSessionCommand, exactlyOnce, openSession, type Proposer } from "@quorate/runtime";
+import {
+  decodeSessionCommand,
+  exactlyOnce,
+  openSession,
+  type Proposer,
+  proposeWithKey,
+} from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { Cluster, Watched } from "./cluster.ts";
 import { bytesOf, Journal, textOf } from "./journal.ts";
@@ -258,5 +264,18 @@ test("too many commands behind one that has not ended are refused", async () => 
   for (let count = 0; count < 1024; count++) void session.propose(bytesOf("a"));
   expect((await settled(cluster, session.propose(bytesOf("b")))).code).toBe("busy");
   await cluster.run(5000);
+  await cluster.close();
+});
+
+test("a command with a key is applied once, though answers are lost and the caller repeats it", async () => {
+  const cluster = await newCluster();
+  const via = { replica: new LosesAnswers(cluster.leader.replica, 2), clock: cluster.clock };
+  const key = "k".repeat(64);
+  const first = (await settled(cluster, proposeWithKey(via, key, "a"))).value;
+  expect([textOf(first.result), first.isReplay]).toEqual(["1:a", true]);
+  expect((await settled(cluster, proposeWithKey(via, bytesOf(key), "a"))).value).toEqual(first);
+  const other = await settled(cluster, proposeWithKey(via, key, "b"));
+  expect(other.error).toMatchObject({ code: "idempotency_conflict", outcome: "not-applied" });
+  expect(await cluster.read(cluster.leader)).toEqual(["a"]);
   await cluster.close();
 });

@@ -45,7 +45,7 @@ export {
   untilBumped,
 } from "./member/member.ts";
 export { completeOptions, type StoreMemberOptions } from "./member/options.ts";
-export { outcomeOfNamed, sealNamed } from "./member/proposer.ts";
+export { sealNamed } from "./member/proposer.ts";
 export { SimultaneousReads } from "./member/views.ts";
 export { AccessError, type AccessErrorCode } from "./model/access-error.ts";
 export {

@@ -231,3 +231,14 @@ test("a joiner without a migration stops at the snapshot, even if that was calle
   await group.run(1000);
   expect(group.failureOf(4)).toContain(lacksMigration);
 });
+
+test("an idempotency key from before the switch is recognized after it, at another member", async () => {
+  const group = await Group.of(next, next, held);
+  expect(await group.done(group.node(1).call("add", "first"))).toBe(1);
+  await group.start(3, next);
+  await group.run(1500);
+  expect(formatAt(group, 2)?.used).toBe(2);
+  expect(await group.done(group.node(2).call("add", "first"))).toBe(1);
+  expect(await group.done(group.node(2).call("add", "second"))).toBe(2);
+  await expectAgreement(group, ids);
+});

@@ -28,7 +28,7 @@ export interface Version {
 export interface Running {
   readonly version: Version;
   readonly replica: ReplicatedReplica;
-  readonly call: (name: string) => Promise<unknown>;
+  readonly call: (name: string, idempotencyKey?: string) => Promise<unknown>;
   readonly counts: () => Promise<Readonly<Record<string, number>>>;
   readonly warnings: readonly string[];
 }
@@ -98,7 +98,8 @@ async function open(process: MemoryProcess, version: Version, options?: Options)
     ...options,
   });
   const calls = counter.on(replica);
-  const call = async (name: string): Promise<unknown> => calls[name]?.();
+  const call = async (name: string, idempotencyKey?: string): Promise<unknown> =>
+    counter.on(replica, { idempotencyKey })[name]?.();
   return { version, replica, warnings, call, counts: calls.counts };
 }
 

@@ -69,6 +69,7 @@ export interface CommandOfSession {
 /** A command of the inner machine that forms its own session, identified by the key. */
 export interface CommandOnce {
   readonly kind: "once";
+  /** The proposer's time of day, in milliseconds since 1970. */
   readonly stamp: number;
   /** How long the key is remembered after its last use, in milliseconds of log time. */
   readonly ttlMs: number;

@@ -15,7 +15,7 @@ import { encodeSessionCommand, Envelope, stampOf } from "./command.ts";
 import { type InstanceLife, lifeOf } from "./life.ts";
 import { sessionResultCountMax } from "./limits.ts";
 import type { SessionResult } from "./result.ts";
-import { type Proposer, submit, type Submitter } from "./submission.ts";
+import { defaultRetryMs, type Proposer, submit, type Submitter } from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
 
 /** Options of a session. */
@@ -156,7 +156,7 @@ export class ReplicaSession implements Submitter {
       clock,
       ttlMs = 3_600_000,
       timeoutMs = retryingTimeoutMsOf(replica),
-      retryMs = 20,
+      retryMs = defaultRetryMs,
     }: SessionOptions,
     { isOwn = false, ...queueing }: InternalOptions = {},
   ) {

@@ -58,6 +58,9 @@ const final: ReadonlySet<ErrorCode> = new Set(["closed", "removed"]);
 /** After one of these errors the command was not applied, and the next leader may take it. */
 const passing: ReadonlySet<ErrorCode> = new Set(["unavailable", "superseded"]);
 
+/** The usual pause before an attempt that failed is repeated, in milliseconds. */
+export const defaultRetryMs = 20;
+
 /** With less time left than this, in milliseconds, an attempt is not repeated just because it takes long. */
 const silenceMsMin = 100;
 

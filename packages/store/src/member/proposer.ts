@@ -2,10 +2,10 @@ import { expected, isTransient, RaftError } from "@quorate/core";
 import {
   type Applied,
   type AppliedOnce,
-  appliedOnce,
   decodeSessionCommand,
-  decodeSessionResult,
   type Envelope,
+  onceTtlMs,
+  outcomeOfNamed,
   type ProposalOptions,
   rejoiningRefusal,
   ReplicaSession,
@@ -21,8 +21,6 @@ import type { Views } from "./views.ts";
 
 /** How many commands of the session may be in flight: half as many as a session can tell apart. */
 const flyingCountMax = 512;
-/** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
-const onceTtlMs = 24 * 60 * 60 * 1000;
 
 /**
  * The session of a store's member. An instance may change its group between two attempts at a write, so
@@ -98,18 +96,6 @@ export function sealNamed(envelope: Envelope, name: Idempotency, stamp: number):
     return envelope.seal({ kind, stamp, session, sequence, floor });
   }
   return envelope.seal({ kind: "once", stamp, ttlMs: onceTtlMs, key: byteArrayOf(name.key) });
-}
-
-/** Returns the first result of a command from `sealNamed`, or throws why there is none. */
-export function outcomeOfNamed({ index, result }: Applied): AppliedOnce {
-  const outcome = decodeSessionResult(result);
-  const applied = appliedOnce(index, outcome);
-  if (applied !== undefined) return applied;
-  if (outcome?.kind === "reused") {
-    throw new RaftError("idempotency_conflict", "another write was made under this key or number");
-  }
-  const reason = "the session has expired, or the outcome of the write is no longer known";
-  throw new RaftError("session_expired", reason);
 }
 
 /** Throws the error for a write that was never proposed, because the read before it has failed. */

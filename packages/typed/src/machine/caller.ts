@@ -3,10 +3,12 @@ import {
   type ArgumentSchema,
   type CallOptions,
   type Clock,
+  idempotencyKeyOf,
   type InstanceLife,
   issuesText,
   lifeOf,
   type Proposer,
+  proposeWithKey,
   type ReadOptions,
   type Replica,
   ReplicaSession,
@@ -42,7 +44,9 @@ export class Caller {
   /** The format that the replica has switched to. It is known before there is a session. */
   #used: () => number = () => 1;
   /** Each group needs a session, and the initial fields before any command. */
-  #opened: { readonly session: Session; readonly originCount: number } | undefined;
+  #opened:
+    | { readonly session: Session; readonly proposer: Proposer; readonly originCount: number }
+    | undefined;
   #opening: Promise<void> | undefined;
   /** Defined if the state may be on another host, where only plain data arrives. */
   readonly #local: LocalCopy | undefined;
@@ -58,10 +62,16 @@ export class Caller {
     this.#local = localCopyOf(replica);
   }
 
-  async command(name: string, given: readonly unknown[], options: CallOptions): Promise<unknown> {
+  async command(
+    name: string,
+    given: readonly unknown[],
+    options: CallOptions & { readonly idempotencyKey?: unknown },
+  ): Promise<unknown> {
     const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
+    const { idempotencyKey } = options;
+    const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
     const args = await this.#arguments(name, given, scope);
-    const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, scope));
+    const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, key, scope));
     const { isThrown, value } = format.decodeResult(result, this.#definition.errors);
     if (isThrown) throw value;
     return value;
@@ -98,20 +108,25 @@ export class Caller {
     }
   }
 
-  async #propose(name: string, args: unknown[], scope: Scope) {
+  async #propose(name: string, args: unknown[], key: Uint8Array | undefined, scope: Scope) {
     while (this.#opened?.originCount !== this.#originCount) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
       await scope.wait("a leader: is a majority of the group running?", this.#opening);
     }
-    const { session } = this.#opened;
+    const { session, proposer } = this.#opened;
     if (this.#local !== undefined) this.#followFormat();
-    // However often it is repeated, and whenever the group switches, it keeps these bytes.
-    const format = this.#formats.at(Math.min(this.#used(), this.#formats.newest));
+    // However often it is repeated, and whenever the group switches, it keeps these bytes. A command with a
+    // key must also have the same bytes in every process, so it always has the first format.
+    const formatMax = key === undefined ? this.#formats.newest : 1;
+    const format = this.#formats.at(Math.min(this.#used(), formatMax));
     const command = format.encodeCommand({ name, args, fields: undefined });
     if (this.#definition.rehearse) {
       await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(notApplied);
     }
-    const { result } = await session.propose(command, scope.leftToWrite());
+    const left = scope.leftToWrite();
+    const { result } = await (key === undefined
+      ? session.propose(command, left)
+      : proposeWithKey({ replica: proposer, clock: this.#clock }, key, command, left));
     return { format, result };
   }
 
@@ -177,7 +192,7 @@ export class Caller {
       if (fields.size > 0) {
         await session.propose(encodeTypedCommand({ name: undefined, args: [], fields }));
       }
-      this.#opened = { session, originCount };
+      this.#opened = { session, proposer, originCount };
     } catch (error) {
       if (originCount !== this.#originCount) return;
       // An attempt that fails for good does so at once, at the latest the next time.

@@ -63,7 +63,19 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
    * `RaftError` as a session does. `options` apply to each call, except that the options for reads
    * apply only to queries.
    */
-  on(replica: ReplicatedReplica, options?: ReadOptions): ReplicatedCalls<Commands & Queries>;
+  on(
+    replica: ReplicatedReplica,
+    options?: ReadOptions & {
+      /**
+       * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same key
+       * and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors: a
+       * command whose key has been forgotten is applied again.
+       *
+       * @default none, so each call is a new command
+       */
+      readonly idempotencyKey?: Uint8Array | string | undefined;
+    },
+  ): ReplicatedCalls<Commands & Queries>;
 
   /**
    * Calls `listener` once with `restored`, and then, in order, for every command that `replica`

@@ -1,0 +1,29 @@
+import {
+  type AppliedOnce,
+  type CallOptions,
+  type Proposer,
+  proposeWithKey,
+} from "@quorate/runtime";
+import { NodeClock } from "../system/clock.ts";
+
+/**
+ * Proposes `command` under an idempotency key of 1 to 64 bytes, and retries it until the timeout, as a
+ * session does. A later call with the same key and command, on any replica, applies nothing and resolves
+ * with the first result. The state machine must be wrapped in `exactlyOnce`. Strings stand for their UTF-8.
+ *
+ * The group remembers a key for 24 hours after its last use, but at most 65,536 keys and sessions, with
+ * 64 MiB of results. **A command whose key has been forgotten is applied again.**
+ *
+ * Rejects with `idempotency_conflict` if the key was used for another command, with `session_expired` if
+ * the key was used but its result was not kept, with `unsupported_version` if the state machine is not
+ * wrapped, and otherwise as `propose` of a replica does. The `outcome` of an error says nothing about other
+ * calls with the same key.
+ */
+export function proposeOnce(
+  replica: Proposer,
+  idempotencyKey: Uint8Array | string,
+  command: Uint8Array | string,
+  options: CallOptions = {},
+): Promise<AppliedOnce> {
+  return proposeWithKey({ replica, clock: new NodeClock() }, idempotencyKey, command, options);
+}
