@@ -1,6 +1,6 @@
 import assert from "node:assert";
 import Database from "libsql";
-import { initialHardState, origin, type Ready, type Snapshot, type Storage } from "quorate/core";
+import { emptyStorage, type Ready, type Snapshot, type Storage } from "quorate";
 import {
   decodeEntry,
   decodeHardState,
@@ -36,9 +36,9 @@ export class SqliteStorage {
     if (owner === undefined) this.#write(true, () => this.#set("owner", Buffer.from(given)));
     else if (owner !== given) throw new Error(`the data belongs to ${owner}, not to ${given}`);
     return {
-      hardState: this.#get("hardState", decodeHardState) ?? initialHardState,
+      hardState: this.#get("hardState", decodeHardState) ?? emptyStorage.hardState,
       snapshot: this.#get("snapshot", decodeSnapshot),
-      base: this.#get("base", decodeSnapshot) ?? origin,
+      base: this.#get("base", decodeSnapshot) ?? emptyStorage.base,
       entries: this.#select("SELECT bytes FROM entries ORDER BY log_index").map(decodeEntry),
     };
   }

@@ -36,6 +36,9 @@ import { validateMessage } from "./validate-message.ts";
  *
  * The driver calls `ready()` after other calls and does what it says, in the order it says. No
  * method may be called from within another.
+ *
+ * Import `RaftNode` from `quorate`, unless it must run in a browser. The class of `quorate/core` needs two
+ * options for the same loop, which "Use `quorate/core`" in `docs/guides/raft-node.md` explains.
  */
 export class RaftNode {
   readonly #state: RaftState;
