@@ -1,25 +1,27 @@
 #!/usr/bin/env node
-// Searches every schedule of a small group: `--nodes 3 --terms 2 --entries 1 --crashes 1`. Build first.
+// Searches every schedule of a small group: `--nodes 3 --terms 1 --entries 1 --crashes 1`. Build first.
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { Progress } from "@quorate/scripts/progress";
 import { Counterexample, describeBound, explore } from "quorate/sim";
 
 const usage = `usage: npm run explore -- [--nodes N] [--terms N] [--entries N] [--crashes N|any]
-    [--duplicates N|any] [--heartbeats N|any] [--notices] [--reads N]
+    [--duplicates N|any] [--heartbeats N|any] [--notices] [--reads N] [--timeouts N|any] [--led]
     [--writes-max N|any] [--gather-max N] [--states-max N]`;
 
 function main() {
   const { values } = parseArgs({
     options: {
       nodes: { type: "string", default: "3" },
-      terms: { type: "string", default: "2" },
+      terms: { type: "string", default: "1" },
       entries: { type: "string", default: "1" },
       crashes: { type: "string", default: "1" },
       duplicates: { type: "string", default: "0" },
       heartbeats: { type: "string", default: "0" },
       notices: { type: "boolean", default: false },
       reads: { type: "string", default: "0" },
+      timeouts: { type: "string" },
+      led: { type: "boolean", default: false },
       "writes-max": { type: "string", default: "any" },
       "gather-max": { type: "string", default: "1" },
       "states-max": { type: "string", default: "20000000" },
@@ -34,6 +36,8 @@ function main() {
     heartbeats: count(values.heartbeats),
     hasNotices: values.notices,
     reads: count(values.reads),
+    timeouts: values.timeouts === undefined ? undefined : count(values.timeouts),
+    isLed: values.led,
   };
   console.log(`${describeBound(bound)}; ${values["writes-max"]} writes under way`);
   const begin = Date.now();

@@ -141,7 +141,8 @@ export const campaignMutants: readonly Mutant[] = [
   {
     id: "E23-no-quorum-check",
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 11,
     patches: [
       {
         file: election,

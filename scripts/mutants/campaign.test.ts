@@ -104,16 +104,16 @@ test.each<[string, Mutant, Given, string, Partial<Outcome>]>([
   ],
   [
     "a mutant for the exhaustive search survives if only a seed finds it",
-    { ...simulated, explored: true },
+    { ...simulated, explored: 7 },
     { failing: [1] },
-    "1, control 1, 0",
+    "1, control 1, 7",
     { status: "survived" },
   ],
   [
     "a mutant for the exhaustive search is caught if both find it",
-    { ...simulated, explored: true },
-    { failing: [0, 1] },
-    "1, control 1, 0, control 0",
+    { ...simulated, explored: 7 },
+    { failing: [7, 1] },
+    "1, control 1, 7, control 7",
     { status: "caught", detail: "I7; search: I7" },
   ],
   [

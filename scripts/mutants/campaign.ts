@@ -77,9 +77,9 @@ export class Campaign {
 
   async #simulate(mutant: SimulatedMutant): Promise<Update> {
     const update = await (this.#options.statistics ? this.#measure(mutant) : this.#search(mutant));
-    if (update.status !== "caught" || !mutant.explored) return update;
-    // The exhaustive search ignores its seed.
-    const failure = await this.#firstCatch(mutant, "explored", [0]);
+    if (update.status !== "caught" || mutant.explored === false) return update;
+    // The number of the search takes the place of a seed.
+    const failure = await this.#firstCatch(mutant, "explored", [mutant.explored]);
     return failure === undefined
       ? { ...update, status: "survived", detail: "the exhaustive search finds nothing" }
       : { ...update, detail: `${update.detail}; search: ${detectorOf(failure)}` };

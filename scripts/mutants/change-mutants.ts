@@ -47,7 +47,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M2-several-at-once",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: "packages/core/src/conf-change.ts",
@@ -60,7 +61,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M3-campaign-with-change-unapplied",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: election,
@@ -88,7 +90,8 @@ export const changeMutants: readonly Mutant[] = [
     id: "M3-change-before-durable-commit",
     otherRows: ["M17"],
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: handover,
@@ -102,7 +105,8 @@ export const changeMutants: readonly Mutant[] = [
     id: "M3-change-commit-not-synced",
     otherRows: ["M17"],
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: handover,
@@ -119,7 +123,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M4-second-change",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 17,
     patches: [
       {
         file: membership,
@@ -132,7 +137,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M4-own-change-not-noted",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 17,
     patches: [
       {
         file: membership,
@@ -159,7 +165,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M5-elected-by-the-union",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 20,
     patches: [
       {
         file: quorum,
@@ -178,7 +185,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M5-elected-by-either",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 20,
     patches: [
       {
         file: quorum,
@@ -194,7 +202,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M6-committed-by-the-new",
     property: "SMS",
-    ...simulated,
+    level: "core",
+    explored: 20,
     patches: [
       {
         file: quorum,
@@ -207,7 +216,8 @@ export const changeMutants: readonly Mutant[] = [
   {
     id: "M6-committed-by-the-old",
     property: "SMS",
-    ...simulated,
+    level: "core",
+    explored: 20,
     patches: [
       {
         file: quorum,

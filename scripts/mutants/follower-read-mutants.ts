@@ -3,7 +3,6 @@ import type { Mutant, Patch } from "./mutant.ts";
 const reads = "packages/core/src/reads.ts";
 const replication = "packages/core/src/replication.ts";
 const simulated = { level: "core", explored: false } as const;
-const explored = { level: "core", explored: true } as const;
 const scenario = { level: "unit", tests: ["packages/core/test/scenarios.test.ts"] } as const;
 
 const withoutCommit: Patch = {
@@ -62,7 +61,8 @@ export const followerReadMutants: readonly Mutant[] = [
   {
     id: "L1-request-before-inherited-entries",
     property: "LIN",
-    ...explored,
+    level: "core",
+    explored: 7,
     patches: [withoutCommit, withoutChange],
     why: "A new leader answers with a commit index that lacks what its predecessor has committed.",
   },

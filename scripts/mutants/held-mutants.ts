@@ -9,7 +9,8 @@ export const heldMutants: readonly Mutant[] = [
   {
     id: "E1-held-only-for-entries",
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 10,
     patches: [
       {
         file: handover,
@@ -22,21 +23,24 @@ export const heldMutants: readonly Mutant[] = [
   {
     id: "R12-held-only-for-accepted-writes",
     property: "DUR",
-    ...simulated,
+    level: "core",
+    explored: 11,
     patches: [{ file: handover, find: " || hasUnhandedWrite(this.#state)", replace: "" }],
     why: "An acknowledgement leaves in the very Ready that writes its entries.",
   },
   {
     id: "R12-held-until-any-write",
     property: "DUR",
-    ...simulated,
+    level: "core",
+    explored: 11,
     patches: [{ file: held, find: "      if (held.number > number) break;\n", replace: "" }],
     why: "The first write that is durable also releases the messages of later writes.",
   },
   {
     id: "R12-held-write-forgotten",
     property: "DUR",
-    ...simulated,
+    level: "core",
+    explored: 11,
     patches: [{ file: held, find: "if (number >= this.#writeNumber) ", replace: "" }],
     why: "After one of several writes, a repeated append is acknowledged as if all were durable.",
   },

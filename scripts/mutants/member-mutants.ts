@@ -14,7 +14,8 @@ export const memberMutants: readonly Mutant[] = [
     id: "M8-learners-commit",
     otherRows: ["R23"],
     property: "LC",
-    ...simulated,
+    level: "core",
+    explored: 18,
     patches: [
       {
         file: replication,
@@ -30,7 +31,8 @@ export const memberMutants: readonly Mutant[] = [
     id: "M8-learners-are-voters",
     otherRows: ["M9"],
     property: "LC",
-    ...simulated,
+    level: "core",
+    explored: 18,
     patches: [
       {
         file: "packages/core/src/conf-state.ts",
@@ -46,7 +48,8 @@ export const memberMutants: readonly Mutant[] = [
     id: "M9-learner-campaigns",
     otherRows: ["M13"],
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 18,
     patches: [
       {
         file: election,
@@ -95,7 +98,8 @@ export const memberMutants: readonly Mutant[] = [
   {
     id: "M15-removed-still-served",
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 19,
     patches: [
       {
         file: state,
@@ -210,7 +214,8 @@ export const memberMutants: readonly Mutant[] = [
   {
     id: "R25-changes-not-in-the-allowance",
     property: "CRASH",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: membership,

@@ -38,8 +38,8 @@ export interface SimulatedMutant extends Described {
    * `store`: whole replicas that run the store. `users`: only those of its seeds that have users.
    */
   readonly level: "core" | "whole" | "store" | "users";
-  /** Whether the exhaustive search of small worlds must find it, too. */
-  readonly explored: boolean;
+  /** The number of a search in `docs/internals/exploration.md` that must find it, too. */
+  readonly explored: number | false;
 }
 
 /** A bug that no message and no crash can reveal, so that the tests of a package must find it. */

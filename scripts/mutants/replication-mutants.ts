@@ -6,7 +6,6 @@ const quorum = "packages/core/src/quorum.ts";
 const log = "packages/core/src/log.ts";
 const heartbeat = "packages/core/src/heartbeat.ts";
 const simulated = { level: "core", explored: false } as const;
-const explored = { level: "core", explored: true } as const;
 
 /**
  * Probes without entries, which other implementations send. They are harmless by themselves. In this
@@ -24,7 +23,8 @@ export const commitMutants: readonly Mutant[] = [
   {
     id: "R1-old-term-committed-by-count",
     property: "LC",
-    ...explored,
+    level: "core",
+    explored: 3,
     patches: [
       {
         file: replication,
@@ -208,7 +208,8 @@ export const commitMutants: readonly Mutant[] = [
   {
     id: "R11-leader-counts-unsynced",
     property: "DUR",
-    ...explored,
+    level: "core",
+    explored: 1,
     patches: [
       {
         file: replication,

@@ -38,7 +38,8 @@ export const retirementMutants: readonly Mutant[] = [
   {
     id: "M12-goes-when-applied",
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: membership,
@@ -51,7 +52,8 @@ export const retirementMutants: readonly Mutant[] = [
   {
     id: "M12-told-is-enough",
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: membership,
@@ -78,7 +80,8 @@ export const retirementMutants: readonly Mutant[] = [
   {
     id: "M12-answered-before-durable",
     property: "LIVE",
-    ...simulated,
+    level: "core",
+    explored: 16,
     patches: [
       {
         file: replication,

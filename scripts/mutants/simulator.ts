@@ -18,7 +18,7 @@ const levels = {
   whole: ["whole/simulate-whole.ts", "runWholeSeed", "registers"],
   store: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
   users: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
-  explored: ["explore/standard.ts", "exploreAll"],
+  explored: ["../test/searches.ts", "runSearch"],
 } as const;
 
 /** A level of the simulator: nodes, replicas, or all schedules of a few nodes. */

@@ -6,14 +6,14 @@ const dispatch = "packages/core/src/dispatch.ts";
 const handover = "packages/core/src/handover.ts";
 const quorum = "packages/core/src/quorum.ts";
 const simulated = { level: "core", explored: false } as const;
-const explored = { level: "core", explored: true } as const;
 
 /** Bugs in votes, terms and the persistence of both. */
 export const voteMutants: readonly Mutant[] = [
   {
     id: "E1-vote-before-durable",
     property: "ES",
-    ...explored,
+    level: "core",
+    explored: 10,
     patches: [
       {
         file: election,
@@ -103,7 +103,8 @@ export const voteMutants: readonly Mutant[] = [
   {
     id: "E4-vote-forgotten-on-step-down",
     property: "ES",
-    ...explored,
+    level: "core",
+    explored: 10,
     patches: [
       {
         file: roles,
@@ -131,7 +132,8 @@ export const voteMutants: readonly Mutant[] = [
     id: "E6-votes-for-each-candidate",
     otherRows: ["E4"],
     property: "ES",
-    ...explored,
+    level: "core",
+    explored: 10,
     patches: [
       {
         file: election,
@@ -254,7 +256,8 @@ export const voteMutants: readonly Mutant[] = [
   {
     id: "E12-any-log-wins",
     property: "LC",
-    ...simulated,
+    level: "core",
+    explored: 14,
     patches: [
       {
         file: "packages/core/src/entry.ts",
@@ -269,7 +272,8 @@ export const voteMutants: readonly Mutant[] = [
   {
     id: "E12-vote-not-compared",
     property: "LC",
-    ...simulated,
+    level: "core",
+    explored: 14,
     patches: [
       {
         file: election,
@@ -283,7 +287,8 @@ export const voteMutants: readonly Mutant[] = [
     id: "E13-learners-vote",
     otherRows: ["M8"],
     property: "ES",
-    ...simulated,
+    level: "core",
+    explored: 18,
     patches: [
       {
         file: election,

@@ -22,6 +22,7 @@ export interface TierStage {
 export type Tiers = Readonly<Record<"first" | "second", readonly TierStage[]>>;
 
 const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
+const exploration = /^packages\/sim\/test\/searches\.long\./;
 const installation = /^scripts\/install\//;
 /** These tests demand rates of slow links and disks, so nothing runs beside any of them. */
 const onSlowMachines = /^scripts\/machines\/|\/slow-network[^/]*\.long\./;
@@ -44,7 +45,7 @@ export function tiersOf(paths: readonly string[]): Tiers {
   const files = within(paths, testFolders).filter((path) => path.endsWith(".test.ts"));
   return {
     first: [build, ...firstTier(files)],
-    second: [build, ...longTests(files), ...searches(), ...platformStages(), ...campaigns()],
+    second: [build, ...longTests(files), ...searches(files), ...platformStages(), ...campaigns()],
   };
 }
 
@@ -71,7 +72,7 @@ function longTests(files: readonly string[]): readonly TierStage[] {
     const own = rest.filter((path) => realParts.find(([, part]) => part.test(path))?.[0] === name);
     return stage(name, "waits", 30, long(own), ["namespaces", "minio", "redis"]);
   });
-  const pure = within(files, foldersOf("pure"));
+  const pure = within(files, foldersOf("pure")).filter((path) => !exploration.test(path));
   const sim = within(pure, ["packages/sim"]);
   return [
     {
@@ -91,20 +92,12 @@ function longTests(files: readonly string[]): readonly TierStage[] {
   ];
 }
 
-function searches(): readonly TierStage[] {
-  const explore = [
-    "node",
-    "scripts/explore.mjs",
-    "--nodes=3",
-    "--terms=2",
-    "--entries=1",
-    "--crashes=0",
-  ];
+function searches(files: readonly string[]): readonly TierStage[] {
   // This fills Go's cache, so that the comparison does not compile while it has the machine to itself.
   const etcd = ["go", "-C", "bench/peers/etcd-3.6", "build", "-o", "/dev/null", "./..."];
   return [
     stage("models", "computes", 40, script("model"), ["spin", "gcc"]),
-    stage("exploration", "computes", 20, explore),
+    stage("exploration", "computes", 60, long(matching(files, exploration))),
     stage("mixed", "computes", 20, ["node", "conformance/dist/mixed/main.js"], ["go"]),
     stage("etcd-build", "computes", 30, etcd, ["go"]),
     stage("site", "computes", 20, script("docs")),

@@ -44,7 +44,7 @@ export class OneChange implements Checker {
 }
 
 /** Whether every majority of one configuration has a member in common with every majority of the other. */
-function overlap(a: ConfState, b: ConfState): boolean {
+export function overlap(a: ConfState, b: ConfState): boolean {
   const voters = [...new Set([...a.voters, ...a.votersOutgoing, ...b.voters, ...b.votersOutgoing])];
   for (let choice = 0; choice < 2 ** voters.length; choice++) {
     const chosen = new Set<NodeId>(voters.filter((_, offset) => (choice & (1 << offset)) !== 0));

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { type MemberChange, type NodeId, RaftError } from "@quorate/core";
 
 /**
  * How much of the world an exploration covers. Anything that is not limited here is unlimited: messages are
@@ -24,27 +24,45 @@ export interface Bound {
   readonly reads?: number;
   /** Whether a `RaftNode` that leads may send commit notices in place of any of its heartbeats. @internal */
   readonly hasNotices?: boolean;
+  /**
+   * How many times a node times out, campaigns or forgets its leader; `Infinity` requires any number of
+   * duplicates. If this is given, the nodes are of the class `RaftNode` and have its default options, with
+   * pre-vote and check-quorum, in place of `modelOptions`. @internal
+   */
+  readonly timeouts?: number;
+  /** How many nodes, from node 1 on, found the group; by default all. The others wait to join. @internal */
+  readonly founders?: number;
+  /** Whether the search begins when node 1 leads term 1, and all members have applied its log. @internal */
+  readonly isLed?: boolean;
+  /** The learners that node 1 has added by then. @internal */
+  readonly learners?: readonly NodeId[];
+  /** The changes of members, in order. A leader may always propose the first that it lacks. @internal */
+  readonly changes?: readonly (readonly MemberChange[])[];
 }
 
 /** The maximum number of nodes: each additional node multiplies the ways to rename them. */
 export const nodesMax = 4;
 
-/** An unlimited budget, where budgets are packed into one number. */
-const unlimited = 255;
+/** The largest value of a limit. */
+const limitMax = 254;
 
 /** Throws `invalid_argument` for a bound that cannot be searched. */
 export function validateBound(bound: Bound): void {
   const { nodes, terms, entries, crashes, duplicates, heartbeats, reads = 0 } = bound;
   requireRange("nodes", nodes, 1, nodesMax);
-  requireRange("terms", terms, 1, unlimited - 1);
-  requireRange("entries", entries, 0, unlimited - 1);
-  if (crashes !== Infinity) requireRange("crashes", crashes, 0, unlimited - 1);
-  if (duplicates !== Infinity) requireRange("duplicates", duplicates, 0, unlimited - 1);
-  if (heartbeats !== Infinity) requireRange("heartbeats", heartbeats, 0, unlimited - 1);
+  requireRange("terms", terms, 1, limitMax);
+  requireRange("entries", entries, 0, limitMax);
+  if (crashes !== Infinity) requireRange("crashes", crashes, 0, limitMax);
+  if (duplicates !== Infinity) requireRange("duplicates", duplicates, 0, limitMax);
+  if (heartbeats !== Infinity) requireRange("heartbeats", heartbeats, 0, limitMax);
   else if (duplicates !== Infinity) {
     throw new RaftError("invalid_argument", "any number of heartbeats takes any of duplicates");
   }
-  requireRange("reads", reads, 0, unlimited - 1);
+  requireRange("reads", reads, 0, limitMax);
+  if (bound.timeouts !== Infinity) requireRange("timeouts", bound.timeouts ?? 0, 0, limitMax);
+  else if (duplicates !== Infinity) {
+    throw new RaftError("invalid_argument", "any number of timeouts takes any of duplicates");
+  }
 }
 
 function requireRange(name: string, value: number, least: number, most: number): void {
@@ -67,36 +85,13 @@ export function describeBound(bound: Bound): string {
     count(heartbeats, "heartbeat", "heartbeats"),
     ...(bound.hasNotices === true ? ["commit notices"] : []),
     ...(reads > 0 ? [count(reads, "read", "reads")] : []),
+    ...(bound.timeouts === undefined ? [] : [count(bound.timeouts, "timeout", "timeouts")]),
+    ...(bound.changes === undefined ? [] : [count(bound.changes.length, "change", "changes")]),
+    ...(bound.isLed === true ? ["node 1 leading at first"] : []),
   ].join(", ");
 }
 
 function count(value: number, one: string, many: string): string {
   if (value === Infinity) return `any ${many}`;
   return `${value} ${value === 1 ? one : many}`;
-}
-
-/** What remains of a bound: four counts in one number. */
-export type Budget = number;
-
-/** The budget of the first state. */
-export function wholeBudget({ entries, crashes, duplicates, heartbeats }: Bound): Budget {
-  return pack(entries) | (pack(crashes) << 8) | (pack(duplicates) << 16) | (pack(heartbeats) << 24);
-}
-
-function pack(value: number): number {
-  return value === Infinity ? unlimited : value;
-}
-
-/** The position of each count in a budget, as a shift in bits. */
-const budgetShifts = { entries: 0, crashes: 8, duplicates: 16, heartbeats: 24 } as const;
-
-/** What a step can consume from the budget. */
-export type Cost = keyof typeof budgetShifts;
-
-/** The budget after one more step of `kind`; undefined if nothing remains for it. */
-export function spend(budget: Budget, kind: Cost): Budget | undefined {
-  const shift = budgetShifts[kind];
-  const left = (budget >>> shift) & 255;
-  if (left === unlimited) return budget;
-  return left === 0 ? undefined : (budget - (1 << shift)) | 0;
 }

@@ -7,7 +7,7 @@ import type { Bound } from "./bound.ts";
 import { Counterexample } from "./counterexample.ts";
 import { explore, type ExploreOptions, modelOptions } from "./explore.ts";
 import type { CreateNode, ModelNode } from "./model-node.ts";
-import { exploreAll, exploreStandard, standardExplorations } from "./standard.ts";
+import { exploreStandard } from "./standard.ts";
 
 const small: Bound = {
   nodes: 3,
@@ -29,32 +29,41 @@ function find(bound: Bound, options: ExploreOptions): Counterexample {
   throw new Error("nothing was found");
 }
 
-test("the standard explorations are complete, find nothing, and report on their way", () => {
-  const chosen = <Item>(items: readonly Item[]): readonly Item[] =>
-    sized<readonly Item[]>(items.slice(1, 2), items);
-  const explorations = chosen(standardExplorations);
-  // The number of states is the same every time, on every platform. Changes to the core alter it.
-  const stateCounts = chosen([29_903, 31_532, 36_198, 929_269]);
+longTest("exploreStandard runs each exploration, which reports on its way", () => {
   let progressCount = 0;
   const onProgress = (): void => void (progressCount += 1);
+  const larger = { ...small, ...anything, terms: 2, entries: 0, crashes: 0 };
   const reports = exploreStandard(
-    explorations.map(({ bound, options }) => ({
-      bound,
-      options: { ...options, onProgress },
-    })),
+    [small, larger].map((bound) => ({ bound, options: { onProgress } })),
   );
-  expect(reports.map(({ complete, bound }) => [complete, bound])).toEqual(
-    explorations.map(({ bound }) => [true, bound]),
-  );
-  expect(reports.map(({ states }) => states)).toEqual(stateCounts);
-  expect(progressCount).toBe(Math.floor(Math.max(...stateCounts) / 65_536));
+  expect(reports.map(({ complete, bound }) => complete && bound)).toEqual([small, larger]);
+  expect(progressCount).toBeGreaterThan(0);
+  expect(progressCount).toBe(Math.floor(Math.max(...reports.map(({ states }) => states)) / 65_536));
 });
 
-longTest("the explorations with reads are complete, and find nothing", () => {
-  const reports = exploreAll().filter(({ bound }) => bound.reads !== undefined);
-  expect(reports.map(({ complete, states }) => complete && states)).toEqual([
-    808_020, 164_604, 2_672_517,
-  ]);
+test("with pre-vote, in which the lower id wins a tie, states that differ in names are kept apart", () => {
+  const bound = { ...small, nodes: 2, entries: 0, crashes: 0, ...anything };
+  // An empty list of changes adds no step, but rules out renaming.
+  const counts = (preVote: boolean) =>
+    new Set(
+      [bound, { ...bound, changes: [] }].map((each) => explore(each, { raft: { preVote } }).states),
+    );
+  expect(counts(false).size).toBe(2);
+  expect(counts(true).size).toBe(1);
+});
+
+test("a schedule of a group that has a leader at first begins there, and shows its changes", () => {
+  const changes = [[{ kind: "remove", id: 2 }]] as const;
+  const bound = { ...small, nodes: 2, entries: 0, crashes: 0, timeouts: 0, isLed: true, changes };
+  const { violation, steps } = find(bound, { flaw: "sends-early" });
+  expect(violation.invariant).toBe("I10");
+  expect(steps[0]).toBe("change n1 remove=2");
+});
+
+test("the largest limits fit into a budget together", () => {
+  const most = { ...small, entries: 254, crashes: 254, duplicates: 254, heartbeats: 254 };
+  expect(find(most, { flaw: "forgets-vote" }).violation.invariant).toBe("I7");
+  expect(() => explore({ ...most, reads: 1 })).toThrow("too large together");
 });
 
 test("nodes that hold their messages break nothing in a crash, even if hosts send all at once", () => {
@@ -110,6 +119,8 @@ test.each([
   [{ terms: 0 }, "terms"],
   [{ entries: -1 }, "entries"],
   [{ reads: Infinity }, "reads"],
+  [{ timeouts: -1 }, "timeouts"],
+  [{ timeouts: Infinity }, "any number of timeouts"],
   [{ crashes: 1.5 }, "crashes"],
   [{ duplicates: 255 }, "duplicates"],
   [{ heartbeats: Number.NaN }, "heartbeats"],

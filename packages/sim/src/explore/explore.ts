@@ -70,11 +70,13 @@ export interface ExploreReport {
    */
   readonly seats: number;
   readonly messages: number;
+  /** With `Bound.timeouts`, how many different steps of hosts have shown each `Situation`. @internal */
+  readonly situations?: ReadonlyMap<string, number>;
 }
 
 /**
  * The options of explored nodes. Timers never fire by themselves, since a campaign or a heartbeat at any
- * moment is a separate step. There is no pre-vote and no check-quorum, which only prevent elections. Each
+ * moment is a separate step. There is no pre-vote and no check-quorum. Each
  * message carries one entry, so that two entries can be separated.
  */
 export const modelOptions: RaftOptions = {
@@ -94,7 +96,7 @@ const progressInterval = 65_536;
  * moment, and disks complete their writes at any moment, or lose them in a crash. Throws a `Counterexample`
  * with the shortest schedule that violates an invariant.
  *
- * `docs/internals/exploration.md` says what is left out, and why that loses nothing.
+ * `docs/internals/exploration.md` says what is left out.
  */
 export function explore(bound: Bound, options: ExploreOptions = {}): ExploreReport {
   validateBound(bound);
@@ -103,7 +105,6 @@ export function explore(bound: Bound, options: ExploreOptions = {}): ExploreRepo
 
 class Exploration {
   readonly #bound: Bound;
-  readonly #voters: readonly NodeId[];
   readonly #onProgress: ExploreOptions["onProgress"];
   readonly #space: Space;
   readonly #seen: StateSet;
@@ -115,8 +116,13 @@ class Exploration {
   #isCut = false;
 
   constructor(bound: Bound, options: ExploreOptions) {
-    const voters: NodeId[] = Array.from({ length: bound.nodes }, (_, offset) => offset + 1);
-    const create = options.createNode ?? newCreator(options.raft);
+    const voters: NodeId[] = Array.from(
+      { length: bound.founders ?? bound.nodes },
+      (_, offset) => offset + 1,
+    );
+    const hasTimers = bound.timeouts !== undefined;
+    const create =
+      options.createNode ?? newCreator({ ...(hasTimers ? {} : modelOptions), ...options.raft });
     const {
       gatherMax = 1,
       writesMax = Infinity,
@@ -126,9 +132,16 @@ class Exploration {
     } = options;
     const isSet = bound.duplicates === Infinity;
     this.#bound = bound;
-    this.#voters = voters;
     this.#onProgress = onProgress;
-    this.#space = new Space(bound, { voters, create, gatherMax, writesMax, flaw, isSet });
+    this.#space = new Space(bound, {
+      voters,
+      create,
+      gatherMax,
+      writesMax,
+      flaw,
+      isSet,
+      hasTimers,
+    });
     this.#seen = new StateSet(statesMax);
   }
 
@@ -182,6 +195,9 @@ class Exploration {
       waiting: this.#frontier.count,
       seats: this.#space.hostTable.hosts.count,
       messages: this.#space.hostTable.messages.count,
+      ...(this.#bound.timeouts === undefined
+        ? {}
+        : { situations: this.#space.hostTable.situations }),
     };
   }
 
@@ -202,7 +218,7 @@ class Exploration {
       steps.push(this.#space.step);
     }
     const play = (part: readonly GroupStep[]): Replayed | undefined => {
-      return replay(this.#space.hostTable, this.#voters, part);
+      return replay(this.#space.hostTable, part);
     };
     const fails = (part: readonly GroupStep[]): boolean => {
       return play(part)?.violation?.invariant === violation.invariant;
@@ -241,7 +257,6 @@ function withoutNeedless(
   return kept;
 }
 
-function newCreator(options: RaftOptions = {}): CreateNode {
-  return (id, voters, storage) =>
-    new RaftNode(id, voters, { ...modelOptions, ...options, storage });
+function newCreator(options: RaftOptions): CreateNode {
+  return (id, voters, storage) => new RaftNode(id, voters, { ...options, storage });
 }

@@ -1,9 +1,11 @@
-import type { Entry, EntryId, LogIndex, ReadId, Term } from "@quorate/core";
+import type { ConfState, Entry, EntryId, LogIndex, ReadId, Term } from "@quorate/core";
 
 /** What a step of one node means for the whole group, and cannot be checked by looking at this node alone. */
 export type Fact =
   /** The node won `term`, with `log`. */
   | { readonly kind: "elected"; readonly term: Term; readonly log: readonly Entry[] }
+  /** The node counted the votes with which it won `term` by `confState`. */
+  | { readonly kind: "counted"; readonly term: Term; readonly confState: ConfState }
   /** The node acted as the leader of `term`. */
   | { readonly kind: "leads"; readonly term: Term }
   /**
@@ -14,7 +16,10 @@ export type Fact =
       readonly term: Term;
       readonly after: LogIndex;
       readonly log: readonly Entry[];
+      readonly confState: ConfState;
     }
+  /** The node stopped leading because the change at `index`, which led to `confState`, removed it. */
+  | { readonly kind: "retired"; readonly index: LogIndex; readonly confState: ConfState }
   /** In `term` the node removed entries from the end of its log. */
   | { readonly kind: "removed"; readonly term: Term; readonly entries: readonly Entry[] }
   /** The log contains new entries. */

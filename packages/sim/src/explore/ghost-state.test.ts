@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
-import { emptyStorage, type Entry, newEntry, type NodeId, RaftNode } from "@quorate/core";
+import {
+  confStateOf,
+  emptyStorage,
+  type Entry,
+  newEntry,
+  type NodeId,
+  RaftNode,
+} from "@quorate/core";
 import { check, emptyGhostState, type GhostState, ghostStateText, isKnown } from "./ghost-state.ts";
 import { type HostState, newHost } from "./host-state.ts";
 
@@ -24,6 +31,7 @@ function leading(id: NodeId, term: number, entries: readonly Entry[]): HostState
   return { ...host(id, entries), raft };
 }
 
+const confState = confStateOf([1, 2, 3]);
 const nobody: readonly HostState[] = [];
 const committedOnce: GhostState = {
   reads: [],
@@ -62,7 +70,7 @@ test("I4: a leader of a later term has what was committed", () => {
 });
 
 test("I4: what is committed is in the log of whoever leads a later term", () => {
-  const commit = { kind: "committed", term: 1, after: 0, log: log(1) } as const;
+  const commit = { kind: "committed", confState, term: 1, after: 0, log: log(1) } as const;
   const group = (third: HostState): readonly HostState[] => [
     host(1, log(1)),
     host(2, log(1)),
@@ -76,7 +84,7 @@ test("I4: what is committed is in the log of whoever leads a later term", () => 
 });
 
 test("I5: there is one sequence of committed entries", () => {
-  const commit = { kind: "committed", term: 2, after: 0, log: log(2) } as const;
+  const commit = { kind: "committed", confState, term: 2, after: 0, log: log(2) } as const;
   expect(() => check(committedOnce, 2, [commit], nobody)).toThrow("I5: node 2 takes 2/1");
   const same = { ...commit, log: log(1) };
   expect(check(committedOnce, 2, [same], nobody)).toBe(committedOnce);
@@ -99,12 +107,12 @@ test("I8: what was committed in a node's term or before is not removed", () => {
 });
 
 test("I10: what is committed is durable on a majority", () => {
-  const commit = { kind: "committed", term: 1, after: 0, log: log(1, 1) } as const;
+  const commit = { kind: "committed", confState, term: 1, after: 0, log: log(1, 1) } as const;
   const enough = [host(1, log(1, 1)), host(2, log(1, 1)), host(3, [])];
   expect(check(emptyGhostState, 1, [commit], enough).committed).toHaveLength(2);
   const few = [host(1, log(1, 1), 1), host(2, log(1, 1)), host(3, log(1, 2))];
   expect(() => check(emptyGhostState, 1, [commit], few)).toThrow(
-    "I10: node 1 commits 1/2, which only the disks of [2] hold, of 3",
+    "I10: node 1 commits 1/2, which only the disks of [2] hold, of (1 2 3)",
   );
 });
 
@@ -118,10 +126,10 @@ test("I12: what was acknowledged stays", () => {
   const has = { ...elected, log: log(1) };
   expect(check(early, 2, [has], nobody).leaders).toEqual([0, 2]);
   const group = [host(1, log(2)), host(2, log(2)), host(3, log(1))];
-  const other = { kind: "committed", term: 2, after: 0, log: log(2) } as const;
+  const other = { kind: "committed", confState, term: 2, after: 0, log: log(2) } as const;
   expect(() => check(early, 2, [other], group)).toThrow("I12: entry 1/1");
   const kept = [host(1, log(1)), host(2, log(1)), host(3, log(1))];
-  const same = { kind: "committed", term: 1, after: 0, log: log(1) } as const;
+  const same = { kind: "committed", confState, term: 1, after: 0, log: log(1) } as const;
   expect(check(early, 1, [same], kept).acknowledged).toEqual([]);
   const wrong = { kind: "acknowledged", id: { term: 2, index: 1 } } as const;
   expect(() => check(committedOnce, 1, [wrong], nobody)).toThrow("I12: entry 2/1");

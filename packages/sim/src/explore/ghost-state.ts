@@ -1,11 +1,12 @@
 import {
   at,
+  type ConfState,
+  describeConfState,
   type Entry,
   type EntryId,
   type LogIndex,
   type NodeId,
   none,
-  quorum,
   type ReadId,
   type ReadState,
   type Term,
@@ -13,6 +14,7 @@ import {
 import { lost } from "../checkers/acknowledged-kept.ts";
 import { Violation } from "../checking/checker.ts";
 import { sameContent } from "../checkers/log-matching.ts";
+import { isMajority } from "../checkers/majority.ts";
 import type { Fact } from "./fact.ts";
 import { holds, type HostState } from "./host-state.ts";
 
@@ -98,6 +100,9 @@ function checkFact(
     case "elected":
       checkComplete(ghostState, node, fact.term, fact.log);
       return lead(ghostState, node, fact.term);
+    case "counted":
+      checkVotes(node, fact, hosts);
+      return ghostState;
     case "appended":
       for (const host of hosts) checkMatch(node, fact.log, host);
       return ghostState;
@@ -106,6 +111,9 @@ function checkFact(
       return ghostState;
     case "committed":
       return commit(ghostState, node, fact, hosts);
+    case "retired":
+      checkRetired(node, fact, hosts);
+      return ghostState;
     case "applied":
       for (const { term, index } of fact.entries) agree(ghostState, node, { term, index });
       return ghostState;
@@ -146,6 +154,29 @@ function lead(ghostState: GhostState, node: NodeId, term: Term): GhostState {
     offset === term - 1 ? node : (ghostState.leaders[offset] ?? none),
   );
   return { ...ghostState, leaders };
+}
+
+/**
+ * I1 rests on this: a leader has the votes of a majority, and of both in a joint configuration. A state does
+ * not show whom a node voted for before its newest term, so such a node counts as a vote.
+ */
+function checkVotes(
+  node: NodeId,
+  { term, confState }: Extract<Fact, { kind: "counted" }>,
+  hosts: readonly HostState[],
+): void {
+  const mayHaveVoted = (id: NodeId): boolean => {
+    const promised = hosts[id - 1]?.promised;
+    if (promised === undefined) return false;
+    return (
+      id === node || promised.term > term || (promised.term === term && promised.vote === node)
+    );
+  };
+  if (isMajority(confState, mayHaveVoted)) return;
+  throw new Violation(
+    "I1",
+    `node ${node} leads term ${term} without a majority of ${describeConfState(confState)}`,
+  );
 }
 
 /** I4, Leader Completeness, and I12: a leader has everything that was committed before its term. */
@@ -209,14 +240,14 @@ function checkRemoved(
 function commit(
   ghostState: GhostState,
   node: NodeId,
-  { term, after, log }: Extract<Fact, { kind: "committed" }>,
+  { term, after, log, confState }: Extract<Fact, { kind: "committed" }>,
   hosts: readonly HostState[],
 ): GhostState {
   const known = ghostState.committed;
   for (const entry of log.slice(after, known.length)) agree(ghostState, node, entry);
   if (log.length <= known.length) return ghostState;
   const fresh = log.slice(known.length);
-  checkDurable(node, at(log, log.length - 1), hosts);
+  checkDurable(node, at(log, log.length - 1), confState, hosts);
   for (const host of hosts) checkLeader(host, term, fresh);
   for (const id of ghostState.acknowledged) {
     const entry = log[id.index - 1];
@@ -230,13 +261,31 @@ function commit(
 }
 
 /** I10: when an entry is committed, it is durable on a majority. */
-function checkDurable(node: NodeId, { term, index }: EntryId, hosts: readonly HostState[]): void {
+function checkDurable(
+  node: NodeId,
+  { term, index }: EntryId,
+  confState: ConfState,
+  hosts: readonly HostState[],
+): void {
   const holders = hosts.filter((host) => holds(host, term, index)).map(({ raft }) => raft.id);
-  if (holders.length >= quorum(hosts.length)) return;
+  if (isMajority(confState, (id) => holders.includes(id))) return;
   throw new Violation(
     "I10",
     `node ${node} commits ${term}/${index}, which only the disks of [${holders.join(" ")}] hold, ` +
-      `of ${hosts.length}`,
+      `of ${describeConfState(confState)}`,
+  );
+}
+
+/** I15: a removed leader stays until the disks of a majority know that its removal is committed. */
+function checkRetired(
+  node: NodeId,
+  { index, confState }: Extract<Fact, { kind: "retired" }>,
+  hosts: readonly HostState[],
+): void {
+  if (isMajority(confState, (id) => at(hosts, id - 1).disk.hardState.commitIndex >= index)) return;
+  throw new Violation(
+    "I15",
+    `node ${node} leaves before a majority knows of its removal at ${index}`,
   );
 }
 

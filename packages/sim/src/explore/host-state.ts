@@ -3,11 +3,13 @@ import {
   fingerprintMessage,
   type HardState,
   initialHardState,
+  joiningSnapshot,
   type LogIndex,
   type Message,
   type NodeId,
   none,
   origin,
+  type Storage,
   type Term,
 } from "@quorate/core";
 import type { CreateNode, ModelNode } from "./model-node.ts";
@@ -60,7 +62,7 @@ export interface Promised {
 export function newHost(id: NodeId, voters: readonly NodeId[], create: CreateNode): HostState {
   const disk: Disk = { hardState: initialHardState, entries: [] };
   return {
-    raft: create(id, voters, { ...disk, base: origin }),
+    raft: create(id, voters, storageOf(id, voters, disk)),
     log: [],
     disk,
     writes: [],
@@ -69,6 +71,11 @@ export function newHost(id: NodeId, voters: readonly NodeId[], create: CreateNod
     gatheredCount: 0,
     readCount: 0,
   };
+}
+
+/** What node `id` starts from. Unless it is one of the founding `voters`, it joins the group. */
+export function storageOf(id: NodeId, voters: readonly NodeId[], disk: Disk): Storage {
+  return { ...disk, base: origin, ...(voters.includes(id) ? {} : { snapshot: joiningSnapshot }) };
 }
 
 /** The whole log of `raft`. */

@@ -1,16 +1,13 @@
 import {
-  assert,
   at,
   checkStep,
-  Continuation,
   type Entry,
   fingerprintMessage,
   isError,
+  type MemberChange,
   type Message,
   type NodeId,
   none,
-  origin,
-  RaftNode,
   type Ready,
   type Status,
   type Term,
@@ -22,15 +19,34 @@ import {
   type HostState,
   logOf,
   type Promised,
+  storageOf,
   type Write,
   written,
 } from "./host-state.ts";
-import type { CreateNode, ModelNode } from "./model-node.ts";
+import { checkCampaign, checkChanges, tryChange } from "./members.ts";
+import {
+  altered,
+  type CreateNode,
+  type ModelNode,
+  realNode,
+  withoutRepeats,
+} from "./model-node.ts";
+import {
+  afterHeartbeat,
+  afterIgnoring,
+  afterLostQuorum,
+  afterTimeout,
+  challengesLeader,
+} from "./timers.ts";
 
 /** What can happen to one host. */
 export type HostInput =
   | { readonly kind: "deliver"; readonly message: Message }
   | { readonly kind: "campaign" | "propose" | "heartbeat" | "persist" }
+  /** The election timer expires, a leader's quorum check fails, or the host calls `forgetLeader`. */
+  | { readonly kind: "timeout" | "lose-quorum" | "forget-leader" }
+  /** The host proposes a change of members, which the leader may refuse. */
+  | { readonly kind: "change"; readonly changes: readonly MemberChange[] }
   /** A read begins with `readIndex` or with `readIndexInTerm`, or a leader sends its `commitNotices`. */
   | { readonly kind: "read" | "read-in-term" | "notify" }
   /** The host asks its node for a Ready before the maximum number of inputs has accumulated. */
@@ -50,6 +66,7 @@ export type HostFlaw = "forgets-vote" | "sends-early" | "lying-disk" | "acknowle
 
 /** How hosts behave, the same for all. */
 export interface HostRules {
+  /** The voters that found the group. */
   readonly voters: readonly NodeId[];
   readonly create: CreateNode;
   /** How many inputs may accumulate before the host asks its node for a Ready. At least 1. */
@@ -59,6 +76,8 @@ export interface HostRules {
   readonly flaw: HostFlaw | undefined;
   /** Whether every message may arrive any number of times, so that sending it twice is the same as once. */
   readonly isSet: boolean;
+  /** Whether the nodes have check-quorum, and steps set their timers. See `Bound.timeouts`. */
+  readonly hasTimers: boolean;
 }
 
 /** The result of a step. */
@@ -128,7 +147,7 @@ class MutableHost {
     if (input.kind === "crash") this.#crash(input.keep);
     else if (input.kind !== "turn") this.#watch(() => this.#do(input));
     this.#gatheredCount += 1;
-    const { gatherMax, writesMax } = this.#rules;
+    const { gatherMax, writesMax, isSet, hasTimers } = this.#rules;
     const hasTurn = input.kind === "turn" || this.#gatheredCount >= gatherMax;
     while (hasTurn && this.#raft.hasReady) {
       this.#watch(() => this.#turn());
@@ -137,6 +156,7 @@ class MutableHost {
       }
     }
     if (!this.#raft.hasReady) this.#gatheredCount = 0;
+    if (isSet && hasTimers) this.#raft = withoutRepeats(this.#raft);
   }
 
   #do(input: Exclude<HostInput, { readonly kind: "crash" | "turn" }>): void {
@@ -149,7 +169,20 @@ class MutableHost {
         raft.campaign();
         break;
       case "heartbeat":
-        raft.tick();
+        if (this.#rules.hasTimers) this.#raft = afterHeartbeat(raft);
+        else raft.tick();
+        break;
+      case "timeout":
+        this.#raft = afterTimeout(raft);
+        break;
+      case "lose-quorum":
+        this.#raft = afterLostQuorum(raft);
+        break;
+      case "forget-leader":
+        realNode(raft).forgetLeader();
+        break;
+      case "change":
+        tryChange(realNode(raft), input.changes);
         break;
       case "propose": {
         const index = raft.propose(command);
@@ -176,8 +209,7 @@ class MutableHost {
    */
   #read(namesTerm: boolean): void {
     this.#readCount += 1;
-    const image = { ...realNode(this.#raft).image(), nextReadId: this.#readCount };
-    const raft = new RaftNode(this.#raft.id, [], Continuation.fromImage(image));
+    const raft = altered(this.#raft, () => ({ nextReadId: this.#readCount }));
     this.#raft = raft;
     const readId = namesTerm ? raft.readIndexInTerm() : raft.readIndex();
     this.#facts.push({ kind: "read-began", readId });
@@ -185,6 +217,9 @@ class MutableHost {
 
   #deliver(message: Message): void {
     try {
+      if (this.#rules.hasTimers && challengesLeader(this.#raft.status(), message)) {
+        this.#raft = afterIgnoring(this.#raft, message);
+      }
       this.#raft.step(message);
     } catch (error) {
       if (!isError(error) || error.name !== "RaftError") throw error;
@@ -330,7 +365,7 @@ class MutableHost {
     this.#reportedCount = 0;
     this.#gatheredCount = 0;
     const { id } = this.#raft;
-    this.#raft = create(id, voters, { ...this.#disk, base: origin });
+    this.#raft = create(id, voters, storageOf(id, voters, this.#disk));
     this.#log = logOf(this.#raft);
     this.#checkStart(this.#raft.status());
     this.#facts.push({ kind: "appended", log: this.#log });
@@ -370,8 +405,14 @@ class MutableHost {
     }
     this.#noteLog(before, after);
     checkStep(before, after);
+    checkChanges(after, this.#log, this.#disk);
+    checkCampaign(before, after);
+    if (before.role === "leader" && after.role !== "leader" && after.stepDownReason === "removed") {
+      this.#facts.push({ kind: "retired", index: after.confIndex, confState: after.confState });
+    }
     if (after.role === "leader" && (before.role !== "leader" || before.term !== after.term)) {
       this.#facts.push({ kind: "elected", term: after.term, log: this.#log });
+      this.#facts.push({ kind: "counted", term: after.term, confState: after.confState });
     }
     if (after.commitIndex > before.commitIndex) this.#noteCommit(before, after);
   }
@@ -397,7 +438,7 @@ class MutableHost {
   }
 
   #noteCommit(before: Status, after: Status): void {
-    const { id, term, commitIndex, role } = after;
+    const { id, term, commitIndex, role, confState } = after;
     const log = this.#log.slice(0, commitIndex);
     const last = at(log, commitIndex - 1);
     if (role === "leader" && last.term !== term) {
@@ -406,16 +447,8 @@ class MutableHost {
         `node ${id} leads term ${term} and commits ${last.term}/${last.index} by counting (§5.4.2)`,
       );
     }
-    this.#facts.push({ kind: "committed", term, after: before.commitIndex, log });
+    this.#facts.push({ kind: "committed", term, after: before.commitIndex, log, confState });
   }
-}
-
-function realNode(raft: ModelNode): RaftNode {
-  assert(
-    raft instanceof RaftNode,
-    "reads and notices are explored with nodes of the class RaftNode",
-  );
-  return raft;
 }
 
 function isSame(a: Message, b: Message): boolean {

@@ -27,6 +27,7 @@ function rules(gatherMax: number, isSet: boolean): HostRules {
     writesMax: Infinity,
     flaw: undefined,
     isSet,
+    hasTimers: false,
   };
 }
 
@@ -55,7 +56,8 @@ test.each([
   [3, true],
 ])("what is looked up is what the nodes do (gatherMax %i, set %s)", (gatherMax, isSet) => {
   const own = rules(gatherMax, isSet);
-  const hostTable = new HostTable(own, names, { terms: 4 });
+  const bound = { nodes: 3, terms: 4, entries: 9, crashes: 9, duplicates: 9, heartbeats: 9 };
+  const hostTable = new HostTable(own, names, bound);
   const seedCount = sized(2, 30);
   for (let seed = 0; seed < seedCount; seed++) {
     const random = new SeededRandom(seed);

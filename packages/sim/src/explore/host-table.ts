@@ -1,10 +1,15 @@
 import { fingerprintMessage, type Message, type NodeId, none } from "@quorate/core";
 import { Violation } from "../checking/checker.ts";
-import type { Bound, Cost } from "./bound.ts";
+import type { Bound } from "./bound.ts";
+import type { Cost } from "./budget.ts";
 import { Catalogue } from "./catalogue.ts";
 import type { Fact } from "./fact.ts";
-import { type HostState, hostText, newHost } from "./host-state.ts";
+import { type HostState, hostText } from "./host-state.ts";
 import { type HostInput, type HostRules, stepHost } from "./host-step.ts";
+import { changeCountOf } from "./members.ts";
+import { situationsOf } from "./situations.ts";
+import { type Start, startOf } from "./start.ts";
+import { needsOthers } from "./timers.ts";
 
 /** The result of a step of one host, in numbers. */
 export interface Transition {
@@ -18,13 +23,10 @@ export interface Transition {
 /** A step that a host can take by itself, and what it consumes from the budget. */
 export interface Move {
   readonly input: HostInput;
-  readonly cost: Cost | "reads" | undefined;
+  readonly cost: Cost | undefined;
   /** The result; computed when it is first needed. */
   to: Transition | undefined;
 }
-
-/** The part of a bound that decides which moves a host has. */
-type MoveBound = Pick<Bound, "terms" | "reads" | "hasNotices">;
 
 /** What is known about one host, independently of the others. */
 interface HostInfo {
@@ -34,6 +36,9 @@ interface HostInfo {
   readonly deafTerm: number;
   /** Votes from this term or earlier can no longer matter to the node, not even after a crash. */
   readonly electedTerm: number;
+  readonly durableTerm: number;
+  /** The commit index that the node keeps for good. */
+  readonly commitIndex: number;
 }
 
 /** What is known about one message. */
@@ -43,7 +48,6 @@ interface MessageInfo {
   /** The slot of the receiving host. */
   readonly to: number;
   readonly isAnswer: boolean;
-  readonly isVote: boolean;
 }
 
 /**
@@ -53,22 +57,25 @@ interface MessageInfo {
 export class HostTable {
   readonly hosts: Catalogue<HostState>;
   readonly messages: Catalogue<Message>;
+  readonly start: Start;
+  /** How many different steps of hosts have shown each `Situation`. */
+  readonly situations: Map<string, number> = new Map();
   readonly #rules: HostRules;
-  readonly #bound: MoveBound;
+  readonly #bound: Bound;
   readonly #places: (HostInfo | undefined)[] = [];
   readonly #messageInfos: (MessageInfo | undefined)[] = [];
 
-  constructor(rules: HostRules, names: readonly (readonly NodeId[])[], bound: MoveBound) {
+  constructor(rules: HostRules, names: readonly (readonly NodeId[])[], bound: Bound) {
     this.#rules = rules;
     this.#bound = bound;
+    this.start = startOf(bound, rules);
     this.hosts = new Catalogue(names, hostText);
     this.messages = new Catalogue(names, fingerprintMessage);
   }
 
   /** The initial hosts of a group. */
   first(): readonly number[] {
-    const { voters, create } = this.#rules;
-    return voters.map((id) => this.hosts.idOf(newHost(id, voters, create)));
+    return this.start.hosts.map((host) => this.hosts.idOf(host));
   }
 
   /** What host `id` can do by itself. */
@@ -118,10 +125,8 @@ export class HostTable {
    * node will never ask again, not even after a crash, and it has no effect now.
    */
   isStale(id: number, messageId: number): boolean {
-    const { message, isAnswer, isVote } = this.messageInfoOf(messageId);
-    if (!isAnswer) return false;
-    const { deafTerm, electedTerm } = this.#placeOf(id);
-    if (message.term > deafTerm && !(isVote && message.term <= electedTerm)) return false;
+    const { message, isAnswer } = this.messageInfoOf(messageId);
+    if (!isAnswer || !this.#isLate(this.#placeOf(id), message)) return false;
     try {
       return this.deliver(id, messageId).isIdle;
     } catch (error) {
@@ -129,6 +134,21 @@ export class HostTable {
       if (error instanceof Violation) return false;
       throw error;
     }
+  }
+
+  #isLate({ deafTerm, electedTerm, durableTerm, commitIndex }: HostInfo, answer: Message): boolean {
+    const { kind, term } = answer;
+    if (kind !== "request-vote-response" && kind !== "pre-vote-response") return term <= deafTerm;
+    // However late a vote is, it may say what is committed, or show that its sender has missed a change.
+    const { committed, granted } = answer;
+    if (committed !== undefined) {
+      if (committed.index > commitIndex || (!granted && this.#bound.changes !== undefined)) {
+        return false;
+      }
+    }
+    if (kind === "request-vote-response") return term <= Math.max(deafTerm, electedTerm);
+    // A refusal counts whenever the node asks in its term. A grant names the next term.
+    return granted || term === this.#bound.terms ? term <= durableTerm : term < durableTerm;
   }
 
   #placeOf(id: number): HostInfo {
@@ -144,22 +164,31 @@ export class HostTable {
       deliveries: new Map(),
       deafTerm: asks ? durable - 1 : durable,
       electedTerm: asks && raft.role === "leader" ? durable : none,
+      durableTerm: durable,
+      commitIndex: (this.#bound.crashes === 0 ? raft.status() : disk.hardState).commitIndex,
     };
   }
 
   #movesOf(host: HostState): readonly Move[] {
     const { raft, writes, reportedCount, readCount } = host;
-    const { terms, reads = 0, hasNotices = false } = this.#bound;
+    const { terms, reads = 0, hasNotices = false, learners = [] } = this.#bound;
+    const status = raft.status();
+    const mayTimeOut = this.#rules.hasTimers && raft.term < terms;
     const moves: Move[] = [];
     const add = (input: HostInput, cost?: Move["cost"]): void => {
       moves.push({ input, cost, to: undefined });
     };
     if (raft.role === "leader") {
-      add({ kind: "propose" }, "entries");
+      if (status.voters.includes(raft.id)) add({ kind: "propose" }, "entries");
+      const changes = this.#bound.changes?.[changeCountOf(host.log) - learners.length];
+      if (changes !== undefined) add({ kind: "change", changes });
+      if (mayTimeOut && needsOthers(status)) add({ kind: "lose-quorum" });
       add({ kind: "heartbeat" }, "heartbeats");
       if (hasNotices) add({ kind: "notify" }, "heartbeats");
     } else if (raft.term < terms) {
-      add({ kind: "campaign" });
+      add({ kind: "campaign" }, "timeouts");
+      if (mayTimeOut) add({ kind: "timeout" }, "timeouts");
+      if (mayTimeOut && status.leader !== none) add({ kind: "forget-leader" }, "timeouts");
     }
     if (readCount < reads) for (const input of readsAt(host)) add(input, "reads");
     if (raft.hasReady) add({ kind: "turn" });
@@ -169,7 +198,17 @@ export class HostTable {
   }
 
   #transition(id: number, input: HostInput): Transition {
-    const { host, sent, facts } = stepHost(this.hosts.at(id), input, this.#rules);
+    const before = this.hosts.at(id);
+    const outcome = stepHost(before, input, this.#rules);
+    const { host, sent, facts } = outcome;
+    // A removed leader asks its successor to campaign. In the last term, that request is lost.
+    const isHandover = input.kind === "deliver" && input.message.kind === "timeout-now";
+    if (isHandover && host.raft.term > this.#bound.terms) {
+      return { host: id, sent: [], facts: [], isIdle: true };
+    }
+    for (const situation of situationsOf(before, input, outcome)) {
+      this.situations.set(situation, (this.situations.get(situation) ?? 0) + 1);
+    }
     const next = this.hosts.idOf(host);
     const ids = sent.map((message) => this.messages.idOf(message));
     const isIdle = next === id && ids.length === 0 && facts.length === 0;
@@ -185,9 +224,9 @@ function readsAt({ raft, log }: HostState): readonly HostInput[] {
 }
 
 function newMessageInfo(message: Message): MessageInfo {
-  const isVote = message.kind === "request-vote-response";
+  const isVote = message.kind === "request-vote-response" || message.kind === "pre-vote-response";
   const input: HostInput = { kind: "deliver", message };
-  return { message, input, to: message.to - 1, isVote, isAnswer: isVote || isProgress(message) };
+  return { message, input, to: message.to - 1, isAnswer: isVote || isProgress(message) };
 }
 
 /** Whether a message is an answer to a leader. */

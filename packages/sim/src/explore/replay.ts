@@ -1,6 +1,6 @@
-import { at, describeMessage, type NodeId } from "@quorate/core";
+import { at, describeMessage } from "@quorate/core";
 import { Violation } from "../checking/checker.ts";
-import { check, emptyGhostState } from "./ghost-state.ts";
+import { check } from "./ghost-state.ts";
 import type { HostState } from "./host-state.ts";
 import type { HostInput } from "./host-step.ts";
 import type { HostTable } from "./host-table.ts";
@@ -24,15 +24,11 @@ export interface Replayed {
  * invariant. Returns undefined if a step is not possible, because nobody sent the message, or the node cannot
  * do that. A message may be delivered any number of times.
  */
-export function replay(
-  hostTable: HostTable,
-  voters: readonly NodeId[],
-  steps: readonly GroupStep[],
-): Replayed | undefined {
+export function replay(hostTable: HostTable, steps: readonly GroupStep[]): Replayed | undefined {
   const hosts = [...hostTable.first()];
   const sent = new Set<number>();
   const lines: string[] = [];
-  let ghostState = emptyGhostState;
+  let { ghostState } = hostTable.start;
   for (const step of steps) {
     const { slot, input } = step;
     const host = at(hosts, slot);
@@ -43,7 +39,7 @@ export function replay(
       hosts[slot] = transition.host;
       for (const id of transition.sent) sent.add(id);
       const after = hosts.map((id) => hostTable.hosts.at(id));
-      ghostState = check(ghostState, at(voters, slot), transition.facts, after);
+      ghostState = check(ghostState, slot + 1, transition.facts, after);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
       return { violation: error, lines };
@@ -66,6 +62,8 @@ function describeStep({ slot, input }: GroupStep, host: HostState): readonly str
       const kept = length === 0 ? "" : ` keep=${input.keep}/${length}`;
       return [`crash ${node}${kept}`, `start ${node}`];
     }
+    case "change":
+      return [`change ${node} ${input.changes.map(({ kind, id }) => `${kind}=${id}`).join(" ")}`];
     default:
       return [`${input.kind} ${node}`];
   }

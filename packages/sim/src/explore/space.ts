@@ -1,11 +1,13 @@
 import { assert } from "@quorate/core";
 import { Violation } from "../checking/checker.ts";
-import { type Bound, type Budget, spend, wholeBudget } from "./bound.ts";
+import type { Bound } from "./bound.ts";
+import { type Budget, Budgets } from "./budget.ts";
 import { Catalogue, renamings } from "./catalogue.ts";
-import { type GhostState, ghostStateText, emptyGhostState, isKnown, check } from "./ghost-state.ts";
+import { type GhostState, ghostStateText, isKnown, check } from "./ghost-state.ts";
 import type { Fact } from "./fact.ts";
-import type { HostRules, HostInput } from "./host-step.ts";
-import { HostTable, type Move, type Transition } from "./host-table.ts";
+import { newHost } from "./host-state.ts";
+import { type HostInput, type HostRules, stepHost } from "./host-step.ts";
+import { HostTable, type Transition } from "./host-table.ts";
 import type { GroupStep } from "./replay.ts";
 import { type Hash, mix } from "./text-hash.ts";
 
@@ -26,12 +28,11 @@ export type Visit = (low: number, high: number) => void;
  *
  * The hash of a state is a sum over its parts, so updating it costs only as much as a step changes. There is
  * one sum for each renaming of the nodes, and the smallest one represents the state: groups that differ only
- * in the names of the nodes are the same state.
+ * in the names of the nodes are the same state, if the search `isSymmetric`.
  */
 export class Space {
-  readonly #rules: HostRules;
-  readonly #budget: Budget;
-  readonly #readCountMax: number;
+  readonly #slots: readonly number[];
+  readonly #budgets: Budgets;
   /** Whether messages are a set that only grows, since each of them may arrive again. */
   readonly #isSet: boolean;
   readonly #hostTable: HostTable;
@@ -66,10 +67,9 @@ export class Space {
   #round = 0;
 
   constructor(bound: Bound, rules: HostRules) {
-    const names = renamings(bound.nodes);
-    this.#rules = rules;
-    this.#budget = wholeBudget(bound);
-    this.#readCountMax = bound.reads ?? 0;
+    const names = renamings(bound.nodes).slice(0, isSymmetric(bound, rules) ? undefined : 1);
+    this.#slots = Array.from({ length: bound.nodes }, (_, slot) => slot);
+    this.#budgets = new Budgets(bound);
     this.#isSet = rules.isSet;
     this.#hostTable = new HostTable(rules, names, bound);
     this.#ghostStates = new Catalogue(names, ghostStateText);
@@ -100,8 +100,8 @@ export class Space {
   writeFirst(state: Int32Array): number {
     const row = [
       0,
-      this.#budget,
-      this.#ghostStates.idOf(emptyGhostState),
+      this.#budgets.whole,
+      this.#ghostStates.idOf(this.#hostTable.start.ghostState),
       ...this.#hostTable.first(),
     ];
     state.set(row);
@@ -125,13 +125,13 @@ export class Space {
    */
   expand(state: Int32Array, length: number, visit: Visit): void {
     this.#load(state, length);
-    const budget = state[budgetOffset] ?? 0;
-    for (let slot = 0; slot < this.#rules.voters.length; slot++) {
+    const budget = (state[budgetOffset] ?? 0) >>> 0;
+    for (let slot = 0; slot < this.#slots.length; slot++) {
       this.#slot = slot;
       this.#used = 0;
       const host = this.#hostAt(slot);
       for (const move of this.#hostTable.movesOf(host)) {
-        const left = this.#budgetAfter(move, budget);
+        const left = this.#budgets.spend(budget, move.cost);
         if (left === undefined) continue;
         this.#input = move.input;
         this.#nextBudget = left;
@@ -148,7 +148,7 @@ export class Space {
     next[0] = number;
     next[budgetOffset] = this.#nextBudget;
     next[ghostStateOffset] = this.#nextGhostState;
-    for (let slot = 0; slot < this.#rules.voters.length; slot++) {
+    for (let slot = 0; slot < this.#slots.length; slot++) {
       next[hostsOffset + slot] = this.#hostAt(slot);
     }
     next[hostsOffset + this.#slot] = this.#nextHost;
@@ -166,16 +166,6 @@ export class Space {
     return length;
   }
 
-  /** What `move` leaves of `budget`; undefined if the bound rules it out. The hosts count the reads. */
-  #budgetAfter({ cost }: Move, budget: Budget): Budget | undefined {
-    if (cost !== "reads") return cost === undefined ? budget : spend(budget, cost);
-    let count = 0;
-    for (let slot = 0; slot < this.#rules.voters.length; slot++) {
-      count += this.#hostTable.hosts.at(this.#hostAt(slot)).readCount;
-    }
-    return count < this.#readCountMax ? budget : undefined;
-  }
-
   #hostAt(slot: number): number {
     return this.#state[hostsOffset + slot] ?? 0;
   }
@@ -190,7 +180,7 @@ export class Space {
     this.#sums.fill(0);
     this.#add(this.#ghostStates.hashes, state[ghostStateOffset] ?? 0, 1);
     const { hosts, messages } = this.#hostTable;
-    for (let slot = 0; slot < this.#rules.voters.length; slot++) {
+    for (let slot = 0; slot < this.#slots.length; slot++) {
       this.#add(hosts.hashes, this.#hostAt(slot), 1);
     }
     this.#round += 1;
@@ -217,7 +207,7 @@ export class Space {
     const startsRound = message.kind === "read-index" && transition.host !== this.#hostAt(to);
     this.#used = this.#isSet && !startsRound ? 0 : offset;
     this.#look(transition, visit);
-    const left = this.#isSet ? undefined : spend(budget, "duplicates");
+    const left = this.#isSet ? undefined : this.#budgets.spend(budget, "duplicates");
     if (left === undefined) return;
     this.#nextBudget = left;
     this.#used = 0;
@@ -289,7 +279,7 @@ export class Space {
     const number = this.#state[ghostStateOffset] ?? 0;
     if (facts.length === 0 || this.#areKnown(number, this.#slot, facts)) return number;
     const { hosts } = this.#hostTable;
-    const after = this.#rules.voters.map((_, slot) => hosts.at(this.#nextHostAt(slot)));
+    const after = this.#slots.map((slot) => hosts.at(this.#nextHostAt(slot)));
     const ghostState = this.#ghostStates.at(number);
     const next = check(ghostState, this.#slot + 1, facts, after);
     return next === ghostState ? number : this.#ghostStates.idOf(next);
@@ -345,7 +335,7 @@ export class Space {
 
   /** Sends heartbeats and notices, if their number is unlimited. */
   #moveSilently(): void {
-    if (spend(this.#nextBudget, "heartbeats") !== this.#nextBudget) return;
+    if (this.#budgets.spend(this.#nextBudget, "heartbeats") !== this.#nextBudget) return;
     for (const move of this.#hostTable.movesOf(this.#nextHost)) {
       if (move.cost !== "heartbeats") continue;
       this.#takeSilently(this.#slot, move.input, this.#hostTable.follow(this.#nextHost, move));
@@ -390,5 +380,22 @@ export class Space {
       if (this.#dropped[other] === offset) return true;
     }
     return false;
+  }
+}
+
+/**
+ * Whether nodes behave alike under any names. With pre-vote they do not, since the lower id wins a tie
+ * between two nodes that ask at once. Nor do they if the bound gives a node a part of its own.
+ */
+function isSymmetric({ nodes, changes, isLed }: Bound, rules: HostRules): boolean {
+  const { voters, create } = rules;
+  if (changes !== undefined || isLed === true || voters.length < nodes) return false;
+  try {
+    const { host } = stepHost(newHost(1, voters, create), { kind: "campaign" }, rules);
+    return host.raft.role !== "pre-candidate";
+  } catch (error) {
+    // The search takes the same step, and reports the violation with its schedule.
+    if (error instanceof Violation) return false;
+    throw error;
   }
 }

@@ -32,23 +32,3 @@ export function exploreStandard(
 ): readonly ExploreReport[] {
   return explorations.map(({ bound, options }) => explore(bound, options));
 }
-
-const reading = { entries: 0, crashes: 0, hasNotices: true, ...anything } as const;
-
-/**
- * Explorations with reads and commit notices, which are also complete: two reads of two nodes with a crash,
- * two reads of three nodes in one term, and one read of three nodes over two terms.
- */
-const readExplorations: readonly StandardExploration[] = [
-  {
-    bound: { ...reading, nodes: 2, terms: 2, entries: 1, crashes: 1, reads: 2 },
-    options: { writesMax: 0 },
-  },
-  { bound: { ...reading, nodes: 3, terms: 1, reads: 2 }, options: { writesMax: 0 } },
-  { bound: { ...reading, nodes: 3, terms: 2, reads: 1 }, options: { writesMax: 0 } },
-];
-
-/** Runs the standard explorations, and then those with reads. */
-export function exploreAll(): readonly ExploreReport[] {
-  return exploreStandard([...standardExplorations, ...readExplorations]);
-}
