@@ -1,6 +1,5 @@
 import { randomFillSync } from "node:crypto";
-import type { DurableSnapshots, Entry, MemorySnapshots, StateMachine } from "@quorate/app";
-import type { BulkSettings } from "./replica-protocol.ts";
+import type { Entry, MemorySnapshots, StateMachine } from "@quorate/app";
 
 const nothing = new Uint8Array(0);
 const chunkBytes = 1 << 20;
@@ -10,54 +9,21 @@ const chunkBytes = 1 << 20;
  * its bytes are generated while they are read.
  */
 export class BulkState implements StateMachine<undefined, number> {
-  readonly keepsCommands = false;
-  readonly snapshots: MemorySnapshots | DurableSnapshots;
-  readonly #bytes: number;
+  readonly snapshots: MemorySnapshots;
   readonly #noise = randomFillSync(new Uint8Array(chunkBytes));
   #count = 0;
-  #appliedIndex = 0;
 
-  constructor({ kind, bytes }: BulkSettings) {
-    this.#bytes = bytes;
-    this.snapshots = kind === "memory" ? this.#inMemory() : this.#byItself();
+  constructor(bytes: number) {
+    this.snapshots = { kind: "memory", save: () => bulk(this.#noise, bytes), restore: passOver };
   }
 
   apply(entries: readonly Entry[]): Uint8Array[] {
     this.#count += entries.length;
-    this.#appliedIndex = entries.at(-1)?.index ?? this.#appliedIndex;
     return entries.map(() => nothing);
   }
 
   query(): number {
     return this.#count;
-  }
-
-  #inMemory(): MemorySnapshots {
-    return {
-      kind: "memory",
-      save: () => bulk(this.#noise, this.#bytes),
-      restore: (chunks) => passOver(chunks),
-    };
-  }
-
-  #byItself(): DurableSnapshots {
-    return {
-      kind: "durable",
-      appliedIndex: async () => this.#appliedIndex,
-      pin: async () => {
-        const [noise, bytes] = [this.#noise, this.#bytes];
-        return {
-          async *chunks() {
-            yield* bulk(noise, bytes);
-          },
-          release: async () => {},
-        };
-      },
-      restore: async (chunks, index) => {
-        await passOver(chunks);
-        this.#appliedIndex = index;
-      },
-    };
   }
 }
 

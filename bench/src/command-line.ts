@@ -1,246 +1,115 @@
-import { parseArgs, type ParseArgsConfig } from "node:util";
-import type { NetworkPlan } from "./network/measure-network.ts";
-import { networkWords } from "./network/rows.ts";
-import { peerWords } from "./peers/peer-builds.ts";
-import { type RedisPlan, redisRows } from "./redis/measure-redis.ts";
+import { parseArgs } from "node:util";
+import { steps } from "./page/steps.ts";
+import { type Mode, parts, type Settings, usualParts } from "./parts.ts";
 import { buildIn } from "./redis/systems.ts";
-import { threadParts } from "./thread/measure-thread.ts";
 
-/** What to measure, according to the command line. */
-export interface Choice {
-  readonly quick: boolean;
-  readonly core: boolean;
-  readonly whole: boolean;
-  readonly releases: boolean;
-  readonly failover: boolean;
-  readonly server: boolean;
-  readonly store: boolean;
-  readonly locks: boolean;
-  readonly jobs: boolean;
-  readonly counts: boolean;
-  readonly "catch-up": boolean;
-  readonly growth: boolean;
-  readonly typed: boolean;
-  readonly forming: boolean;
-  readonly backup: boolean;
-  readonly arbiter: boolean;
-  readonly thread: boolean;
-  readonly skeleton: boolean;
-  readonly large: boolean;
-  readonly sqlite: boolean;
-  readonly http: boolean;
-  readonly hosts: boolean;
-  readonly spread: boolean;
-  readonly redis: boolean;
-  readonly redisPlan: RedisPlan;
-  /** Another checkout of Quorate. */
-  readonly against?: string;
-  /** The round trip of emulated links between the replicas of `whole`. */
-  readonly roundTripMs: number | undefined;
-  /** The peers to measure, the parts of `thread`, or the rows of `redis`. */
-  readonly only: readonly string[];
-  /** How long memory is observed. */
-  readonly minutes: number;
-  /** The directory, which determines the disk to measure. */
+const modes: Readonly<Record<string, Mode>> = {
+  ...parts,
+  page: {
+    about: "measures all that docs/performance.md and the README quote, into DIR/page",
+    takes: ["only"],
+    words: Object.keys(steps),
+  },
+  write: { about: "writes the tables and charts of those pages from DIR/page" },
+  help: { about: "prints this text" },
+};
+
+/** An option that some mode `takes` applies only to such modes. */
+const options: Readonly<Record<string, readonly [value: string, about: string]>> = {
+  quick: ["", "makes fewer and shorter rounds, which give a look and no figures"],
+  dir: ["DIR", "chooses the disk to measure on (bench/results)"],
+  json: ["FILE", "is where the report of the parts goes (bench/results/latest.json)"],
+  "own-runtime": ["", "measures on this Node.js even if it is older than 24"],
+  only: ["WORD,...", "measures only the rows or steps with these words"],
+  against: ["CHECKOUT", "compares with another built checkout of Quorate"],
+  "round-trip": ["MS", "uses emulated links with this round trip instead of loopback"],
+  alone: ["", "leaves Redis out"],
+  seconds: ["N", "is the length of a turn (1.5)"],
+  keys: ["N", "is the number of keys that expire together (1000000)"],
+  minutes: ["N", 'is how long the rows of "fault" and "even" are watched (1)'],
+};
+
+/** What the command line asks for. */
+export interface Choice extends Settings {
+  /** Some of the parts, or one other mode. */
+  readonly names: readonly string[];
   readonly dir: string;
+  readonly json: string;
+  readonly isOwnRuntime: boolean;
 }
 
-const options = {
-  quick: { type: "boolean", default: false },
-  core: { type: "boolean", default: false },
-  whole: { type: "boolean", default: false },
-  releases: { type: "boolean", default: false },
-  failover: { type: "boolean", default: false },
-  store: { type: "boolean", default: false },
-  locks: { type: "boolean", default: false },
-  jobs: { type: "boolean", default: false },
-  counts: { type: "boolean", default: false },
-  "catch-up": { type: "boolean", default: false },
-  growth: { type: "boolean", default: false },
-  typed: { type: "boolean", default: false },
-  forming: { type: "boolean", default: false },
-  arbiter: { type: "boolean", default: false },
-  backup: { type: "boolean", default: false },
-  thread: { type: "boolean", default: false },
-  skeleton: { type: "boolean", default: false },
-  large: { type: "boolean", default: false },
-  "own-runtime": { type: "boolean", default: false },
-  sqlite: { type: "boolean", default: false },
-  http: { type: "boolean", default: false },
-  hosts: { type: "boolean", default: false },
-  spread: { type: "boolean", default: false },
-  redis: { type: "boolean", default: false },
-  seconds: { type: "string" },
-  keys: { type: "string" },
-  alone: { type: "boolean", default: false },
-  against: { type: "string" },
-  "round-trip": { type: "string" },
-  minutes: { type: "string", default: "1" },
-  peers: { type: "boolean", default: false },
-  server: { type: "boolean", default: false },
-  etcd: { type: "boolean", default: false },
-  network: { type: "boolean", default: false },
-  only: { type: "string" },
-  charts: { type: "boolean", default: false },
-  json: { type: "string", multiple: true, default: ["bench/results/latest.json"] },
-  dir: { type: "string", default: "bench/results" },
-  help: { type: "boolean", default: false },
-} satisfies ParseArgsConfig["options"];
-
-/** The values from the command line. */
-export interface Values extends Omit<Choice, "minutes" | "only" | "redisPlan" | "roundTripMs"> {
-  readonly "round-trip"?: string;
-  readonly seconds?: string;
-  readonly keys?: string;
-  readonly alone: boolean;
-  readonly only?: string;
-  readonly peers: boolean;
-  readonly etcd: boolean;
-  readonly network: boolean;
-  readonly minutes: string;
-  readonly help: boolean;
-  readonly charts: boolean;
-  readonly json: readonly string[];
-  readonly "own-runtime": boolean;
+/** What `--help` prints. */
+export function usage(): string {
+  const line = (left: string, right: string): string => `  ${left.padEnd(20)}${right}`;
+  return [
+    `Usage: npm run bench -- [PART]... [OPTION]...\nThe default is ${flagsOf(usualParts)}.\n`,
+    ...Object.entries(modes).flatMap(([name, { about, takes, words = [] }]) => [
+      line(`--${name}`, about),
+      ...(takes ? [line("", `takes ${flagsOf(takes)} ${words.join(",")}`)] : []),
+    ]),
+    "",
+    ...Object.entries(options).map(([name, [value, about]]) => line(`--${name} ${value}`, about)),
+  ].join("\n");
 }
 
-/** Parses the arguments of this process. Throws if an option is unknown. */
-export function readCommandLine(): Values {
-  return parseArgs({ options }).values;
-}
-
-/** Whether the engine takes turns with other systems, or with another checkout. */
-export function isBeside({ peers, whole, "catch-up": catchUp, against }: Values): boolean {
-  return peers || ((whole || catchUp) && against !== undefined);
-}
-
-/** Decides what to measure: by default, the core, the whole product, the releases, the counts and Redis. */
-export function choiceOf(values: Values): Omit<Choice, "roundTripMs"> {
-  const { core, whole, failover, server, counts, growth, typed, "catch-up": catchUp } = values;
-  const { store, locks, jobs, forming, thread, skeleton, http, spread } = values;
-  const isService =
-    store || locks || jobs || values.backup || values.arbiter || forming || thread || http;
-  const isAlone = [
-    counts,
-    growth,
-    typed,
-    skeleton,
-    spread,
-    values.sqlite,
-    values.large,
-    values.releases,
-    values.redis,
-    isService,
-  ].includes(true);
-  if (values.peers && isAlone) {
-    throw new Error(
-      "--peers is about --core, --whole, --failover, --server, --catch-up and --hosts alone",
-    );
+/** Parses `args`. Throws if an option is unknown or wrong, or if a chosen mode would ignore it. */
+export function choiceOf(args: string[]): Choice {
+  const types = Object.keys({ ...modes, ...options }).map(
+    (name) => [name, { type: (options[name]?.[0] ?? "") === "" ? "boolean" : "string" }] as const,
+  );
+  const { values } = parseArgs({ args, options: Object.fromEntries(types) });
+  const text = (name: string): string | undefined => values[name]?.toString();
+  const named = Object.keys(modes).filter((name) => name in values);
+  const names = named.length > 0 ? named : usualParts;
+  const [only, checkout] = [text("only")?.split(","), text("against")];
+  for (const name of names) {
+    if (!(name in parts) && names.length > 1) throw new Error(`--${name} goes with no other part`);
+    checkOptions(name, Object.keys(values), only ?? []);
   }
-  if (
-    (whole || catchUp) &&
-    values.against !== undefined &&
-    (core || failover || values.hosts || values.peers || isAlone)
-  ) {
-    throw new Error("with --against, --whole and --catch-up take no other part");
+  const keyCount = positive("keys", text("keys"));
+  if (keyCount !== undefined && !Number.isInteger(keyCount)) {
+    throw new Error(`--keys takes a whole number, not ${keyCount}`);
   }
-  if (server && !values.peers) throw new Error("--server needs --peers");
-  const only = onlyOf(values);
-  const isAll = !(core || whole || failover || server || catchUp || values.hosts || isAlone);
   return {
-    ...values,
-    core: isAll || core,
-    whole: isAll || whole,
-    releases: isAll || values.releases,
-    failover: isAll || failover,
-    server: isAll || server,
+    names,
     only,
-    counts: isAll || counts,
-    redis: isAll || values.redis,
-    redisPlan: redisPlanOf(values, isAll && !values.peers, only),
-    minutes: positive("minutes", values.minutes),
-  };
-}
-
-function redisPlanOf(values: Values, isDefaultRun: boolean, only: readonly string[]): RedisPlan {
-  const { redis, seconds, keys, alone, against } = values;
-  if (!redis && alone) throw new Error("--alone needs --redis");
-  const comparable = [
-    redis,
-    values.arbiter,
-    values.whole,
-    values.large,
-    values.releases,
-    values["catch-up"],
-  ];
-  if (!comparable.includes(true) && against !== undefined) {
-    throw new Error(
-      "--against needs --redis, --arbiter, --whole, --large, --releases, --catch-up or --network",
-    );
-  }
-  if (!redis && !isDefaultRun && (seconds ?? keys) !== undefined) {
-    throw new Error("--seconds and --keys need --redis");
-  }
-  const keyCount = positive("keys", keys ?? (values.quick ? "10000" : "1000000"));
-  if (!Number.isInteger(keyCount)) throw new Error(`--keys takes a whole number, not ${keyCount}`);
-  return {
-    only: redis ? only : redisRows,
-    seconds: positive("seconds", seconds ?? (values.quick ? "0.5" : "4")),
+    checkout,
     keyCount,
-    redis:
-      alone || against !== undefined ? undefined : (process.env["REDIS_BIN"] ?? "redis-server"),
-    against: against === undefined ? undefined : buildIn(against),
+    against: checkout === undefined ? undefined : buildIn(checkout),
+    roundTripMs: positive("round-trip", text("round-trip")),
+    seconds: positive("seconds", text("seconds")),
+    minutes: positive("minutes", text("minutes")),
+    dir: text("dir") ?? "bench/results",
+    json: text("json") ?? "bench/results/latest.json",
+    isQuick: "quick" in values,
+    isAlone: "alone" in values,
+    isOwnRuntime: "own-runtime" in values,
   };
 }
 
-/** Decides what `--network` measures. */
-export function networkPlanOf(values: Values): NetworkPlan {
-  const { only, against, quick: isQuick } = values;
-  refuseOtherParts(values, "network");
-  return {
-    only: only === undefined ? [] : someOf(networkWords.flat(), only),
-    against: against === undefined ? undefined : buildIn(against),
-    isQuick,
-    minutes: positive("minutes", values.minutes),
-  };
-}
-
-/** The milliseconds of `--round-trip`. Throws if a part is chosen that would ignore them. */
-export function roundTripOf(values: Values): number | undefined {
-  if (values["round-trip"] === undefined) return undefined;
-  if (!values.whole || !isBeside(values)) {
-    throw new Error("--round-trip needs --whole, with --peers or --against");
+function checkOptions(name: string, given: readonly string[], only: readonly string[]): void {
+  for (const option of given) {
+    const takers = Object.keys(modes).filter(
+      (each) => modes[each]?.takes?.includes(option) === true,
+    );
+    if (takers.length > 0 && !takers.includes(name)) {
+      throw new Error(`--${option} does not go with --${name}, but only with ${flagsOf(takers)}`);
+    }
   }
-  refuseOtherParts(values, "round-trip", "whole", "peers");
-  return positive("round-trip", values["round-trip"]);
+  const words = modes[name]?.words ?? [];
+  const unknown = only.find((word) => !words.includes(word));
+  if (unknown !== undefined) {
+    throw new Error(`--only takes some of ${words.join(",")}, not "${unknown}"`);
+  }
 }
 
-function refuseOtherParts(values: Values, option: string, ...allowed: readonly string[]): void {
-  const own = new Set([option, ...allowed, "quick", "own-runtime"]);
-  const other = Object.entries(values).find(([name, value]) => value === true && !own.has(name));
-  if (other !== undefined) throw new Error(`--${option} does not go with --${other[0]}`);
-}
-
-function positive(option: string, text: string): number {
+function positive(option: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
   const number = Number(text);
   if (number > 0 && Number.isFinite(number)) return number;
   throw new Error(`--${option} takes a number above 0, not ${text}`);
 }
 
-/** The peers, the parts or the rows that `--only` names: by default, all. */
-function onlyOf({ only, peers, thread, redis }: Values): readonly string[] {
-  const words =
-    thread || redis ? [...(thread ? threadParts : []), ...(redis ? redisRows : [])] : peerWords;
-  if (only === undefined) return words;
-  if (!peers && !thread && !redis) {
-    throw new Error("--only needs --peers, --thread, --redis or --network");
-  }
-  return someOf(words, only);
-}
-
-function someOf(words: readonly string[], only: string): readonly string[] {
-  const chosen = only.split(",");
-  const unknown = chosen.find((word) => !words.includes(word));
-  if (unknown === undefined) return chosen;
-  throw new Error(`--only takes some of ${words.join(",")}, not "${unknown}"`);
+function flagsOf(names: readonly string[]): string {
+  return names.map((name) => `--${name}`).join(" ");
 }

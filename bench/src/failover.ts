@@ -1,11 +1,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure } from "./figure.ts";
+import { buildPeers } from "./peers/peer-builds.ts";
+import { figureBeside, type PeerFigures, type Sampled } from "./peers/peer-figures.ts";
+import { peerSystem } from "./peers/turns.ts";
+import { hashicorp } from "./peers/whole-peers.ts";
 import { ReplicaGroup, withGroup } from "./replica-group.ts";
-import { inSteps } from "./progress.ts";
-import { Samples } from "./samples.ts";
+import { inSteps, log } from "./progress.ts";
+import { tickMs } from "./whole-figures.ts";
 
 /** How a group loses its leader. */
-export type Loss =
+type Loss =
   /** By `kill -9`. */
   | "killed"
   /** Its machine does not answer any more. */
@@ -13,40 +17,44 @@ export type Loss =
   /** It is stopped in good order. */
   | "closed";
 
-/** The default length of a tick, in milliseconds. */
-const tickMs = 100;
-
-/** The least time that followers wait for a silent leader, in all systems, in milliseconds. */
-export const electionMs: number = 10 * tickMs;
-
 /** For how long a group is left alone before it loses its leader, in milliseconds. */
 const restMs = 2500;
 
 /** Measures how long groups with default options have no leader, for each way to lose one. */
-export async function measureFailover(dir: string, count: number): Promise<Figure[]> {
-  const figures: Figure[] = [];
-  for (const [voters, losses] of inSteps([
-    [3, ["killed", "vanished", "closed"]],
-    [5, ["killed"]],
-  ] as const)) {
-    const start = (groupDir: string): Promise<ReplicaGroup> =>
-      ReplicaGroup.start(voters, groupDir, tickMs);
-    await withGroup(dir, start, async (group) => {
-      for (const loss of losses) {
-        const times: number[] = [];
-        while (times.length < count) times.push(await failOver(group, loss));
-        figures.push(figureOf(loss, voters, new Samples(times)));
-      }
+export async function measureFailover(dir: string, count: number): Promise<PeerFigures> {
+  const timesOf = (start: (dir: string) => Promise<ReplicaGroup>, loss: Loss): Promise<number[]> =>
+    withGroup(dir, start, async (group) => {
+      const times: number[] = [];
+      while (times.length < count) times.push(await failOver(group, loss));
+      return times;
     });
+  const { built, missing } = await buildPeers([hashicorp], log);
+  const figures: Figure[] = [];
+  for (const [loss, voters] of inSteps([
+    ["killed", 3],
+    ["killed", 5],
+    ["killed", 7],
+    ["vanished", 3],
+    ["closed", 3],
+  ] as const)) {
+    const name = `leader ${loss} → next write, ${voters} voters`;
+    const samples = await timesOf((at) => ReplicaGroup.start(voters, at, tickMs), loss);
+    const peers: Sampled<number>[] = [];
+    for (const { peer, program } of loss === "killed" && voters === 3 ? built : []) {
+      const { start } = peerSystem(peer.name, program);
+      peers.push({ name: peer.name, samples: await timesOf(start, loss) });
+    }
+    const what = { group: "elections", name, unit: "ms", better: "less" } as const;
+    figures.push(figureBeside(what, Number, { name, samples }, peers));
   }
-  return figures;
+  return { figures, missing };
 }
 
 /**
  * Takes the leader from a group, and returns the time until the next one has committed a write, in
  * milliseconds. Then brings the old one back.
  */
-export async function failOver(group: ReplicaGroup, loss: Loss): Promise<number> {
+async function failOver(group: ReplicaGroup, loss: Loss): Promise<number> {
   await group.leader();
   await delay(restMs);
   const besides = await group.leader();
@@ -72,19 +80,4 @@ async function lose(group: ReplicaGroup, leader: number, loss: Loss): Promise<vo
   if (loss === "killed") await group.kill(leader);
   else if (loss === "vanished") await group.vanish(leader);
   else await group.ask(leader, { kind: "close" }, "closed");
-}
-
-/** What is measured for one way to lose a leader. */
-export function failoverOf(
-  loss: Loss,
-  voters: number,
-): Pick<Figure, "group" | "name" | "unit" | "better"> {
-  const name = `leader ${loss} → next write, ${voters} voters`;
-  return { group: "elections", name, unit: "ms", better: "less" };
-}
-
-function figureOf(loss: Loss, voters: number, times: Samples): Figure {
-  const { median, min, max, quantiles } = times;
-  const floor = { name: "the least election timeout", value: electionMs };
-  return { ...failoverOf(loss, voters), value: median, spread: [min, max], quantiles, floor };
 }

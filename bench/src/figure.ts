@@ -2,12 +2,7 @@ import { Samples } from "./samples.ts";
 
 /** A measured figure, with its floor from the same run. */
 export interface Figure extends CallCosts {
-  /**
-   * Which of the five figures it belongs to, or whether it is a count, a cost that changes with growth, a
-   * comparison of the store's own thread with the caller's or of the store with Redis, or about HTTP
-   * servers with a rate limit, keys that expire together, large commands, the replicated SQLite, a
-   * group on a slow network, or earlier releases.
-   */
+  /** The kind of figure, by which tables and charts choose theirs. */
   readonly group:
     | "elections"
     | "latency"
@@ -15,13 +10,12 @@ export interface Figure extends CallCosts {
     | "catch-up"
     | "messages"
     | "counts"
-    | "growth"
+    | "costs"
     | "thread"
     | "redis"
     | "requests"
     | "expiry"
     | "large"
-    | "sqlite"
     | "network"
     | "releases";
   /** What was measured, in which setting. */
@@ -56,9 +50,8 @@ export interface Floor {
   readonly value: number;
 }
 
-/** A limit on a figure itself, on its ratio to its first peer, or on what it adds to that peer. */
+/** A limit on a figure. */
 export interface Target {
-  readonly of: "value" | "ratio" | "added";
   /** An upper limit if less is better, and otherwise a lower one. */
   readonly limit: number;
 }
@@ -88,6 +81,29 @@ export function peerRatioOf(figure: Figure, peer: PeerValue): number {
   return figure.better === "less" ? peer.value / figure.value : figure.value / peer.value;
 }
 
+/** A ratio to a peer, and how far it can be trusted. */
+export interface Comparison {
+  readonly value: number;
+  readonly spread: readonly [number, number];
+  /** Whether the range includes 1, so that the difference may be noise. */
+  readonly isLevel: boolean;
+}
+
+/**
+ * Compares the product with `peer`, unless either had only a single trial. The range reaches from the
+ * product's worst round beside the peer's best, to the reverse. With five independent rounds each, equal
+ * systems are level in 125 of 126 runs. For turns in pairs, the range is the middle half of their ratios.
+ */
+export function compare(figure: Figure, peer: PeerValue): Comparison | undefined {
+  const [above, below] =
+    figure.better === "more" ? [figure.spread, peer.spread] : [peer.spread, figure.spread];
+  if (above === undefined || below === undefined) return undefined;
+  const pairs = peer.ratios && new Samples(peer.ratios);
+  const low = pairs?.percentile(25) ?? above[0] / below[1];
+  const high = pairs?.percentile(75) ?? above[1] / below[0];
+  return { value: peerRatioOf(figure, peer), spread: [low, high], isLevel: low <= 1 && high >= 1 };
+}
+
 /** Figures as a readable table. */
 export function formatFigures(figures: readonly Figure[]): string {
   const rows = figures.map((figure) => {
@@ -110,6 +126,7 @@ export function formatPeers(figures: readonly Figure[]): string {
   const rows = figures.flatMap((figure) =>
     (figure.peers ?? []).map((peer) => [
       `${peerRatioOf(figure, peer).toPrecision(3)}×`,
+      compare(figure, peer)?.isLevel === true ? "level" : "",
       peer.name,
       figure.name,
       `${short(figure.value)} ${figure.unit}`,
@@ -118,7 +135,7 @@ export function formatPeers(figures: readonly Figure[]): string {
       rangeOf(peer.spread),
     ]),
   );
-  const head = ["ratio", "to", "setting", "Quorate, median", "range", "peer, median", "range"];
+  const head = ["ratio", "", "to", "setting", "Quorate, median", "range", "peer, median", "range"];
   return formatTable(head, rows);
 }
 

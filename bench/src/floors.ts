@@ -1,13 +1,4 @@
-import {
-  closeSync,
-  fdatasync,
-  fdatasyncSync,
-  ftruncateSync,
-  openSync,
-  readSync,
-  rmSync,
-  writeSync,
-} from "node:fs";
+import { closeSync, fdatasync, fdatasyncSync, openSync, rmSync, writeSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
@@ -56,41 +47,6 @@ export function loneWriteFloorOf(timesMs: readonly number[]): Floor {
   return { name: "data sync + round trip", value: new Samples(timesMs).median };
 }
 
-/** Sequential writing with one sync at the end, in bytes per second. */
-export function measureDiskBandwidth(dir: string, bytes: number): number {
-  const path = join(dir, "floor-bandwidth");
-  const fd = openSync(path, "w+");
-  const chunk = Buffer.alloc(1 << 20, 1);
-  try {
-    ftruncateSync(fd, bytes);
-    const start = performance.now();
-    for (let done = 0; done < bytes; done += chunk.length) writeSync(fd, chunk);
-    fdatasyncSync(fd);
-    return bytes / ((performance.now() - start) / 1000);
-  } finally {
-    closeSync(fd);
-    rmSync(path, { force: true });
-  }
-}
-
-/** Sequential reading of data that was just written, in bytes per second. */
-export function measureReadBandwidth(dir: string, bytes: number): number {
-  const path = join(dir, "floor-read");
-  const fd = openSync(path, "w+");
-  const chunk = Buffer.alloc(1 << 20, 1);
-  try {
-    for (let done = 0; done < bytes; done += chunk.length) writeSync(fd, chunk);
-    const start = performance.now();
-    for (let done = 0; done < bytes; done += chunk.length) {
-      readSync(fd, chunk, 0, chunk.length, done);
-    }
-    return bytes / ((performance.now() - start) / 1000);
-  } finally {
-    closeSync(fd);
-    rmSync(path, { force: true });
-  }
-}
-
 /** A TCP round trip of 64 bytes to another process on loopback, in milliseconds. */
 export async function measureRoundTrip(count: number): Promise<Samples> {
   return withEcho(async (socket) => {
@@ -103,20 +59,6 @@ export async function measureRoundTrip(count: number): Promise<Samples> {
       times.push(performance.now() - start);
     }
     return new Samples(times);
-  });
-}
-
-/** Bytes per second through a loopback connection to another process and back. */
-export async function measureLoopbackBandwidth(bytes: number): Promise<number> {
-  return withEcho(async (socket) => {
-    const chunk = Buffer.alloc(1 << 20, 1);
-    const start = performance.now();
-    const back = received(socket, bytes);
-    for (let done = 0; done < bytes; done += chunk.length) {
-      if (!socket.write(chunk)) await new Promise<void>((resolve) => socket.once("drain", resolve));
-    }
-    await back;
-    return bytes / ((performance.now() - start) / 1000);
   });
 }
 

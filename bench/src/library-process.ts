@@ -1,11 +1,10 @@
 import { constants, PerformanceObserver } from "node:perf_hooks";
 import type * as Quorate from "@quorate/app";
-import { BufferMeter } from "./counts/buffer-meter.ts";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 import { type Counted, counter, load } from "./workload.ts";
 
 /** How to set up a replica of any build. Its process loads no other build than `library`. */
-export interface LibraryConfig extends Omit<ReplicaConfig, "settings"> {
+export interface LibraryConfig extends Omit<ReplicaConfig, "settings" | "isCounted"> {
   readonly library: string;
   readonly keepsCommands: boolean;
   /** The size of the objects that stand for an application's heap. */
@@ -14,8 +13,6 @@ export interface LibraryConfig extends Omit<ReplicaConfig, "settings"> {
 
 const live: object[] = [];
 let fullCount = 0;
-let freedBytes = 0;
-let meter: BufferMeter | undefined;
 
 function fillHeap(bytes: number): void {
   const usedBytes = (): number => {
@@ -41,38 +38,16 @@ function countCollections(): void {
   }).observe({ entryTypes: ["gc"] });
 }
 
-/** The library frees buffers with `transfer`, which it looks up before a replica starts. */
-function countFreedBytes(): void {
-  const transfer: unknown = Reflect.get(ArrayBuffer.prototype, "transfer");
-  if (typeof transfer !== "function") return;
-  Reflect.set(ArrayBuffer.prototype, "transfer", function (this: ArrayBuffer, length?: number) {
-    const { byteLength } = this;
-    const result: unknown = Reflect.apply(transfer, this, [length]);
-    if (length === 0) freedBytes += byteLength;
-    return result;
-  });
-}
-
 async function handle(replica: Counted, command: Command): Promise<Reply> {
-  if (command.kind === "load") return { kind: "load", result: await load([replica], command) };
+  if (command.kind === "load") return { kind: "load", result: await load(replica, command) };
   if (command.kind === "collections") return { kind: "collections", fullCount };
-  if (command.kind === "watch-allocations") {
-    meter = new BufferMeter();
-    freedBytes = 0;
-    return { kind: "watching" };
-  }
-  if (command.kind === "buffers" && meter !== undefined) {
-    const leftBytes = meter.stop();
-    return { kind: "buffers", allocatedBytes: leftBytes + freedBytes, leftBytes };
-  }
   const { role, appliedIndex, commitIndex, leader } = replica.status();
   return { kind: "status", role, appliedIndex, commitIndex, leader };
 }
 
 async function main(config: LibraryConfig): Promise<void> {
-  const { library, keepsCommands, liveBytes, isCounted, ...options } = config;
+  const { library, keepsCommands, liveBytes, ...options } = config;
   if (liveBytes > 0) fillHeap(liveBytes);
-  if (isCounted === true) countFreedBytes();
   countCollections();
   // oxlint-disable-next-line typescript/no-unsafe-assignment -- every build has this function
   const { startReplica }: typeof Quorate = await import(library);

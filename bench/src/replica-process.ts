@@ -3,12 +3,8 @@ import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Replica, type ReplicaEvent, startReplica } from "@quorate/app";
 import { BulkState } from "./bulk-state.ts";
-import {
-  type ReplicaAllocations,
-  ReplicaMeters,
-  watchAllocations,
-} from "./counts/replica-meters.ts";
-import type { Command, Reply, ReplicaConfig, Usage } from "./replica-protocol.ts";
+import { ReplicaMeters } from "./counts/replica-meters.ts";
+import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 import { counter, load } from "./workload.ts";
 
 /**
@@ -49,17 +45,6 @@ function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }
 
-function usage(): Usage {
-  const { rss, heapUsed, arrayBuffers } = process.memoryUsage();
-  const { user, system } = process.cpuUsage();
-  return {
-    rssBytes: rss,
-    heapUsedBytes: heapUsed,
-    arrayBufferBytes: arrayBuffers,
-    cpuMicroseconds: user + system,
-  };
-}
-
 /** The name under which the time of an event is stored. */
 function nameOf(event: ReplicaEvent): string {
   return "peer" in event ? `${event.kind} ${event.peer}` : event.kind;
@@ -69,14 +54,13 @@ function nameOf(event: ReplicaEvent): string {
 interface Notes {
   readonly events: EventTimes;
   readonly meters: ReplicaMeters | undefined;
-  endAllocations: (() => ReplicaAllocations) | undefined;
 }
 
 async function handle(replica: Bench, command: Command, notes: Notes): Promise<Reply> {
   switch (command.kind) {
     case "load": {
       const isOver = (): boolean => command.until !== undefined && command.until in notes.events;
-      return { kind: "load", result: await load([replica], command, isOver) };
+      return { kind: "load", result: await load(replica, command, isOver) };
     }
     case "status": {
       const { role, appliedIndex, commitIndex, leader } = replica.status();
@@ -88,13 +72,6 @@ async function handle(replica: Bench, command: Command, notes: Notes): Promise<R
       if (notes.meters === undefined) throw new Error("this replica is not counted");
       return { kind: "counts", counts: notes.meters.read() };
     }
-    case "watch-allocations":
-      notes.endAllocations = watchAllocations();
-      return { kind: "watching" };
-    case "allocations": {
-      if (notes.endAllocations === undefined) throw new Error("allocations are not watched");
-      return { kind: "allocations", allocations: notes.endAllocations() };
-    }
     case "reach":
       return { kind: "reached", atMs: await reach(replica, command.index) };
     case "events":
@@ -102,7 +79,7 @@ async function handle(replica: Bench, command: Command, notes: Notes): Promise<R
     case "snapshot":
       return { kind: "snapshot", bytes: (await replica.snapshot({ timeoutMs: 600_000 })).bytes };
     case "usage":
-      return { kind: "usage", usage: usage() };
+      return { kind: "usage", usage: { heapUsedBytes: process.memoryUsage().heapUsed } };
     case "collect-garbage":
       globalThis.gc?.();
       return { kind: "collected" };
@@ -114,19 +91,11 @@ async function handle(replica: Bench, command: Command, notes: Notes): Promise<R
 
 async function main(config: ReplicaConfig): Promise<void> {
   const { isCounted = false, settings = {}, ...options } = config;
-  const { state, snapshots, keepsLog = false, hasMetrics = false, ...others } = settings;
+  const { stateBytes, snapshots, keepsLog = false } = settings;
   const meters = isCounted ? new ReplicaMeters(resolve(config.dataDir)) : undefined;
-  const notes: Notes = { events: {}, meters, endAllocations: undefined };
-  const stateMachine = state === undefined ? counter(keepsLog) : new BulkState(state);
-  const metrics = hasMetrics ? new (await import("@quorate/server")).NodeMetrics() : undefined;
-  const replica = await startReplica({
-    ...{ ...options, ...others, ...snapshots, stateMachine },
-    observer: metrics?.observer,
-  });
-  if (metrics !== undefined) {
-    metrics.watch(replica);
-    setInterval(() => void metrics.text(), 1000);
-  }
+  const notes: Notes = { events: {}, meters };
+  const stateMachine = stateBytes === undefined ? counter(keepsLog) : new BulkState(stateBytes);
+  const replica = await startReplica({ ...options, ...snapshots, stateMachine });
   replica.subscribe((event) => {
     (notes.events[nameOf(event)] ??= []).push(nowMs());
   });

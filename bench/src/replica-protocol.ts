@@ -1,4 +1,4 @@
-import type { ReplicaAllocations, ReplicaCounts } from "./counts/replica-meters.ts";
+import type { ReplicaCounts } from "./counts/replica-meters.ts";
 import type { SnapshotOptions } from "@quorate/app";
 
 /** How to set up a measured replica. */
@@ -15,24 +15,12 @@ export interface ReplicaConfig {
 
 /** How a measured replica differs from the default one. */
 export interface ReplicaSettings {
-  /** A large state; without this, commands are counted. */
-  readonly state?: BulkSettings;
+  /** The size of a state that consists only of bytes to be streamed. */
+  readonly stateBytes?: number;
   /** Whether to take no snapshots of the count, so that the log keeps all its entries. */
   readonly keepsLog?: boolean;
-  /** The size of the flight recorder, in bytes. */
-  readonly flightRecorderBytes?: number;
-  /** Whether there are metrics, which are then read once a second. */
-  readonly hasMetrics?: boolean;
   /** The limits must be finite, since they are sent as JSON. */
   readonly snapshots?: SnapshotOptions;
-}
-
-/** A state that consists only of bytes to be streamed. */
-export interface BulkSettings {
-  /** Whether the state is saved by the replica, or is stored by the state machine itself. */
-  readonly kind: "memory" | "durable";
-  /** The size of a snapshot. */
-  readonly bytes: number;
 }
 
 /** The commands of the parent to a replica's process. */
@@ -51,12 +39,7 @@ export type Command =
   | { readonly kind: "first-commit"; readonly besides: number }
   /** Requests the counts so far. The replica must have been started with counting. */
   | { readonly kind: "counts" }
-  /** Starts to count allocations, until the result is requested. */
-  | { readonly kind: "watch-allocations" }
-  | { readonly kind: "allocations" }
   | { readonly kind: "reach"; readonly index: number }
-  /** Ends `watch-allocations` in a replica for large commands. */
-  | { readonly kind: "buffers" }
   | { readonly kind: "collections" }
   | { readonly kind: "events" }
   | { readonly kind: "snapshot" }
@@ -77,12 +60,7 @@ export interface LoadResult {
 
 /** What a process has used. */
 export interface Usage {
-  readonly rssBytes: number;
   readonly heapUsedBytes: number;
-  /** The contents of array buffers, which are not on the heap. */
-  readonly arrayBufferBytes: number;
-  /** The processor time of all its threads since it started, in microseconds. */
-  readonly cpuMicroseconds: number;
 }
 
 /** The answers of a replica's process. */
@@ -98,19 +76,16 @@ export type Reply =
     }
   | { readonly kind: "first-commit"; readonly atMs: number }
   | { readonly kind: "counts"; readonly counts: ReplicaCounts }
-  | { readonly kind: "watching" }
-  | { readonly kind: "allocations"; readonly allocations: ReplicaAllocations }
   /** The given index has been applied. Times are in milliseconds since 1970, with fractions. */
   | { readonly kind: "reached"; readonly atMs: number }
   /** The times of events, by name: the kind of the event, and the peer if there is one. */
   | { readonly kind: "events"; readonly timesMs: Readonly<Record<string, readonly number[]>> }
   | { readonly kind: "snapshot"; readonly bytes: number }
   | { readonly kind: "usage"; readonly usage: Usage }
-  | { readonly kind: "buffers"; readonly allocatedBytes: number; readonly leftBytes: number }
   | { readonly kind: "collections"; readonly fullCount: number }
   | { readonly kind: "collected" }
   | { readonly kind: "served"; readonly atMs: number }
-  /** The groups that a host leads, numbered from 1. The product also tells how many frames it has sent. */
-  | { readonly kind: "host-status"; readonly led: readonly number[]; readonly frames?: number }
+  /** The groups that a host leads, numbered from 1. */
+  | { readonly kind: "host-status"; readonly led: readonly number[] }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly reason: string };

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { dirname } from "node:path";
@@ -6,6 +7,8 @@ import type { MissingPeer } from "./peers/peer-figures.ts";
 
 /** The measurements of a run, and where they were made: this is the JSON file for programs. */
 export interface Report {
+  /** The measured commit. It ends in `-dirty` if tracked files differed from it. */
+  readonly commit: string;
   readonly machine: {
     /** The version of Node.js. */
     readonly node: string;
@@ -32,7 +35,18 @@ export function newReport(
     cores: cpus().length,
     memoryBytes: totalmem(),
   };
-  return { machine, effort, figures, missing };
+  const git = spawnSync("git", ["describe", "--always", "--dirty", "--exclude=*"], {
+    encoding: "utf8",
+  });
+  const commit = git.status === 0 ? git.stdout.trim() : "unknown";
+  return { commit, machine, effort, figures, missing };
+}
+
+/** Says in one line what was measured, and where. */
+export function sourceOf({ commit, machine, effort }: Report): string {
+  const { processor = "unknown processor", cores, node } = machine;
+  const how = effort === "quick" ? ", a quick run" : "";
+  return `Commit ${commit}, ${processor}, ${cores} cores, Node.js ${node}${how}.`;
 }
 
 /** Writes `report` to the file at `path`, including the ratios that follow from its figures. */

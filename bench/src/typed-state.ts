@@ -48,7 +48,7 @@ export async function measureTypedState(keyCount: number): Promise<Figure[]> {
     const { median, min, max } = new Samples(rounds.map((round) => round[at] ?? Number.NaN));
     const name = `typed state, ${keyCount} keys: ${what}`;
     return {
-      group: "growth",
+      group: "costs",
       name,
       value: median,
       unit: at === 0 ? "µs" : "ms",

@@ -1,13 +1,12 @@
 import { join } from "node:path";
 import type { Figure } from "./figure.ts";
-import { firstWrites, firstWritesName } from "./first-writes.ts";
 import {
   loneWriteFloorOf,
   measureDataSync,
   measureLoneWriteFloor,
   measureRoundTrip,
 } from "./floors.ts";
-import { ReplicaGroup, withGroup } from "./replica-group.ts";
+import { ReplicaGroup } from "./replica-group.ts";
 import { inSteps } from "./progress.ts";
 import type { LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
@@ -24,8 +23,11 @@ interface Load {
 export interface Effort {
   readonly rounds: number;
   readonly secondsPerLoad: number;
+  /** The longest time of each load of the warm-up. */
+  readonly warmUpSecondsMax: number;
   readonly loneWrites: number;
-  readonly elections: number;
+  /** The size of the snapshot with which a follower catches up. */
+  readonly snapshotBytes: number;
 }
 
 /** The default tick. With a shorter one, busy processes on few cores could lose their leader. */
@@ -41,37 +43,27 @@ export const warmUp = [
   { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
 ] as const;
 
-/** The load under which groups of all sizes are compared, and further loads for three voters. */
+/** The load under which groups of all sizes are compared. */
 const commonLoad = [256, 16] as const;
-const furtherLoads = [
-  [64, 16],
-  [1024, 16],
-  [256, 256],
-  [1024, 256],
-  [256, 4096],
-] as const;
 
 /**
  * Measures the whole product: a separate process for each replica, real files, data sync on, loopback. Groups
  * of three, five and seven voters take turns, and those that wait only send heartbeats.
  */
 export async function measureWhole(dir: string, effort: Effort): Promise<Figure[]> {
-  const figures = await measureFirstWrites(dir, effort);
+  const figures: Figure[] = [];
   const groups: ReplicaGroup[] = [];
   try {
     for (const voters of inSteps([3, 5, 7], 0, 0.5)) {
       const group = await ReplicaGroup.start(voters, join(dir, `voters-${voters}`), tickMs);
       groups.push(group);
-      for (const { setting, ...length } of warmUp) {
+      for (const { setting, writes, seconds } of warmUp) {
+        const length = { writes, seconds: Math.min(seconds, effort.warmUpSecondsMax) };
         await loadOnce(group, await group.leader(), { ...setting, ...length });
       }
     }
     figures.push(...(await measureLoneWrites(groups, dir, effort)));
     figures.push(...(await measureSaturated(groups, commonLoad, dir, effort)));
-    for (const group of groups.splice(1)) await group.close();
-    for (const load of inSteps(furtherLoads, 0.7)) {
-      figures.push(...(await measureSaturated(groups, load, dir, effort)));
-    }
   } finally {
     await Promise.all(groups.map((group) => group.close()));
   }
@@ -111,22 +103,6 @@ async function inTurns(
     floors.push(await measureFloor());
   }
   return { results, floors };
-}
-
-/** The first writes of new processes, in a new group for every round. */
-async function measureFirstWrites(dir: string, effort: Effort): Promise<Figure[]> {
-  const voters = 3;
-  const loads: LoadResult[] = [];
-  const floors: number[] = [];
-  for (let round = 0; round < effort.rounds; round++) {
-    const start = (groupDir: string): Promise<ReplicaGroup> =>
-      ReplicaGroup.start(voters, groupDir, tickMs);
-    await withGroup(dir, start, async (group) => {
-      loads.push(await firstWrites(group));
-      floors.push(await measureLoneWriteFloor(dir));
-    });
-  }
-  return latencyFigures(firstWritesName(voters), loads, floors);
 }
 
 /** The median and the 99th percentile of the writes in `loads`, with one load and one floor per round. */

@@ -12,7 +12,6 @@ const nothing = new Uint8Array(0);
 export function counter(keepsLog: boolean): StateMachine<undefined, number> {
   let count = 0;
   return {
-    keepsCommands: false,
     apply(entries: readonly Entry[]): Uint8Array[] {
       count += entries.length;
       return entries.map(() => nothing);
@@ -32,9 +31,9 @@ export function counter(keepsLog: boolean): StateMachine<undefined, number> {
   };
 }
 
-/** Keeps `clients` proposals in progress on each replica until `writes` are made, or `seconds` are over. */
+/** Keeps `clients` proposals in progress until `writes` are made, or `seconds` are over. */
 export async function load(
-  replicas: readonly Counted[],
+  replica: Counted,
   command: Command & { kind: "load" },
   isOver: () => boolean = () => false,
 ): Promise<LoadResult> {
@@ -43,7 +42,7 @@ export async function load(
   const start = performance.now();
   const end = start + command.seconds * 1000;
   let left = command.writes;
-  const client = async (replica: Counted): Promise<void> => {
+  const client = async (): Promise<void> => {
     // The clock is read twice for a write, as by the clients of the other systems.
     for (let began = performance.now(); left > 0 && began < end; began = performance.now()) {
       if (isOver()) return;
@@ -52,9 +51,7 @@ export async function load(
       times.push(performance.now() - began);
     }
   };
-  await Promise.all(
-    replicas.flatMap((replica) => Array.from({ length: command.clients }, () => client(replica))),
-  );
+  await Promise.all(Array.from({ length: command.clients }, client));
   const seconds = (performance.now() - start) / 1000;
   const samples = new Samples(times);
   const { median } = samples;

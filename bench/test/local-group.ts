@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Replica, startReplica } from "@quorate/app";
-import { CopyMeter } from "../src/counts/copy-meter.ts";
+import { CopyMeter } from "./copy-meter.ts";
 import { FileMeter } from "../src/counts/file-meter.ts";
 import { FrameMeter } from "../src/counts/frame-meter.ts";
 import { freePorts } from "@quorate/app/testing";

@@ -33,7 +33,13 @@ test("--round-trip delays the writes of every system, and reports the router's w
   const processes = testProcesses();
   const systems = { product: librarySystem(), peers: [checkoutSystem(root)] };
   const setting = { clients: 1, bytes: 16 };
-  const effort = { rounds: 1, secondsPerLoad: 0.3, loneWrites: 0, elections: 0 };
+  const effort = {
+    rounds: 1,
+    secondsPerLoad: 0.3,
+    warmUpSecondsMax: 0,
+    loneWrites: 0,
+    snapshotBytes: 0,
+  };
   const plan = { settings: [setting], warmUp: [], effort, roundTripMs: 50 };
   const { failed } = await measureTurns(systems, plan, processes.directory(), () => {});
   expect(failed).toEqual([]);

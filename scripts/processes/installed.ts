@@ -18,7 +18,7 @@ export interface CondaPackage {
   readonly variable: string;
 }
 
-/** The Redis that benchmarks are tested with. */
+/** The Redis that the page on performance is measured with, and that benchmarks are tested with. */
 export const redis: CondaPackage = {
   name: "redis-server",
   version: "8.8.0",

@@ -33,7 +33,7 @@ export function planRelease(tree: readonly SourceText[], day: string, next?: str
 }
 
 function withVersion({ path, text }: SourceText, version: string): readonly SourceText[] {
-  const isManifest = /(^|\/)package\.json$/.test(path) && !path.startsWith("bench/peers/");
+  const isManifest = /(^|\/)package\.json$/.test(path);
   if (!isManifest && path !== "packages/server/src/version.ts") return [];
   const place = /(?<=(?:"(?:version|quorate|@quorate\/[\w-]+)":|version =) ")[\d.]+(?=")/g;
   return [{ path, text: text.replace(place, version) }];

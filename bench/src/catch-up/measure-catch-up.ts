@@ -1,59 +1,80 @@
-import type { Figure } from "../figure.ts";
-import { inSteps } from "../progress.ts";
-import { measureConflicts } from "./conflicts.ts";
-import { type Gap, measureGap } from "./entries-behind.ts";
-import { measureSnapshotGap, type SnapshotGap } from "./snapshot-behind.ts";
+import { catchUp, type Lag, lastMsOf, leaveBehind } from "./lagging-follower.ts";
+import { log } from "../progress.ts";
+import { ReplicaGroup, withGroup } from "../replica-group.ts";
+import { Competitors } from "../peers/competitors.ts";
+import { buildPeers } from "../peers/peer-builds.ts";
+import { figureBeside, type PeerFigures } from "../peers/peer-figures.ts";
+import { checkoutSystem, peerSystem } from "../peers/turns.ts";
+import { hashicorp } from "../peers/whole-peers.ts";
+import { type Effort, tickMs } from "../whole-figures.ts";
+import { measureSnapshotGap } from "./snapshot-behind.ts";
 
-/** How thoroughly to measure catching up. */
-export interface CatchUpEffort {
-  readonly gaps: readonly Gap[];
-  /** The number of terms in a conflicting tail. */
-  readonly conflictTerms: number;
-  readonly snapshots: readonly SnapshotGap[];
+/** A system that takes part in a run. */
+interface System {
+  readonly name: string;
+  readonly start: (dir: string) => Promise<ReplicaGroup>;
+  /** Starts the follower, and resolves with the seconds that it takes to catch up. */
+  readonly time: (group: ReplicaGroup, lag: Lag) => Promise<number>;
 }
 
-const gibi = 2 ** 30;
-/** More than any machine can copy in a second. */
-const boundless = 2 ** 40;
-
-/** The effort with which documented figures are measured. */
-export const fullCatchUp: CatchUpEffort = {
-  gaps: [
-    { count: 1000, bytes: 16, rounds: 5, prepared: false },
-    { count: 100_000, bytes: 16, rounds: 5, prepared: false },
-    { count: 50_000, bytes: 4096, rounds: 3, prepared: false },
-    { count: 10_000_000, bytes: 16, rounds: 1, prepared: true },
-  ],
-  conflictTerms: 200,
-  snapshots: [
-    { bytes: gibi, kind: "memory", bytesPerSecond: boundless },
-    { bytes: gibi, kind: "durable", bytesPerSecond: boundless },
-    { bytes: gibi, kind: "memory", bytesPerSecond: undefined },
-  ],
+const product: System = {
+  name: "Quorate",
+  start: (dir) => ReplicaGroup.start(3, dir, tickMs, { keepsLog: true }),
+  time: catchUp,
 };
 
-/** The same on a smaller scale: for a first impression, not for real figures. */
-export const quickCatchUp: CatchUpEffort = {
-  gaps: [
-    { count: 1000, bytes: 16, rounds: 2, prepared: false },
-    { count: 20_000, bytes: 16, rounds: 2, prepared: false },
-    { count: 5000, bytes: 4096, rounds: 1, prepared: false },
-    { count: 300_000, bytes: 16, rounds: 1, prepared: true },
-  ],
-  conflictTerms: 50,
-  snapshots: [
-    { bytes: gibi / 8, kind: "memory", bytesPerSecond: boundless },
-    { bytes: gibi / 8, kind: "durable", bytesPerSecond: boundless },
-  ],
-};
-
-/** Measures how fast followers of a whole group catch up when they come back, and what that costs. */
-export async function measureCatchUp(dir: string, effort: CatchUpEffort): Promise<Figure[]> {
-  const figures: Figure[] = [];
-  for (const gap of inSteps(effort.gaps, 0, 0.5)) figures.push(...(await measureGap(dir, gap)));
-  figures.push(await measureConflicts(dir, effort.conflictTerms));
-  for (const gap of inSteps(effort.snapshots, 0.5)) {
-    figures.push(...(await measureSnapshotGap(dir, gap)));
+/** Measures how fast a restarted follower catches up, beside hashicorp/raft or else beside `checkout`. */
+export async function measureCatchUp(
+  dir: string,
+  { rounds, snapshotBytes }: Effort,
+  checkout: string | undefined,
+): Promise<PeerFigures> {
+  const { built, missing } = await buildPeers(checkout === undefined ? [hashicorp] : [], log);
+  const peers = built.map(({ peer, program }): System => ({
+    time: timePeer,
+    ...peerSystem(peer.name, program),
+  }));
+  if (checkout !== undefined) {
+    peers.push({ time: catchUp, ...checkoutSystem(checkout, { keepsLog: true }) });
   }
-  return figures;
+  const near = await measureGap(dir, 100_000, rounds, peers);
+  const far = await measureGap(dir, 1_000_000, rounds, []);
+  return {
+    figures: [...near.figures, ...far.figures, ...(await measureSnapshotGap(dir, snapshotBytes))],
+    missing: [...missing, ...near.missing],
+  };
+}
+
+/** Each turn has a new group, or the follower would also have to replay the entries of earlier rounds. */
+async function measureGap(
+  dir: string,
+  count: number,
+  rounds: number,
+  peers: readonly System[],
+): Promise<PeerFigures> {
+  const sampled = (system: System): System & { samples: number[] } => ({ samples: [], ...system });
+  const [own, others] = [sampled(product), peers.map(sampled)];
+  const name = `${count} entries of 16 B behind`;
+  const field = new Competitors(own);
+  for (let round = 1; round <= rounds; round++) {
+    log(`${name}, round ${round} of ${rounds}`);
+    for (const system of [own, ...others]) {
+      await field.attempt(system, () =>
+        withGroup(dir, system.start, async (group) => {
+          system.samples.push(
+            count / (await system.time(group, await leaveBehind(group, count, 16))),
+          );
+        }),
+      );
+    }
+  }
+  const what = { group: "catch-up", name, unit: "entries/s", better: "more" } as const;
+  return { figures: [figureBeside(what, Number, own, others)], missing: field.failed };
+}
+
+/** The time begins when the first entries arrive: a leader may pause for seconds before it tries again. */
+async function timePeer(group: ReplicaGroup, { follower, index }: Lag): Promise<number> {
+  await group.startReplica(follower);
+  const { atMs } = await group.ask(follower, { kind: "reach", index }, "reached");
+  return (atMs - (await lastMsOf(group, follower, "first-append"))) / 1000;
 }

@@ -1,6 +1,6 @@
 import { parse, View } from "vega";
 import { compile, type Config, type TopLevelSpec } from "vega-lite";
-import type { Report } from "../report.ts";
+import { type Report, sourceOf } from "../report.ts";
 
 /** A chart, without the style that all charts share. */
 export interface Card {
@@ -59,10 +59,4 @@ export async function drawCard({ title, notes, plot }: Card, report: Report): Pr
   const subtitle = [...notes, sourceOf(report)];
   const { spec } = compile({ ...plot, title: { text: title, subtitle } }, { config });
   return `${await new View(parse(spec), { renderer: "none" }).toSVG()}\n`;
-}
-
-function sourceOf({ machine, effort }: Report): string {
-  const { processor = "unknown processor", cores, node } = machine;
-  const how = effort === "quick" ? ", a quick run" : "";
-  return `${processor}, ${cores} cores, Node.js ${node}${how}.`;
 }

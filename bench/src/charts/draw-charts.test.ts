@@ -57,7 +57,7 @@ const network: readonly Figure[] = ["store", "etcd"].flatMap((system) =>
 
 function newReport(figures: readonly Figure[]): Report {
   const machine = { node: "v20", kernel: "6", processor: "a processor", cores: 2, memoryBytes: 1 };
-  return { machine, effort: "quick", figures, missing: [] };
+  return { commit: "abc", machine, effort: "quick", figures, missing: [] };
 }
 
 async function draw(

@@ -18,10 +18,10 @@ interface Chart {
 }
 
 const charts: readonly Chart[] = [
-  { file: "throughput.svg", cardOf: throughputChart, source: "--peers --whole" },
-  { file: "lone-write.svg", cardOf: latencyChart, source: "--peers --whole" },
-  { file: "core.svg", cardOf: coreChart, source: "--peers --core" },
-  { file: "elections.svg", cardOf: electionChart, source: "--core" },
+  { file: "throughput.svg", cardOf: throughputChart, source: "--peers" },
+  { file: "lone-write.svg", cardOf: latencyChart, source: "--peers" },
+  { file: "core.svg", cardOf: coreChart, source: "--core" },
+  { file: "elections.svg", cardOf: electionChart, source: "--elections" },
   { file: "messages.svg", cardOf: loadChart, source: "--counts" },
   { file: "overload.svg", cardOf: overloadChart, source: "--network" },
 ];

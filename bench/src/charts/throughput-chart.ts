@@ -1,9 +1,8 @@
 import type { Report } from "../report.ts";
 import { type Card, plotWidth } from "./card.ts";
-import { settingOf } from "./setting.ts";
 import { systemsOf, valuesOf } from "./systems.ts";
 
-/** The write throughput of many clients, for the product and its peers, with a panel for each size. */
+/** The write throughput of many clients, for the product and its peers. */
 export function throughputChart(report: Report): Card | undefined {
   const figures = report.figures.filter(
     ({ group, name, unit, peers = [] }) =>
@@ -15,7 +14,7 @@ export function throughputChart(report: Report): Card | undefined {
   if (figures.length === 0) return undefined;
   const values = figures.flatMap((figure) =>
     valuesOf(figure).map(({ name: system, value, spread: [least, most] = [value, value] }) => ({
-      ...settingOf(figure),
+      load: figure.name.replace(/.*voters, /, ""),
       system,
       value,
       least,
@@ -31,20 +30,16 @@ export function throughputChart(report: Report): Card | undefined {
     ],
     plot: {
       data: { values },
-      facet: { column: { field: "bytes", header: { labelExpr: "datum.value + ' B'" } } },
-      resolve: { scale: { y: "independent" } },
-      spec: {
-        width: plotWidth / new Set(values.map(({ bytes }) => bytes)).size - 40,
-        encoding: {
-          x: { field: "clients", type: "ordinal", axis: { labelAngle: 0 } },
-          xOffset: bySystem,
-          y: { type: "quantitative", title: "entries/s", axis: { format: "~s", tickCount: 5 } },
-        },
-        layer: [
-          { mark: "bar", encoding: { y: { field: "value" }, color: bySystem } },
-          { mark: "rule", encoding: { y: { field: "least" }, y2: { field: "most" } } },
-        ],
+      width: plotWidth,
+      encoding: {
+        x: { field: "load", sort: null, title: null, axis: { labelAngle: 0 } },
+        xOffset: bySystem,
+        y: { type: "quantitative", title: "entries/s", axis: { format: "~s", tickCount: 5 } },
       },
+      layer: [
+        { mark: "bar", encoding: { y: { field: "value" }, color: bySystem } },
+        { mark: "rule", encoding: { y: { field: "least" }, y2: { field: "most" } } },
+      ],
     },
   };
 }

@@ -1,10 +1,8 @@
-import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import { forkReplica } from "../replica-channel.ts";
-import { collectionFlags } from "./buffer-meter.ts";
 import { Counted } from "./counted.ts";
-import type { ReplicaAllocations, ReplicaCounts } from "./replica-meters.ts";
+import type { ReplicaCounts } from "./replica-meters.ts";
 
 /** The writes during a count. */
 export interface CountedLoad {
@@ -21,8 +19,14 @@ const warmUp = { clients: 64, bytes: 16, writes: 20_000 };
 /** A load ends with the leader's answer; after this time, the others have finished their part, too. */
 const settleMs = 300;
 
-/** How many heartbeats a leader sends to each follower per second. */
-export const heartbeatsPerSecond: number = 1000 / tickMs;
+/** With these flags, Node.js collects no garbage for a while, unless it is told to. */
+const collectionFlags: readonly string[] = [
+  "--expose-gc",
+  "--min-semi-space-size=256",
+  "--max-semi-space-size=256",
+  // Otherwise V8 collects by the clock, so a count that takes long on a busy machine would fail.
+  "--no-memory-reducer",
+];
 
 /** Starts a group in which everything that its processes do is counted. */
 export function startCounted(size: number, dir: string): Promise<ReplicaGroup> {
@@ -34,16 +38,6 @@ export function startCounted(size: number, dir: string): Promise<ReplicaGroup> {
 /** Starts a replica that collects no garbage for a while, so that its allocations can be counted. */
 export const launchUncollected: Launch = (processes, id, cluster, dataDir) =>
   forkReplica(processes, { id, cluster, dataDir, tickMs }, collectionFlags);
-
-/** Starts a group whose allocations can be counted. */
-export function startForAllocations(size: number, dir: string): Promise<ReplicaGroup> {
-  return startWarm(size, dir, launchUncollected);
-}
-
-/** Starts a group that never shortens its logs. */
-export function startKeepingLog(size: number, dir: string): Promise<ReplicaGroup> {
-  return ReplicaGroup.start(size, dir, tickMs, { keepsLog: true });
-}
 
 async function startWarm(size: number, dir: string, launch: Launch): Promise<ReplicaGroup> {
   const group = await ReplicaGroup.launch(launch, size, dir);
@@ -61,35 +55,6 @@ export async function countLoad(
   const before = await readCounts(group);
   await write(group, leader, load);
   return new Counted({ leader, before, after: await readCounts(group), per: load.writes });
-}
-
-/** What the processes of `group` do per second without a load, measured for `seconds`. */
-export async function countIdle(
-  group: ReplicaGroup,
-  seconds: number,
-): Promise<Counted<ReplicaCounts>> {
-  const leader = await group.leader();
-  const before = await readCounts(group);
-  const start = performance.now();
-  await delay(seconds * 1000);
-  const after = await readCounts(group);
-  return new Counted({ leader, before, after, per: (performance.now() - start) / 1000 });
-}
-
-/** What the processes of `group` allocate per entry of `load`, including the clients. */
-export async function countAllocations(
-  group: ReplicaGroup,
-  load: CountedLoad,
-): Promise<Counted<ReplicaAllocations>> {
-  const leader = await group.leader();
-  for (const id of group.running) await group.ask(id, { kind: "watch-allocations" }, "watching");
-  await write(group, leader, load);
-  const after = new Map<number, ReplicaAllocations>();
-  for (const id of group.running) {
-    const { allocations } = await group.ask(id, { kind: "allocations" }, "allocations");
-    after.set(id, allocations);
-  }
-  return new Counted({ leader, before: new Map(), after, per: load.writes });
 }
 
 /** Writes, and waits until every replica has applied everything and is quiet again. */

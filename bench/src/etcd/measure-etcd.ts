@@ -1,10 +1,11 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Figure } from "../figure.ts";
-import { buildPeers, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
+import { buildPeers, type Peer, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "../peers/peer-figures.ts";
 import { residentBytesOf } from "../process-memory.ts";
 import { reportShare } from "../progress.ts";
+import { Samples } from "../samples.ts";
 import { etcdBuild, Group, quorateProgram } from "./group.ts";
 
 /** What the client does, and with how many calls at a time. */
@@ -30,7 +31,7 @@ interface System {
 }
 
 const full = { rounds: 5, seconds: 1.5, warmUpSeconds: 2, keyCount: 1_000_000 };
-const quick = { rounds: 1, seconds: 0.5, warmUpSeconds: 0.5, keyCount: 20_000 };
+const quick = { rounds: 2, seconds: 0.5, warmUpSeconds: 0.5, keyCount: 20_000 };
 
 const memberCount = 3;
 const fillSecondsMax = 600;
@@ -38,8 +39,8 @@ const fillSecondsMax = 600;
 const keysPerFill = 100;
 
 const settings: readonly (Setting & { readonly title: string })[] = [
-  ...[1, 64, 256].map((clients) => ({ work: "put", title: "puts", clients }) as const),
-  ...[1, 64].map((clients) => ({ work: "range", title: "linearizable ranges", clients }) as const),
+  ...[1, 256].map((clients) => ({ work: "put", title: "puts", clients }) as const),
+  { work: "range", title: "linearizable ranges", clients: 64 },
   { work: "txn", title: "conditional puts", clients: 64 },
   { work: "watch", title: "from a put to its event at a follower", clients: 1 },
 ];
@@ -49,6 +50,12 @@ const clientBuild: PeerBuild = {
   command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-load", "./load"],
   program: "dist/go/etcd-load",
 };
+
+/** The programs that the comparison needs. */
+export const etcdPeers: readonly Peer[] = [
+  { name: "etcd 3.6", build: etcdBuild },
+  { name: "the Go client", build: clientBuild },
+];
 
 /**
  * Compares three members of `quorate etcd` with three of etcd, in turns, under the same client: etcd's own,
@@ -60,11 +67,7 @@ export async function measureEtcd(
   log: (line: string) => void,
 ): Promise<PeerFigures> {
   const effort = isQuick ? quick : full;
-  const wanted = [
-    { name: "etcd 3.6", build: etcdBuild },
-    { name: "the Go client", build: clientBuild },
-  ];
-  const { built, missing } = await buildPeers(wanted, log);
+  const { built, missing } = await buildPeers(etcdPeers, log);
   const [etcd, client] = built;
   if (etcd === undefined || client === undefined) return { figures: [], missing };
   const systems = [
@@ -154,14 +157,14 @@ async function measureMemory(
     try {
       const { count } = await load(group, { work: "fill", clients: 8 }, fillSecondsMax);
       if (count * keysPerFill < keyCount) throw new Error(`${name} took too long to fill`);
-      sampled.push({ name, samples: group.pids.map(residentBytesOf) });
+      sampled.push({ name, samples: [new Samples(group.pids.map(residentBytesOf)).median] });
     } finally {
       await group.stop();
     }
   }
   const name = `resident memory of a member, after ${keyCount.toLocaleString("en")} keys`;
   return figureOf(
-    { group: "growth", name, unit: "MiB", better: "less" },
+    { group: "costs", name, unit: "MiB", better: "less" },
     sampled,
     (bytes) => bytes / 2 ** 20,
   );

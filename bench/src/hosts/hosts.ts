@@ -13,31 +13,15 @@ const program = new URL("../../dist/hosts/host-process.js", import.meta.url);
 const lookMs = 1000;
 const lookCountMax = 240;
 
-/** A system whose nodes have many groups. */
-export interface HostSystem {
-  readonly name: string;
-  launcher(groups: number): Launch;
-}
-
-/** Quorate, with its default options. */
-export const product: HostSystem = { name: "Quorate", launcher: launcherOf(false) };
-
-/** The same with typed state in every group. */
-export const typedProduct: HostSystem = {
-  name: "Quorate, typed state",
-  launcher: launcherOf(true),
-};
-
-function launcherOf(isTyped: boolean): HostSystem["launcher"] {
-  return (groups) => (processes, id, cluster, dataDir) => {
-    const config: HostConfig = { id, cluster, dataDir, groups, isTyped };
+function launcherOf(groups: number): Launch {
+  return (processes, id, cluster, dataDir) => {
+    const config: HostConfig = { id, cluster, dataDir, groups };
     return channelTo(processes.fork([...process.execArgv, program]), config);
   };
 }
 
 /** Calls `work` with three hosts whose groups have all taken a write. They and their files are gone after. */
 export async function withHosts<T>(
-  system: HostSystem,
   groups: number,
   parent: string,
   work: (hosts: ReplicaGroup) => Promise<T>,
@@ -45,7 +29,7 @@ export async function withHosts<T>(
   const dir = mkdtempSync(join(parent, "hosts-"));
   const ports = await freePorts(3);
   const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
-  const hosts = new ReplicaGroup(system.launcher(groups), cluster, dir);
+  const hosts = new ReplicaGroup(launcherOf(groups), cluster, dir);
   try {
     await Promise.all(hosts.ids.map((id) => hosts.startReplica(id)));
     await hosts.ask(1, { kind: "serve", groups: numbersTo(groups), isWrite: true }, "served");

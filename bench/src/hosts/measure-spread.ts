@@ -38,7 +38,7 @@ export async function measureSpread(dir: string, isQuick: boolean): Promise<Figu
       const sum = counts.reduce((a, b) => a + b);
       total ??= sum;
       figures.push({
-        group: "growth",
+        group: "costs",
         name: `mean of ${hosts.length} hosts with ${load.groupCount} groups: ${what}`,
         value: sum / hosts.length,
         unit,

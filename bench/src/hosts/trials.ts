@@ -11,25 +11,17 @@ export interface Idle {
   readonly corePercent: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
-  /** NaN for a system that does not tell. */
-  readonly framesPerSecond: number;
 }
 
 /** Watches each host for `seconds`, after as long a rest. */
 export async function watchIdle(hosts: ReplicaGroup, seconds: number): Promise<Idle[]> {
-  const framesOf = async (id: number): Promise<number> =>
-    (await hosts.ask(id, { kind: "host-status" }, "host-status")).frames ?? Number.NaN;
   const watch = async (id: number): Promise<Idle> => {
     const pid = hosts.pidOf(id);
-    const [framesBefore, startMs] = [await framesOf(id), Date.now()];
-    // The question itself takes time.
-    await delay(200);
     const before = processorSecondsOf(pid);
     await delay(seconds * 1000);
     const corePercent = (100 * (processorSecondsOf(pid) - before)) / seconds;
     const memoryBytes = residentBytesOf(pid);
-    const framesPerSecond = (1000 * ((await framesOf(id)) - framesBefore)) / (Date.now() - startMs);
-    return { corePercent, memoryBytes, framesPerSecond, diskBytes: 0 };
+    return { corePercent, memoryBytes, diskBytes: 0 };
   };
   await delay(seconds * 1000);
   const watched = await Promise.all(hosts.ids.map(watch));
@@ -66,17 +58,6 @@ export async function killAndStart(hosts: ReplicaGroup, groups: number): Promise
     killSeconds: (written.atMs - killedMs) / 1000,
     startSeconds: (read.atMs - startedMs) / 1000,
   };
-}
-
-/** The writes a second of all groups, with `clients` for each in the process of its leader. */
-export async function writeRate(
-  hosts: ReplicaGroup,
-  load: { readonly clients: number; readonly bytes: number; readonly seconds: number },
-): Promise<number> {
-  const command = { kind: "load", writes: Number.MAX_SAFE_INTEGER, ...load } as const;
-  const loads = await Promise.all(hosts.ids.map((id) => hosts.ask(id, command, "load")));
-  const writes = loads.reduce((sum, { result }) => sum + result.writes, 0);
-  return writes / Math.max(...loads.map(({ result }) => result.seconds));
 }
 
 /** The space that everything in `dir` takes, in whole blocks. */

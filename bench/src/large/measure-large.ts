@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { collectionFlags } from "../counts/buffer-meter.ts";
-import { type Figure, formatTable, rangeOf, short } from "../figure.ts";
+import { releaseOf, unpackRelease } from "@quorate/scripts/released";
+import type { Figure } from "../figure.ts";
 import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { forgetPeak, peakBytesOf } from "../process-memory.ts";
 import { processorSecondsOf } from "../processor-time.ts";
 import { inSteps } from "../progress.ts";
 import type { Build } from "../redis/systems.ts";
 import { channelTo } from "../replica-channel.ts";
-import { type Launch, ReplicaGroup, withGroup } from "../replica-group.ts";
+import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { LibraryConfig } from "../library-process.ts";
 
 const program = new URL("../library-process.js", import.meta.url);
@@ -21,61 +21,41 @@ interface System extends Pick<LibraryConfig, "library" | "keepsCommands"> {
   readonly name: string;
 }
 
-/** What a turn or a count has shown, by unit. Everything is a sum over the three replicas. */
+/** What a turn has shown, by unit. Everything is a sum over the three replicas. */
 type Sample = Readonly<Record<string, number>>;
 
-/** Measures commands of 4 KiB with and without `keepsCommands: false`, in turns with the build `against`. */
+/** Measures large commands with and without `keepsCommands: false`, beside `against` or the last release. */
 export async function measureLarge(
   dir: string,
   isQuick: boolean,
   against: Build | undefined,
 ): Promise<Figure[]> {
-  const systems: System[] = [
+  const last = releaseOf("last");
+  const systems: readonly System[] = [
     { name: "keepsCommands: false", library: "@quorate/app", keepsCommands: false },
-    { name: "without the option", library: "@quorate/app", keepsCommands: true },
+    { name: "the default", library: "@quorate/app", keepsCommands: true },
+    {
+      name: `${against?.name ?? last.version}, with the option`,
+      library: against?.library ?? unpackRelease(last, dir),
+      keepsCommands: false,
+    },
   ];
-  if (against?.library !== undefined) {
-    systems.push({ name: against.name, library: against.library, keepsCommands: false });
-  }
   const figures: Figure[] = [];
-  for (const { name, liveBytes } of inSteps(heaps, 0, 0.9)) {
+  for (const { name, liveBytes } of inSteps(heaps)) {
     figures.push(...figuresOf(name, await takeTurns(dir, systems, liveBytes, isQuick)));
   }
-  const counts: Sampled<Sample>[] = [];
-  for (const system of systems) {
-    const samples = await withGroup(dir, (at) => start(at, system, 0, true), countBuffers);
-    counts.push({ name: system.name, samples });
-  }
-  return [...figures, ...figuresOf("new buffers", counts)];
-}
-
-/** A table with a column for each system. */
-export function formatLarge(figures: readonly Figure[]): string {
-  const others = figures[0]?.peers?.map(({ name }) => name) ?? [];
-  const rows = figures.map((figure) => [
-    figure.name,
-    figure.unit,
-    ...[figure, ...(figure.peers ?? [])].map(
-      (one) => `${short(one.value)} (${rangeOf(one.spread)})`,
-    ),
-  ]);
-  return formatTable(
-    ["256 callers, 4 KiB", "all three replicas", "keepsCommands: false", ...others],
-    rows,
-  );
+  return figures;
 }
 
 function start(
   dir: string,
   { library, keepsCommands }: System,
   liveBytes: number,
-  isCounted: boolean,
 ): Promise<ReplicaGroup> {
-  const flags = isCounted ? [...collectionFlags, "--initial-old-space-size=1024"] : ["--expose-gc"];
   const launch: Launch = (processes, id, cluster, dataDir) => {
-    const own = { library, keepsCommands, liveBytes, isCounted };
+    const own = { library, keepsCommands, liveBytes };
     const config: LibraryConfig = { id, cluster, dataDir, tickMs: 100, ...own };
-    return channelTo(processes.fork([...flags, program]), config);
+    return channelTo(processes.fork(["--expose-gc", program]), config);
   };
   return ReplicaGroup.launch(launch, 3, dir);
 }
@@ -86,11 +66,11 @@ async function takeTurns(
   liveBytes: number,
   isQuick: boolean,
 ): Promise<Sampled<Sample>[]> {
-  const [rounds, seconds] = isQuick ? [2, 0.5] : [9, 2];
+  const [rounds, seconds] = isQuick ? [2, 0.5] : [5, 1.5];
   const running: { name: string; group: ReplicaGroup; samples: Sample[] }[] = [];
   try {
     for (const [place, system] of systems.entries()) {
-      const group = await start(join(dir, `${liveBytes}-${place}`), system, liveBytes, false);
+      const group = await start(join(dir, `${liveBytes}-${place}`), system, liveBytes);
       running.push({ name: system.name, group, samples: [] });
       // This turn only warms up.
       await turn(group, seconds);
@@ -127,36 +107,17 @@ async function turn(group: ReplicaGroup, seconds: number): Promise<Sample> {
   };
 }
 
-/** Each count is so short that no garbage is collected during it. */
-async function countBuffers(group: ReplicaGroup): Promise<Sample[]> {
-  const writes = 2048;
-  const leader = await group.leader();
-  await group.ask(leader, { ...load, writes: 10 * writes }, "load");
-  await group.settled();
-  const samples: Sample[] = [];
-  while (samples.length < 5) {
-    for (const id of group.ids) await group.ask(id, { kind: "watch-allocations" }, "watching");
-    await group.ask(leader, { ...load, writes }, "load");
-    await group.settled();
-    const counts = await Promise.all(
-      group.ids.map((id) => group.ask(id, { kind: "buffers" }, "buffers")),
-    );
-    samples.push({
-      "B/command allocated": sum(counts.map((one) => one.allocatedBytes)) / writes,
-      // A replica may also free buffers from before the count.
-      "B/command left to the collector":
-        sum(counts.map((one) => Math.max(0, one.leftBytes))) / writes,
-    });
-  }
-  return samples;
-}
-
 function figuresOf(name: string, [own, ...others]: readonly Sampled<Sample>[]): Figure[] {
   if (own === undefined) return [];
   return Object.keys(own.samples[0] ?? {}).map((unit) => {
     const better = unit === "commands/s" ? "more" : "less";
     const valueOf = (sample: Sample): number => sample[unit] ?? Number.NaN;
-    return figureBeside({ group: "large", name, unit, better }, valueOf, own, others);
+    return figureBeside(
+      { group: "large", name: `${name}: ${unit}`, unit, better },
+      valueOf,
+      own,
+      others,
+    );
   });
 }
 

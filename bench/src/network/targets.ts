@@ -48,5 +48,5 @@ export function figure(
   limit?: number,
 ): Figure {
   const plain = { group: "network", name, value, unit, better } as const;
-  return limit === undefined ? plain : { target: { of: "value", limit }, ...plain };
+  return limit === undefined ? plain : { target: { limit }, ...plain };
 }

@@ -26,15 +26,11 @@ export interface CoreSample {
  * Runs `<program> core --voters N --bytes N --batch N --entries N`, which warms up by itself, and returns its
  * measurement. Rejects if it fails or prints anything else.
  */
-export async function sampleCore(
-  program: PeerProgram,
-  setting: CoreSetting,
-  extra: readonly string[] = [],
-): Promise<CoreSample> {
+export async function sampleCore(program: PeerProgram, setting: CoreSetting): Promise<CoreSample> {
   const { voters, bytes, batch, entries } = setting;
   const settings = Object.entries({ voters, bytes, batch, entries });
   const args = settings.flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const { stdout } = await start(program.command, [...program.args, "core", ...args, ...extra], {
+  const { stdout } = await start(program.command, [...program.args, "core", ...args], {
     timeout: 10 * 60_000,
   });
   return readSample(stdout);

@@ -8,7 +8,7 @@ export interface PeerBuild {
   readonly folder: string;
   /** The build tool and its arguments. */
   readonly command: readonly [tool: string, ...args: string[]];
-  /** The file to start: an executable, or a script for the current version of Node.js. */
+  /** The executable. */
   readonly program: string;
 }
 
@@ -24,31 +24,6 @@ export interface PeerProgram {
   readonly args: readonly string[];
 }
 
-/** Which peers to measure, and where to report the progress. */
-export interface PeerChoice {
-  /** Some of `peerWords`. */
-  readonly only: readonly string[];
-  readonly log: (line: string) => void;
-}
-
-/** What peers are called on the command line. The name of every peer contains one of these. */
-export const peerWords: readonly string[] = [
-  "dragonboat",
-  "etcd",
-  "hashicorp",
-  "liferaft",
-  "openraft",
-  "raft-rs",
-];
-
-/** Those of `peers` that a word in `only` names. */
-export function chosenOf<P extends Peer>(
-  peers: readonly P[],
-  only: readonly string[],
-): readonly P[] {
-  return peers.filter(({ name }) => only.some((word) => name.includes(word)));
-}
-
 /** A peer with its program. */
 interface BuiltPeer<P> {
   readonly peer: P;
@@ -58,12 +33,11 @@ interface BuiltPeer<P> {
 /** The folder of the peers, for the source as well as for the build. */
 const peersFolder = new URL("../../peers/", import.meta.url);
 
-/** The package `name` in `bench/peers/go/cmd`, together with others that it starts. */
-export function goProgram(name: string, ...others: readonly string[]): PeerBuild {
-  const packages = [name, ...others].map((each) => `./cmd/${each}`);
+/** The package `name` in `bench/peers/go/cmd`. */
+export function goProgram(name: string): PeerBuild {
   return {
     folder: "go",
-    command: ["go", "build", "-p", "1", "-o", "../dist/go/", ...packages],
+    command: ["go", "build", "-p", "1", "-o", "../dist/go/", `./cmd/${name}`],
     program: `dist/go/${name}`,
   };
 }
@@ -79,15 +53,6 @@ export function rustProgram(name: string): PeerBuild {
       ...["--target-dir", target, "--package", name],
     ],
     program: `dist/rust/release/${name}`,
-  };
-}
-
-/** The script `name` in `bench/peers/npm`, with the dependencies in its manifest. */
-export function npmProgram(name: string): PeerBuild {
-  return {
-    folder: "npm",
-    command: ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"],
-    program: `npm/${name}.mjs`,
   };
 }
 
@@ -125,9 +90,7 @@ async function buildFailure({ folder, command }: PeerBuild): Promise<string | un
 
 function programOf({ program }: PeerBuild): PeerProgram {
   const path = fileURLToPath(new URL(program, peersFolder));
-  return path.endsWith(".mjs")
-    ? { command: process.execPath, args: [path] }
-    : { command: path, args: [] };
+  return { command: path, args: [] };
 }
 
 /** The result of running a tool, with all its output. The status is undefined if the tool is missing. */

@@ -28,7 +28,7 @@ export function figureBeside<S>(
 ): Figure {
   const reached = ({ name, samples }: Sampled<S>): PeerValue[] => {
     const { count, median, min, max } = new Samples(samples.map(valueOf));
-    return count === 0 ? [] : [{ name, value: median, spread: [min, max] }];
+    return count === 0 ? [] : [{ name, value: median, ...(count > 1 && { spread: [min, max] }) }];
   };
   const [own] = reached(product);
   if (own === undefined) throw new Error("the product was not measured");

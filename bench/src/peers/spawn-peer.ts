@@ -4,11 +4,7 @@ import type { Reply } from "../replica-protocol.ts";
 import type { PeerProgram } from "./peer-builds.ts";
 
 /** Returns what starts the nodes of a peer: processes that talk in lines of JSON, and log to a file. */
-export function peerLauncher(
-  { command: path, args }: PeerProgram,
-  electionMs: number,
-  flags: readonly string[] = [],
-): Launch {
+export function peerLauncher({ command: path, args }: PeerProgram, electionMs: number): Launch {
   return (processes, id, cluster, dir) => {
     mkdirSync(dir, { recursive: true });
     const addresses = Object.entries(cluster).map(([node, address]) => `${node}=${address}`);
@@ -20,7 +16,6 @@ export function peerLauncher(
       ...["--dir", dir],
       ...["--election-ms", String(electionMs)],
       ...(processes.isIsolated === true ? ["--isolated", "yes"] : []),
-      ...flags,
     ];
     const child = processes.start(path, words, { input: "open", keptBytes: 0 });
     const log = createWriteStream(`${dir}.log`);

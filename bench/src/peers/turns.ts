@@ -146,7 +146,7 @@ async function measureRound(
         field.groups.set(system, group);
         if (roundTripMs === undefined) system.firstWrites.push(await firstWrites(group));
         for (const { setting, seconds, writes } of warmUp) {
-          await loadFor(seconds, group, setting, writes);
+          await loadFor(Math.min(seconds, effort.warmUpSecondsMax), group, setting, writes);
         }
         // The delay begins only now, since it would prolong the warm-up.
         if (roundTripMs !== undefined) group.machines?.setAllLinks({ roundTripMs });
@@ -198,7 +198,7 @@ export function sampledIn(setting: Setting, { name, loads }: System): Sampled<Tu
 /** How busy the router was with each system in `setting`. Near a whole core, the router limits the rate. */
 export function routerFigure(setting: Setting, { product, peers }: Systems): Figure {
   const name = `the links' router, ${setting.clients} at a time, ${setting.bytes} B`;
-  const what = { group: "network", name, unit: "% of a core", better: "less" } as const;
+  const what = { group: "costs", name, unit: "% of a core", better: "less" } as const;
   const others = peers.map((peer) => sampledIn(setting, peer));
   return figureBeside(what, (turn) => 100 * turn.routerShare, sampledIn(setting, product), others);
 }

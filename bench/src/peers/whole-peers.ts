@@ -1,15 +1,9 @@
 import type { Figure, Floor } from "../figure.ts";
 import { firstWritesName } from "../first-writes.ts";
+import { log } from "../progress.ts";
 import type { LoadResult } from "../replica-protocol.ts";
 import { type Effort, warmUp } from "../whole-figures.ts";
-import {
-  buildPeers,
-  chosenOf,
-  goProgram,
-  type Peer,
-  type PeerChoice,
-  rustProgram,
-} from "./peer-builds.ts";
+import { buildPeers, goProgram, type Peer, rustProgram } from "./peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "./peer-figures.ts";
 import {
   checkoutSystem,
@@ -26,9 +20,6 @@ import {
   voters,
 } from "./turns.ts";
 
-/** The server of etcd, with its clients in a separate process. */
-export const etcd: Peer = { name: "etcd 3.7.3", build: goProgram("whole-etcd", "etcd") };
-
 /** hashicorp/raft, with its clients in the leader's process. */
 export const hashicorp: Peer = {
   name: "hashicorp/raft 1.8.0",
@@ -36,25 +27,22 @@ export const hashicorp: Peer = {
 };
 
 /** The systems that are compared with the whole product. */
-const wholePeers: readonly Peer[] = [
+export const wholePeers: readonly Peer[] = [
+  { name: "openraft 0.10.0-alpha.37", build: rustProgram("whole-openraft") },
   hashicorp,
   { name: "dragonboat 4.0.0-20250723", build: goProgram("whole-dragonboat") },
-  etcd,
-  { name: "openraft 0.10.0-alpha.37", build: rustProgram("whole-openraft") },
 ];
 
-const loopbackSettings: readonly Setting[] = [1, 64, 256, 1024].flatMap((clients) =>
-  [16, 256, 4096].map((bytes) => ({ clients, bytes })),
-);
 const linkSettings: readonly Setting[] = [
   { clients: 1, bytes: 16 },
-  ...[64, 256, 1024].map((clients) => ({ clients, bytes: 256 })),
+  ...[256, 1024].map((clients) => ({ clients, bytes: 256 })),
   { clients: 256, bytes: 4096 },
 ];
+const loopbackSettings = linkSettings.toSpliced(1, 0, { clients: 256, bytes: 16 });
 
 /**
  * Compares the product with its peers as whole systems: three processes of each on loopback, real files on
- * the same disk, and clients in the leader's process (for etcd, in a separate process beside the server).
+ * the same disk, and clients in the leader's process.
  * With `checkout`, the only peer is the Quorate that was built there. With `roundTripMs`, emulated links
  * take the place of loopback.
  *
@@ -65,12 +53,10 @@ const linkSettings: readonly Setting[] = [
 export async function measureWholePeers(
   dir: string,
   effort: Effort,
-  { only, log }: PeerChoice,
   checkout?: string,
   roundTripMs?: number,
 ): Promise<PeerFigures> {
-  const chosen = checkout === undefined ? chosenOf(wholePeers, only) : [];
-  if (chosen.length === 0 && checkout === undefined) return { figures: [], missing: [] };
+  const chosen = checkout === undefined ? wholePeers : [];
   const { built, missing } = await buildPeers(chosen, log);
   const product = librarySystem();
   const peers = built.map(({ peer, program }) => peerSystem(peer.name, program));

@@ -1,8 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@quorate/core";
 import { callAtRate } from "../calling.ts";
-import type { Fleet } from "../forming/fleet.ts";
-import { rolesIn } from "../thread/sides.ts";
+import { type Fleet, rolesIn } from "../forming/fleet.ts";
 import type { Audience } from "./audience.ts";
 import { summarize, summaryOf } from "./loads.ts";
 import { visitorsOf } from "./request-turns.ts";

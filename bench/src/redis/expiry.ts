@@ -1,9 +1,8 @@
 import { at } from "@quorate/core";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
-import type { Fleet } from "../forming/fleet.ts";
+import { type Fleet, rolesIn } from "../forming/fleet.ts";
 import { log } from "../progress.ts";
-import { rolesIn } from "../thread/sides.ts";
 import { summaryOf } from "./loads.ts";
 import { type Build, startGroup } from "./systems.ts";
 
@@ -48,7 +47,7 @@ export function measureExpiry(
         name: `until ${keyCount.toLocaleString("en-US")} keys that expire together are gone${of}`,
         value: (goneMs - endMs) / 1000,
         unit: "s",
-        target: { of: "value", limit: secondsMax },
+        target: { limit: secondsMax },
         failedCount,
         ...what,
       },

@@ -67,7 +67,6 @@ const tasks = loadTasks({
     return count;
   },
   limiters: {
-    none: async () => ({ allowed: true }),
     redis: async (key, limit, windowMs) => ({
       allowed: (await direct.limit(key, windowMs))[0] <= limit,
     }),

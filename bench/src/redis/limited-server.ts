@@ -2,10 +2,10 @@ import { once } from "node:events";
 import type { RequestListener, ServerResponse } from "node:http";
 import { assert, at } from "@quorate/core";
 import { reasonOf } from "../peers/peer-figures.ts";
-import type { Task } from "../store/tasks.ts";
+import type { Task } from "../task-process.ts";
 
 /** The limiters. The task `serve` is given the place of one in this list. */
-export const limiterNames = ["none", "redis", "exact", "tolerant"] as const;
+export const limiterNames = ["redis", "exact", "tolerant"] as const;
 
 /** The name of a limiter. */
 export type LimiterName = (typeof limiterNames)[number];
@@ -62,7 +62,7 @@ async function listen(
   onRequest: RequestListener,
   signal: AbortSignal | undefined,
 ): Promise<number> {
-  // Other benchmarks weigh these instances and time their start, so the module is loaded only here.
+  // Another benchmark weighs these instances, so the module is loaded only here.
   const { createServer } = await import("node:http");
   // The visitors close their connections after each turn, and must not find one closed before.
   const server = createServer({ keepAliveTimeout: 0 }, onRequest);

@@ -3,7 +3,7 @@ import { at } from "@quorate/core";
 import { blockRepeatedly, callAtRate, callInLoops } from "../calling.ts";
 import { reasonOf } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";
-import type { Task } from "../store/tasks.ts";
+import type { Task } from "../task-process.ts";
 import { type Limiter, type LimiterName, serveTask } from "./limited-server.ts";
 
 /** What an application asks of Quorate, or of Redis in its place. */

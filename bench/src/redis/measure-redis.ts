@@ -38,7 +38,7 @@ export const redisRows: readonly string[] = [
   "expiry",
 ];
 
-const roundCount = 3;
+const roundCount = 5;
 /** Gives the disk time to finish the work of one system before the next one starts. */
 const pauseMs = 200;
 
@@ -73,6 +73,8 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
     const field: Deployed[] = [];
     for (const system of chosen.length === 0 ? [] : systems) {
       const deployment = await system.start(processes, dir);
+      // A new process needs longer to warm up than a further row does.
+      await measureRate(deployment, at(chosen, 0).call, 3 * ms);
       field.push({ name: system.name, deployment });
     }
     for (const row of inSteps(chosen, 0, share)) figures.push(await measureRow(row, field, ms));

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Audience } from "./audience.ts";
 import { type Limiter, serveTask } from "./limited-server.ts";
-import { flood, lightLoad, type Site } from "./request-turns.ts";
+import { lightLoad, type Site } from "./request-turns.ts";
 
 /** A site of one server in this process. */
 function siteWith(exact: Limiter): Site {
@@ -13,13 +13,6 @@ function siteWith(exact: Limiter): Site {
   const deployment = { instances: [instance], pids: [] };
   return { name: "site", deployment, limiter: "exact", lagMs: 0, audience: new Audience() };
 }
-
-test("counts the requests of a flood that a limiter lets pass", async () => {
-  let count = 0;
-  const site = siteWith(async (_, limit) => ({ allowed: ++count <= limit + 2 }));
-  expect(await flood(site, 0)).toEqual({ values: [1002], failedCount: 0 });
-  expect(count).toBe(2000);
-});
 
 test.each<[string, Limiter]>([
   ["a visitor was refused below the limit", async () => ({ allowed: false })],

@@ -16,7 +16,7 @@ export interface Site {
   readonly limiter: LimiterName;
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
-  readonly audience: Pick<Audience, "nextPath" | "renew" | "visitCountOf">;
+  readonly audience: Pick<Audience, "nextPath" | "visitCountOf">;
 }
 
 /** What a site has reached in one turn: a value for each figure of the load. */
@@ -29,8 +29,7 @@ export interface SiteTurn {
 export type SiteLoad = (site: Site, ms: number) => Promise<SiteTurn>;
 
 const clients = 3 * 64;
-const usualLimit = 100;
-const floodLimit = 1000;
+const limit = 100;
 
 /**
  * Measures the requests a second under full load, the microseconds of processor time for each, and the
@@ -70,30 +69,6 @@ export function lightLoad(pageSize: number): SiteLoad {
   };
 }
 
-/** Counts the requests that pass when one visitor sends twice as many as a limit of 1,000 allows. */
-export const flood: SiteLoad = async ({ deployment, limiter, audience, lagMs }) => {
-  const visitors = await visitorsOf(deployment.instances, limiter, floodLimit);
-  const [count = 0, failedCount = 0] = await summarize(async (onFailure) => {
-    // Other visitors come first, since a tolerant limiter is exact for a moment after a pause.
-    const other = (): Promise<unknown> => visitors.visit(audience.nextPath());
-    await callInLoops(other, { clients: 3, ms: lagMs, onFailure });
-    audience.renew();
-    const path = audience.nextPath();
-    const passed: number[] = [];
-    let leftCount = 2 * floodLimit;
-    const client = async (): Promise<void> => {
-      while (leftCount-- > 0) {
-        const visit = await visitors.visit(path).catch(onFailure);
-        if (visit?.allowed === true) passed.push(visit.waitMs);
-      }
-    };
-    await Promise.all(Array.from({ length: clients }, client));
-    return passed;
-  });
-  visitors.close();
-  return { values: [count], failedCount };
-};
-
 /** The waits and the cost of the requests in the measured part of a turn. */
 interface Steady extends Summary {
   readonly elapsedMs: number;
@@ -121,7 +96,7 @@ async function measureSteady(
   const request = async (path: string): Promise<void> => {
     const { allowed, isAtOnce, waitMs } = await visitors.visit(path);
     // Later requests may have overtaken this one, so all that were sent by now count.
-    if (!allowed && pageSize * site.audience.visitCountOf(path) <= usualLimit) {
+    if (!allowed && pageSize * site.audience.visitCountOf(path) <= limit) {
       throw new Error("a visitor was refused below the limit");
     }
     if (!allowed) refusedCount++;
@@ -157,7 +132,6 @@ async function measureSteady(
 export async function visitorsOf(
   instances: readonly Instance[],
   limiter: LimiterName,
-  limit: number = usualLimit,
 ): Promise<Visitors> {
   const answers = await Promise.all(
     instances.map((each) => each.ask("serve", limiterNames.indexOf(limiter), limit)),

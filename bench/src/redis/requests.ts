@@ -6,14 +6,7 @@ import { Samples } from "../samples.ts";
 import { Audience } from "./audience.ts";
 import { deployThrice } from "./deploys.ts";
 import { type LimiterName, tolerance } from "./limited-server.ts";
-import {
-  flood,
-  fullLoad,
-  lightLoad,
-  type Site,
-  type SiteLoad,
-  type SiteTurn,
-} from "./request-turns.ts";
+import { fullLoad, lightLoad, type Site, type SiteLoad, type SiteTurn } from "./request-turns.ts";
 import { sum } from "./rows.ts";
 import { type Instance, plainName, quorateSystem, redisSystems, startGroup } from "./systems.ts";
 
@@ -26,24 +19,21 @@ interface Part {
   readonly load: SiteLoad;
   readonly columns: readonly Column[];
   readonly hasTargets?: boolean;
-  /** Whether the exact limiter and servers without a limiter take turns, too. */
-  readonly hasAllLimiters?: boolean;
+  /** Whether the exact limiter takes turns, too. */
+  readonly hasExact?: boolean;
   readonly isAfterDeploys?: boolean;
   readonly instanceCount?: number;
-  /** After how many visits all visitors are replaced, if not after those of a whole window. */
-  readonly populationVisitCount?: number;
 }
 
 /** A site with its results so far. */
 interface Entrant {
   readonly site: Site;
-  readonly roundCount: number;
   readonly turns: SiteTurn[];
   /** The requests that have failed before the first round. */
   failedCount: number;
 }
 
-const roundCounts = { withTargets: 5, other: 3 };
+const roundCount = 5;
 /** A tolerant limit sends its counts at least this often. */
 const periodMs = 5000;
 
@@ -62,18 +52,15 @@ const lightColumns: readonly Column[] = [
 ];
 const full = { load: fullLoad, columns: fullColumns };
 const light = { load: lightLoad(1), columns: lightColumns };
-const fresh = { title: "three instances", hasTargets: true, hasAllLimiters: true };
+const fresh = { title: "three instances", hasTargets: true };
 const deployed = { title: "after three deploys", hasTargets: true, isAfterDeploys: true };
 
 const parts: Readonly<Record<string, Part>> = {
   full: { ...fresh, ...full },
-  light: { ...fresh, ...light },
-  "deployed-full": { ...deployed, ...full },
+  light: { hasExact: true, ...fresh, ...light },
   "deployed-light": { ...deployed, ...light },
   six: { title: "six instances", instanceCount: 6, ...light },
   pages: { title: "pages of ten requests", load: lightLoad(10), columns: lightColumns },
-  churn: { title: "visitors who do not stay", populationVisitCount: 20_000, ...full },
-  flood: { title: "a flood", load: flood, columns: [["a limit of 1,000 lets pass", "of 2,000"]] },
 };
 
 /** The words of the parts that can be measured alone. */
@@ -112,14 +99,7 @@ export async function measureRequests(
 /** Starts the sites of `part` with no data. The tolerant one is the first. */
 async function startField(
   processes: ProcessGroup,
-  {
-    load,
-    hasTargets = false,
-    hasAllLimiters = false,
-    isAfterDeploys = false,
-    instanceCount = 3,
-    populationVisitCount,
-  }: Part,
+  { hasExact = false, isAfterDeploys = false, instanceCount = 3 }: Part,
   { dir, redis, isQuick }: { dir: string; redis: string | undefined; isQuick: boolean },
 ): Promise<Entrant[]> {
   const build = { name: "Quorate" };
@@ -127,34 +107,31 @@ async function startField(
     name: string,
     limiter: LimiterName,
     deployment: Site["deployment"],
-    audience = new Audience(populationVisitCount),
+    audience = new Audience(),
   ): Entrant => {
-    // A flood does not measure the work that is left for later, and a quick look leaves it out.
-    const lateMs = limiter === "tolerant" ? (load === flood ? 2000 : periodMs) : 0;
-    const isJudged = hasTargets && (limiter === "tolerant" || limiter === "redis");
+    // A quick look leaves out the work that is left for later.
+    const lateMs = limiter === "tolerant" ? periodMs : 0;
     return {
       site: { name, limiter, deployment, audience, lagMs: isQuick ? 100 : lateMs + 200 },
-      roundCount: isJudged ? roundCounts.withTargets : roundCounts.other,
       turns: [],
       failedCount: 0,
     };
   };
   const fleet = await startGroup(processes, dir, build);
   if (instanceCount > 3) await fleet.start(instanceCount - 3);
-  const audience = new Audience(populationVisitCount);
+  const audience = new Audience();
   const failedCount = isAfterDeploys
     ? await deployThrice(fleet, audience, isQuick ? 100 : 1000)
     : 0;
   const field = [
     { ...entrant(tolerantName, "tolerant", alone(fleet.running), audience), failedCount },
   ];
-  if (hasAllLimiters) {
+  if (hasExact) {
     field.push(entrant(exactName, "exact", await quorateSystem(build).start(processes, dir)));
   }
   if (redis !== undefined) {
     const deployment = await at(redisSystems(redis, instanceCount), 0).start(processes, dir);
     field.push(entrant(plainName, "redis", deployment));
-    if (hasAllLimiters) field.push(entrant("no limiter", "none", alone(deployment.instances)));
   }
   return field;
 }
@@ -165,15 +142,15 @@ function alone(instances: readonly Instance[]): Site["deployment"] {
 }
 
 async function takeTurns(field: readonly Entrant[], load: SiteLoad, ms: number): Promise<void> {
-  // Only a full load makes enough calls for V8 to compile the path of a limiter. A flood is not timed.
-  for (const each of load === flood ? [] : field) {
+  // Only a full load makes enough calls for V8 to compile the path of a limiter.
+  for (const each of field) {
     each.failedCount += (await fullLoad({ ...each.site, lagMs: 0 }, ms)).failedCount;
   }
-  for (let round = 0; round < at(field, 0).roundCount; round++) {
+  for (let round = 0; round < roundCount; round++) {
     // Another site goes first in each round.
     for (const place of field.keys()) {
-      const { site, turns, roundCount } = at(field, (round + place) % field.length);
-      if (round < roundCount) turns.push(await load(site, ms));
+      const { site, turns } = at(field, (round + place) % field.length);
+      turns.push(await load(site, ms));
     }
   }
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { MemberStore } from "@quorate/app";
 import { callAtRate } from "../calling.ts";
-import type { Task } from "../store/tasks.ts";
+import type { Task } from "../task-process.ts";
 import { tolerance } from "./limited-server.ts";
 import { type LoadTask, loadTasks, summarize } from "./loads.ts";
 

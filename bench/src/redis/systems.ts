@@ -4,9 +4,8 @@ import { pathToFileURL } from "node:url";
 import { freePorts } from "@quorate/app/testing";
 import { at } from "@quorate/core";
 import { ProcessGroup } from "@quorate/scripts/processes";
-import { Fleet } from "../forming/fleet.ts";
+import { Fleet, rolesIn } from "../forming/fleet.ts";
 import { TaskProcess } from "../task-process.ts";
-import { rolesIn } from "../thread/sides.ts";
 import type { RedisLaunch } from "./instance-process.ts";
 import type { LoadTask } from "./loads.ts";
 

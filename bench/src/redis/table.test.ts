@@ -82,7 +82,7 @@ test.each([
   [5.1, 0, "5.1 s; ≤ 5 s; no"],
   [1, 3, "1 s; ≤ 5 s; calls failed"],
 ])("checks keys that go in %d s, after %d failed puts", (value, failedCount, cells) => {
-  const target = { of: "value", limit: 5 } as const;
+  const target = { limit: 5 } as const;
   const what = { group: "expiry", name: "gone", unit: "s", better: "less" } as const;
   expect(cellsOf(formatExpiry([{ value, failedCount, target, ...what }]))).toBe(cells);
 });

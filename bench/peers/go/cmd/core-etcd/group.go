@@ -84,17 +84,8 @@ func (g *group) elect() (*node, error) {
 	return first, nil
 }
 
-// propose hands the leader a batch: one call for each command, or all of them as one message, which is
-// how CockroachDB does it. Each call sends an append of its own to every follower.
-func (n *node) propose(data []byte, batch int, together bool) error {
-	if !together {
-		for range batch {
-			if err := n.Propose(data); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+// propose hands the leader a batch as one message, which is how CockroachDB does it.
+func (n *node) propose(data []byte, batch int) error {
 	entries := make([]*pb.Entry, batch)
 	for i := range entries {
 		entries[i] = &pb.Entry{Data: data}

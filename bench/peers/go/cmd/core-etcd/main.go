@@ -26,7 +26,7 @@ func run(setting measure.Setting, clock *measure.Clock) (int, error) {
 	clock.Start()
 	done := 0
 	for done < setting.Entries {
-		if err := leader.propose(data, setting.Batch, setting.Together); err != nil {
+		if err := leader.propose(data, setting.Batch); err != nil {
 			return 0, err
 		}
 		if err := g.settle(); err != nil {

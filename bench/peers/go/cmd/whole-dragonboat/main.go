@@ -1,13 +1,10 @@
-// Command whole-dragonboat is one node of dragonboat, measured as a whole system. It has one shard, or as
-// many as --groups says. With --pebble before all other arguments, the shards share the library's default
-// store; otherwise each has a log of Tan.
+// Command whole-dragonboat is one node of dragonboat, measured as a whole system. It has one shard,
+// whose log is in Tan.
 package main
 
 import (
 	"context"
 	"io"
-	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -26,23 +23,17 @@ const (
 )
 
 func main() {
-	isPebble := len(os.Args) > 1 && os.Args[1] == "--pebble"
-	if isPebble {
-		os.Args = slices.Delete(os.Args, 1, 2)
-	}
-	peer.Main(func(options peer.Config) (peer.Node, error) { return start(options, isPebble) })
+	peer.Main(start)
 }
 
 type node struct {
 	id   uint64
 	host *dragonboat.NodeHost
-	// groups is the number of shards, whose ids count from 1.
-	groups uint64
 	// applied is the index of the last command. The library tells no commit index.
 	applied *atomic.Uint64
 }
 
-func start(options peer.Config, isPebble bool) (peer.Node, error) {
+func start(options peer.Config) (peer.Node, error) {
 	for _, name := range []string{"dragonboat", "raft", "rsm", "transport", "grpc", "logdb", "tan"} {
 		logger.GetLogger(name).SetLevel(logger.WARNING)
 	}
@@ -51,9 +42,7 @@ func start(options peer.Config, isPebble bool) (peer.Node, error) {
 		RTTMillisecond: uint64(options.Heartbeat().Milliseconds()),
 		RaftAddress:    options.Address(),
 	}
-	if !isPebble {
-		hostConfig.Expert.LogDBFactory = tan.Factory
-	}
+	hostConfig.Expert.LogDBFactory = tan.Factory
 	host, err := dragonboat.NewNodeHost(hostConfig)
 	if err != nil {
 		return nil, err
@@ -63,42 +52,27 @@ func start(options peer.Config, isPebble bool) (peer.Node, error) {
 		return &counter{applied: applied}
 	}
 	shardConfig := config.Config{
+		ShardID:      shardID,
 		ReplicaID:    options.ID,
 		CheckQuorum:  true,
 		PreVote:      true,
 		ElectionRTT:  10,
 		HeartbeatRTT: 1,
-		// No snapshot is ever due: the product's counter takes none either.
+		// No snapshot is ever due.
 		SnapshotEntries: 0,
 	}
-	self := &node{id: options.ID, host: host, groups: uint64(options.Groups), applied: applied}
-	shards := make([]uint64, options.Groups)
-	for offset := range shards {
-		shards[offset] = uint64(offset + 1)
-	}
-	return self, eachShard(shards, func(shard uint64) error {
-		own := shardConfig
-		own.ShardID = shard
-		return host.StartConcurrentReplica(options.Cluster, false, create, own)
-	})
+	self := &node{id: options.ID, host: host, applied: applied}
+	return self, host.StartConcurrentReplica(options.Cluster, false, create, shardConfig)
 }
 
 func (node *node) Clients(count int) ([]func([]byte) error, error) {
-	shards := []uint64{shardID}
-	if node.groups > 1 {
-		shards = node.Led()
-	}
-	var clients []func([]byte) error
-	for _, shard := range shards {
-		session := node.host.GetNoOPSession(shard)
-		clients = append(clients, peer.Repeat(count, func(command []byte) error {
-			deadline, cancel := context.WithTimeout(context.Background(), timeout)
-			defer cancel()
-			_, err := node.host.SyncPropose(deadline, session, command)
-			return err
-		})...)
-	}
-	return clients, nil
+	session := node.host.GetNoOPSession(shardID)
+	return peer.Repeat(count, func(command []byte) error {
+		deadline, cancel := context.WithTimeout(context.Background(), timeout)
+		defer cancel()
+		_, err := node.host.SyncPropose(deadline, session, command)
+		return err
+	}), nil
 }
 
 func (node *node) Status() (peer.Status, error) {

@@ -17,8 +17,6 @@ type Setting struct {
 	Bytes   int
 	Batch   int
 	Entries int
-	// Together proposes each batch in one call, where a peer can do that.
-	Together bool
 }
 
 // Outcome is what one sample came to.
@@ -49,7 +47,6 @@ func core(run func(Setting, *Clock) (int, error)) error {
 	flags.IntVar(&setting.Bytes, "bytes", 16, "bytes of each command")
 	flags.IntVar(&setting.Batch, "batch", 64, "commands proposed before everything is pumped")
 	flags.IntVar(&setting.Entries, "entries", 640_000, "commands in all")
-	flags.BoolVar(&setting.Together, "together", false, "propose each batch in one call")
 	if err := flags.Parse(os.Args[2:]); err != nil {
 		return err
 	}

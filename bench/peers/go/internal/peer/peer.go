@@ -30,8 +30,6 @@ type Config struct {
 	Dir string
 	// Election is the least time without a leader before an election. Heartbeats come ten times in it.
 	Election time.Duration
-	// Groups is how many groups the node has a copy of. Only a Host has more than one.
-	Groups int
 }
 
 // Address is where this node is reached.
@@ -57,14 +55,6 @@ type Node interface {
 	Close() error
 }
 
-// Host is a node with many groups. Its Clients are count for each group that it leads.
-type Host interface {
-	// Serve returns once each of groups has answered a write, or else a linearizable read.
-	Serve(groups []uint64, isWrite bool) error
-	// Led lists the groups that the node leads. They are numbered from 1.
-	Led() []uint64
-}
-
 // Follower is a node that can be timed while it catches up.
 type Follower interface {
 	// Reach waits until the state machine has the command at index, and returns when it last applied any.
@@ -74,15 +64,13 @@ type Follower interface {
 }
 
 type request struct {
-	ID      int      `json:"id"`
-	Kind    string   `json:"kind"`
-	Clients int      `json:"clients"`
-	Bytes   int      `json:"bytes"`
-	Writes  int64    `json:"writes"`
-	Seconds float64  `json:"seconds"`
-	IsWrite bool     `json:"isWrite"`
-	Groups  []uint64 `json:"groups"`
-	Index   uint64   `json:"index"`
+	ID      int     `json:"id"`
+	Kind    string  `json:"kind"`
+	Clients int     `json:"clients"`
+	Bytes   int     `json:"bytes"`
+	Writes  int64   `json:"writes"`
+	Seconds float64 `json:"seconds"`
+	Index   uint64  `json:"index"`
 }
 
 type reply struct {
@@ -91,7 +79,6 @@ type reply struct {
 	Reason  string             `json:"reason,omitempty"`
 	Result  *LoadResult        `json:"result,omitempty"`
 	AtMs    int64              `json:"atMs,omitempty"`
-	Led     []uint64           `json:"led"`
 	TimesMs map[string][]int64 `json:"timesMs,omitempty"`
 	*Status
 }
@@ -169,15 +156,6 @@ func handle(node Node, command request) (reply, error) {
 			return reply{Kind: "events", TimesMs: times}, nil
 		}
 	}
-	if host, isHost := node.(Host); isHost {
-		switch command.Kind {
-		case "serve":
-			err := host.Serve(command.Groups, command.IsWrite)
-			return reply{Kind: "served", AtMs: time.Now().UnixMilli()}, err
-		case "host-status":
-			return reply{Kind: "host-status", Led: host.Led()}, nil
-		}
-	}
 	return reply{}, fmt.Errorf("this peer does not answer %q", command.Kind)
 }
 
@@ -190,7 +168,6 @@ func parse(args []string) (Config, error) {
 	cluster := flags.String("cluster", "", "ID=HOST:PORT,…")
 	dir := flags.String("dir", "", "this node's files")
 	electionMs := flags.Int("election-ms", 1000, "the least election timeout")
-	groups := flags.Int("groups", 1, "how many groups there are")
 	isolated := flags.String("isolated", "no", "yes on an emulated machine, which reaches no real network")
 	if err := flags.Parse(args[1:]); err != nil {
 		return Config{}, err
@@ -199,7 +176,6 @@ func parse(args []string) (Config, error) {
 		ID:       *id,
 		Cluster:  map[uint64]string{},
 		Election: time.Duration(*electionMs) * time.Millisecond,
-		Groups:   *groups,
 	}
 	for _, pair := range strings.Split(*cluster, ",") {
 		name, address, _ := strings.Cut(pair, "=")

@@ -1,4 +1,4 @@
-//! What both peers with openraft share of their stores: a state machine that counts, without snapshots, and
+//! The parts of a store for openraft that need no files: a state machine that counts, without snapshots, and
 //! where entries stand in a log that begins with entry 0.
 
 use std::io;
