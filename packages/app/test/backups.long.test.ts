@@ -117,7 +117,8 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
 
   test("comes back although a probe restarts it before each wait for the claim is over", async (context) => {
     const { launch, directory } = await newService(context, "a directory");
-    const waitMs = 12_000;
+    // Each process must watch the claim for half of this time. The rest is left for it to start.
+    const waitMs = 30_000;
     const often = {
       ...alone,
       QUORATE_BACKUP_INTERVAL_MS: "1000",

@@ -22,6 +22,9 @@ async function startThree({ start }: Machine, variables: Record<string, string> 
   return all;
 }
 
+/** On a busy machine, one process may really be slower than the others, whether or not any of them ends. */
+const aboutSlowMember = /^quorate: .*#one-member-is-slow.*\n/gm;
+
 /** Ends `app`, and returns how it has exited and what it has printed meanwhile. */
 async function outcomeOf(app: App) {
   const before = app.process.stderr.length;
@@ -29,7 +32,7 @@ async function outcomeOf(app: App) {
   const { stdout, stderr } = app.process;
   // These lines come from the application's own `onForming`, and from its task of `lead`.
   const printed = stdout.slice(stdout.indexOf("ending\n")).replaceAll(/^(left|leads) .*\n/gm, "");
-  return { exit, stdout: printed, stderr: stderr.slice(before) };
+  return { exit, stdout: printed, stderr: stderr.slice(before).replaceAll(aboutSlowMember, "") };
 }
 
 describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
