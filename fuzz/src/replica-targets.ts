@@ -146,6 +146,7 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
       lateCount: 1,
       isDiskBlocked: false,
       isLeaving: true,
+      isLoaded: true,
     }),
   ]),
   decodeNode: target(decodeNode, [0, 300].map(encodeNode), {

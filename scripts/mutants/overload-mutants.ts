@@ -17,7 +17,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "limit-never-probed",
     `${room}/limit.ts`,
-    "probeFactor * this.#amount",
+    "this.#factor * this.#amount",
     "this.#amount",
     inModel,
     "A rate that was seen under the limit is taken for the capacity.",

@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 
@@ -87,4 +88,17 @@ test("a follower on a narrow link slows nobody, keeps its leader, and has a boun
   });
   expect(follower.events).toEqual([]);
   expect(links.sentBytes).toBeLessThan(2_100_000);
+});
+
+longTest("a link that a follower fills with its commands is not taken for a slow one", async () => {
+  const { cluster, links, leader, follower } = await narrow({ callTimeoutMs: 5000 });
+  links.bytesPerMs = (from) => (from === follower.id ? rate / 4 : Infinity);
+  const { term } = leader.replica.status();
+  for (let step = 0; step < 400; step++) {
+    cluster.propose(follower, "x".repeat(10_000));
+    await cluster.run(100);
+    const status = leader.replica.status();
+    expect([status.term, status.slowMembers ?? []]).toEqual([term, []]);
+  }
+  expect(follower.replica.status().overload?.bottleneck).toBe("network");
 });

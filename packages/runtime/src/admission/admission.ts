@@ -16,9 +16,9 @@ import type { MemoryGuard } from "./memory-guard.ts";
 import { Window, type WindowTimes } from "./window.ts";
 
 /** The time from the append to the apply. */
-export const leaderTimes: WindowTimes = { patienceMs: 1000, queueMs: 300 };
+export const leaderTimes: WindowTimes = { patienceMs: 1000, queueMs: 400 };
 /** The time from forwarding to the answer, which includes the leader's. */
-const followerTimes: WindowTimes = { patienceMs: 1500, queueMs: 700 };
+const followerTimes: WindowTimes = { patienceMs: 1500, queueMs: 800 };
 
 /** Commands that have had to wait for this long are an overload, and not a burst. */
 const burstMsMax = 1500;
@@ -56,7 +56,10 @@ export interface AdmissionOptions {
 
 /** What the rule measures, and where commands go. */
 export interface AdmissionDeps<Command> {
-  readonly node: Pick<RaftNode, "id" | "term" | "leader" | "lastIndex" | "appliedIndex">;
+  readonly node: Pick<
+    RaftNode,
+    "id" | "term" | "leader" | "lastIndex" | "commitIndex" | "appliedIndex"
+  >;
   readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
   readonly diskQueue: { readonly unpersistedBytes: number };
   readonly applyBacklog: { readonly bytes: number };
@@ -239,6 +242,7 @@ export class Admission<Command extends Candidate> {
   onApplied(): void {
     const { window } = this;
     if (window === undefined || !this.#leads()) return;
+    window.onCommitted(this.#deps.node.commitIndex);
     window.onDone(this.#deps.node.appliedIndex, this.#isOverloaded());
     const { areCommandsFree, countMax } = this.#deps.batchSize;
     if (areCommandsFree) window.allowCount(countMax);
@@ -266,7 +270,9 @@ export class Admission<Command extends Candidate> {
     const isHeld = this.#held.count > 0 && this.#lack === "time";
     if (isHeld && this.#isHeldSinceTick) this.onWaiting();
     this.#isHeldSinceTick = isHeld;
-    this.#waitingMs = this.#isCalm() ? 0 : this.#waitingMs + ms;
+    // An overload does not become a lasting one in the calm that may be its end.
+    const msMax = this.#calmMs > 0 && this.#waitingMs <= lastingMsMin ? lastingMsMin : Infinity;
+    this.#waitingMs = this.#isCalm() ? 0 : Math.min(this.#waitingMs + ms, msMax);
     this.#calmMs += ms;
     this.#unrefusedMs += ms;
     this.#busy = undefined;

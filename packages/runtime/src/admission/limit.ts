@@ -11,8 +11,9 @@ const alikeCountMax = 6;
 const probeFactor = 1.7;
 
 /**
- * Beyond this target, such a round would take too much of the time that its commands have left. The fixed
- * delay then fades instead, until a smaller round has measured it again.
+ * Beyond this target, such a round would take too much of the time that its commands have left, so a smaller
+ * one measures the fixed delay. One small round is enough if its time is exact. Otherwise it would wait
+ * behind the round before it, so the fixed delay fades until the rounds have become small enough.
  */
 const probedMsMax = 1000;
 
@@ -25,8 +26,8 @@ const probedMsMax = 1000;
 export class DelayLimit {
   #amount = 0;
   #targetMs = 0;
-  /** Whether this round is a larger one, which measures the fixed delay. */
-  #probes = false;
+  /** This is 1, except in a round that measures the fixed delay with another amount. */
+  #factor = 1;
   /** The amount that is expected to be done in a millisecond, however far the limit may grow. */
   #rate: number;
   /** An amount that is taken to need no time, for lack of a measurement. */
@@ -45,7 +46,7 @@ export class DelayLimit {
 
   /** The limit for this round. */
   get amount(): number {
-    return this.#probes ? probeFactor * this.#amount : this.#amount;
+    return this.#factor * this.#amount;
   }
 
   /** The part of the delay that does not depend on the amount. */
@@ -61,10 +62,11 @@ export class DelayLimit {
   /** Sets the limit from `round`, for a queue of `queueMs`, and to at most `growth` times its amount. */
   onRound(round: Round, queueMs: number, growth: number = growthMax): void {
     const { amount, delayMs } = round;
-    this.#fixed.onRound(round, this.#targetMs > probedMsMax);
+    this.#fixed.onRound(round, this.#targetMs > probedMsMax && !round.isExact);
     const targetMs = (this.#targetMs = queueMs + fixedFactor * this.#fixed.ms);
     const { baseMs, alikeCount } = this.#fixed;
-    this.#probes = alikeCount > 0 && alikeCount % alikeCountMax === 0 && targetMs <= probedMsMax;
+    const isProbeDue = alikeCount > 0 && alikeCount % alikeCountMax === 0;
+    this.#factor = isProbeDue ? probeFactorOf(round, targetMs) : 1;
     const linear = (targetMs - baseMs) / (delayMs - baseMs);
     const scale = Math.max(targetMs / delayMs, round.isBurst ? Math.min(linear, growthMax) : 0);
     // A small round between large ones does not take back all that they have shown.
@@ -94,4 +96,9 @@ export class DelayLimit {
       (amount * (queueMs + this.#fixed.ms)) / queuedMs,
     );
   }
+}
+
+function probeFactorOf({ isExact }: Round, targetMs: number): number {
+  if (targetMs <= probedMsMax) return probeFactor;
+  return isExact ? 1 / probeFactor : 1;
 }

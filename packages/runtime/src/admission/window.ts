@@ -93,6 +93,9 @@ export class Window {
   /** How many rounds in a row had one small command, which was done quickly. */
   #lightCount = 0;
   #doneAt = -Infinity;
+  /** A batch that is timed until its commit, and how long the last such batch took. */
+  #timed: Batch | undefined;
+  #commitMs = Infinity;
 
   /** A follower cannot see the leader's state machine, and gives no `takeCalls`. */
   constructor(clock: Pick<Clock, "now">, times: WindowTimes, takeCalls?: () => ApplyCalls) {
@@ -140,6 +143,11 @@ export class Window {
   get isOverdue(): boolean {
     const fixedMs = Math.max(this.#bytesLimit.fixedMs, this.#countLimit.fixedMs);
     return this.oldestMs > this.#times.patienceMs + fixedFactor * fixedMs;
+  }
+
+  /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
+  get hasBytesQueued(): boolean {
+    return this.#bytes >= freeBytes / 2 && this.delayMs > 2 * this.fixedMs;
   }
 
   /** Whether any commands have lately been done. */
@@ -190,6 +198,13 @@ export class Window {
     this.#open = undefined;
   }
 
+  /** The commands up to `position` are committed. */
+  onCommitted(position: number): void {
+    if (this.#timed === undefined || this.#timed.position > position) return;
+    this.#commitMs = this.#clock.now() - this.#timed.enteredAt;
+    this.#timed = undefined;
+  }
+
   /** The commands up to `position` are done. `isOverloaded` says whether commands have long been waiting. */
   onDone(position: number, isOverloaded: boolean): void {
     if (this.#first === undefined || this.#first.position > position) return;
@@ -231,6 +246,7 @@ export class Window {
     if (this.#last === undefined) this.#first = batch;
     else this.#last.next = batch;
     this.#last = this.#open = batch;
+    this.#timed ??= batch;
     return batch;
   }
 
@@ -302,7 +318,9 @@ export class Window {
   #limitCount({ count, commandCount, ms }: ApplyCalls, queueMs: number): void {
     const { delayMs } = this.#round;
     // The state machine needs work for the time in which the next commands are on their way to it.
-    const idleMs = Math.max(0, this.#bytesLimit.fixedMs - this.#countLimit.fixedMs);
+    // The fixed delay alone may include waits for earlier calls, which a higher limit would lengthen.
+    const wayMs = Math.min(this.#bytesLimit.fixedMs, this.#commitMs);
+    const idleMs = Math.max(0, wayMs - this.#countLimit.fixedMs);
     // The next commands may cost more than these. So the limit grows in steps, unless rounds are slow for
     // another reason, and each step would cost a burst much time.
     const growth = count * growthMax * Math.max(1, delayMs / Math.max(ms, 1));

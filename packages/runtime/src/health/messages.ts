@@ -41,6 +41,8 @@ export interface HealthReport {
   /** Whether the disk is full, or a write has been running for an election timeout. */
   readonly isDiskBlocked: boolean;
   readonly isLeaving: boolean;
+  /** Whether the voter has more to send than its links or its group can take. */
+  readonly isLoaded: boolean;
 }
 
 /** What the leader of `term` knows, and the next leader needs. */
@@ -84,6 +86,7 @@ const reportShape: Shape<HealthReport> = objectOf({
   lateCount: whole,
   isDiskBlocked: flag,
   isLeaving: flag,
+  isLoaded: flag,
 });
 
 const questionShape: Shape<HealthQuestion> = objectOf({

@@ -27,6 +27,8 @@ export interface HealthDeps {
   isConnected(id: NodeId): boolean;
   isDiskFull(): boolean;
   isLeaving(): boolean;
+  /** Whether commands or frames are waiting, because this node has more to do than it can. */
+  isLoaded(): boolean;
 }
 
 /** Measures how this node fares, whatever its role. As a follower, it tells its leader when that changes. */
@@ -91,6 +93,7 @@ export class HealthMonitor {
       lateCount: this.#eventLoop?.lateCount ?? 0,
       isDiskBlocked: deps.isDiskFull() || this.disk.writingTicks >= electionTimeoutTicks,
       isLeaving: deps.isLeaving(),
+      isLoaded: deps.isLoaded(),
     };
   }
 

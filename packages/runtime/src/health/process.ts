@@ -61,7 +61,7 @@ export class ProcessHealth {
     return this.#handoverCount;
   }
 
-  /** A leader in this process has commands or frames waiting. */
+  /** A leader in this process, or one of its followers, has commands or frames waiting. */
   onLoaded(): void {
     const now = this.#clock.now();
     if (this.loadedMs === undefined) this.#loadedSince = now;

@@ -39,8 +39,6 @@ export interface InquiryDeps extends HealthDeps {
   priorityOf(id: NodeId): number;
   /** Whether this leader is making a membership change, which the next leader would not continue. */
   isChangingMembers(): boolean;
-  /** Whether commands or frames are waiting, because this leader has more to do than it can. */
-  isLoaded(): boolean;
   /** Whether the host of `id` does not answer. False if this replica does not run on a host. */
   isAway(id: NodeId): boolean;
 }
@@ -152,6 +150,8 @@ export class Inquiry {
       declines: report?.canLead === false,
       health,
     });
+    // A follower's commands can fill its link to the leader, while nothing waits at the leader.
+    if (health?.isLoaded === true) this.#health.process.onLoaded();
     const lost = this.#lost();
     if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(windowMs);
   }

@@ -106,7 +106,7 @@ export class LeadershipParts {
   }
 }
 
-/** A leader is loaded once commands have had to wait for this long, in milliseconds. */
+/** A node is loaded once commands have had to wait for this long, in milliseconds. */
 const loadedMsMin = 3000;
 
 /** This is a class, since closures would cost each of the thousands of replicas on a host half a kilobyte. */
@@ -174,6 +174,8 @@ class WiredLeadershipDeps implements LeadershipDeps {
     if (calls.admission.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
       return true;
     }
+    // Commands that arrive over a link as narrow as the leader's own fill those links, and wait nowhere here.
+    if (calls.admission.window?.hasBytesQueued === true) return true;
     return membersOf(this.node.confState).some(
       (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,
     );

@@ -52,6 +52,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
       lateCount: 0,
       isDiskBlocked: false,
       isLeaving: false,
+      isLoaded: false,
       ...nodes[id],
     },
     ...nodes[id],

@@ -3,6 +3,8 @@ import {
   ChunkQueue,
   decodeForward,
   decodeFrame,
+  encodeForward,
+  encodeFrame,
   frameTypeOf,
   type PieceReceipt,
   splitFrameBytesMax,
@@ -20,7 +22,8 @@ const pieceBytesMax = 264 * 1024;
 /** After so many spans without progress, the frames that wait are left to the network. */
 const silentSpansMax = 100;
 
-const longWaitMs = 1000;
+/** A shorter wait of a forwarded command is not worth decoding it, in milliseconds. */
+const longWaitMs = 200;
 
 /** A frame that waits for room in the window. */
 interface Waiting {
@@ -124,7 +127,8 @@ export class PacedLink {
     const first = this.#first;
     this.drop();
     for (let one = first; one !== undefined; one = one.next) {
-      if (!this.#hasExpired(one)) this.#deps.send(one.chunks, one.onLeft);
+      const chunks = this.#withTimeLeft(one);
+      if (chunks !== undefined) this.#deps.send(chunks, one.onLeft);
     }
   }
 
@@ -146,11 +150,17 @@ export class PacedLink {
     this.#rest = undefined;
   }
 
-  /** Whether this is a forwarded command whose caller has given up. Only a long wait is worth decoding it. */
-  #hasExpired({ chunks, sinceMs }: Waiting): boolean {
+  /**
+   * Returns the frame as it is to leave now. A forwarded command's wait is taken off its timeout, or else the
+   * leader would still append it when its caller has given up. Returns undefined if no time is left.
+   */
+  #withTimeLeft({ chunks, sinceMs }: Waiting): readonly Uint8Array[] | undefined {
     const waitedMs = this.#deps.clock.now() - sinceMs;
-    if (waitedMs < longWaitMs || frameTypeOf(chunks) !== "forward") return false;
-    return waitedMs >= decodeForward(decodeFrame(chunks).payload).timeoutMs;
+    if (waitedMs < longWaitMs || frameTypeOf(chunks) !== "forward") return chunks;
+    const forward = decodeForward(decodeFrame(chunks).payload);
+    const timeoutMs = forward.timeoutMs - waitedMs;
+    if (timeoutMs <= 0) return undefined;
+    return encodeFrame("forward", encodeForward({ ...forward, timeoutMs }));
   }
 
   #goesWhole(chunks: readonly Uint8Array[], bytes: number): boolean {
@@ -165,25 +175,28 @@ export class PacedLink {
     this.#isRefused = false;
     while (this.#first !== undefined && this.#writer.hasRoom && !this.#isRefused) {
       const first = this.#first;
-      if (this.#rest === undefined && this.#hasExpired(first)) {
+      const chunks = this.#rest === undefined ? this.#withTimeLeft(first) : first.chunks;
+      if (chunks === undefined) {
         this.#remove(first);
         continue;
       }
-      const isWhole = this.#rest === undefined && this.#goesWhole(first.chunks, first.bytes);
-      this.#isRefused = !(isWhole ? this.#sendWhole(first) : this.#sendPiece(first));
+      const isWhole = this.#rest === undefined && this.#goesWhole(chunks, first.bytes);
+      this.#isRefused = !(isWhole
+        ? this.#sendWhole(first, chunks)
+        : this.#sendPiece(first, chunks));
     }
     this.#watch();
   }
 
-  #sendWhole(frame: Waiting): boolean {
-    if (!this.#deps.send(frame.chunks, frame.borrow?.())) return false;
+  #sendWhole(frame: Waiting, chunks: readonly Uint8Array[]): boolean {
+    if (!this.#deps.send(chunks, frame.borrow?.())) return false;
     this.#remove(frame);
     this.#writer.onWhole(frame.bytes);
     return true;
   }
 
-  #sendPiece(frame: Waiting): boolean {
-    const rest = this.#rest ?? new ChunkQueue(frame.chunks);
+  #sendPiece(frame: Waiting, chunks: readonly Uint8Array[]): boolean {
+    const rest = this.#rest ?? new ChunkQueue(chunks);
     const data: Uint8Array[] = [];
     rest.take(data, Math.min(this.#writer.stepBytes, pieceBytesMax));
     if (!this.#writer.write(data, frame.borrow)) {

@@ -2,6 +2,7 @@ import { at, type Message } from "@quorate/core";
 import {
   BatchFramer,
   crc32c,
+  decodeForward,
   decodeFrame,
   encodeForward,
   encodeFrame,
@@ -266,7 +267,7 @@ test("a new connection drops what waits, even if the loss of the old one was not
 });
 
 test.for([6000, 11_000])(
-  "a command whose timeout has passed in a wait of %i ms is not forwarded",
+  "a wait of %i ms is taken off the timeout of a command, which is not forwarded if none is left",
   (ms) => {
     const pair = new Pair();
     pair.fate = ({ type }) => (type === "piece-receipt" ? [] : [1]);
@@ -280,7 +281,9 @@ test.for([6000, 11_000])(
     pair.run(ms);
     pair.fate = () => [1];
     pair.run(1000);
-    expect(pair.arrived.slice(1)).toEqual([decodeFrame(at(payloads, 1))]);
+    const arrived = pair.arrived.slice(1).map(({ payload }) => decodeForward(payload));
+    expect(arrived).toMatchObject([{ requestId: 1, command: new Uint8Array(1) }]);
+    expect(Math.abs(60_000 - ms - at(arrived, 0).timeoutMs)).toBeLessThan(1000);
   },
 );
 

@@ -30,6 +30,9 @@ const pauseSpansMax = 3;
 /** The longest round trip that is put down to a change of the path, in milliseconds. */
 const longPathMsMax = 500;
 
+/** The shortest of so many round trips without a load is taken for the present length of the path. */
+const lightCountMax = 16;
+
 /**
  * How many bytes may be on their way to a peer. Whatever the network has taken waits in one line, in the
  * process, the kernel and the routers, and a heartbeat waits behind all of it. So the window is what the link
@@ -53,6 +56,9 @@ export class SendWindow {
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #bytes: number;
   #roundTripMsMin = Number.POSITIVE_INFINITY;
+  /** The shortest round trip since `#roundTripMsMin` was last renewed, and how many of them had no load. */
+  #recentMsMin = Number.POSITIVE_INFINITY;
+  #lightCount = 0;
 
   constructor(limits: WindowLimits) {
     this.#limits = limits;
@@ -110,10 +116,10 @@ export class SendWindow {
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
     const roundTripMs = nowMs - last.atMs;
-    this.#roundTripMsMin = Math.min(this.#roundTripMsMin, roundTripMs);
+    const opposingBytes = this.#heardBytes - last.heardBytes;
+    this.#onRoundTrip(roundTripMs, 8 * (last.flightBytes + opposingBytes) < bytesMin);
     const measuredBytes = this.#measure(bytes, nowMs);
     const pauseMs = Math.max(0, last.silentMs - this.#roundTripMsMin);
-    const opposingBytes = this.#heardBytes - last.heardBytes;
     if (wasLoaded && 2 * opposingBytes >= bytesMin) {
       const share = opposingBytes / (opposingBytes + last.flightBytes);
       const targetMs = this.#roundTripMsMin + 1.5 * spanMs + share * opposedMs + 2 * pauseMs;
@@ -128,6 +134,16 @@ export class SendWindow {
     if (isLate && isSmallest && roundTripMs <= longPathMsMax) this.#roundTripMsMin = roundTripMs;
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
+  }
+
+  /** A side that took its path for shorter than it is would be starved once data flows in both directions. */
+  #onRoundTrip(ms: number, isLight: boolean): void {
+    this.#roundTripMsMin = Math.min(this.#roundTripMsMin, ms);
+    this.#recentMsMin = Math.min(this.#recentMsMin, ms);
+    if (!isLight || ++this.#lightCount < lightCountMax) return;
+    if (this.#recentMsMin <= longPathMsMax) this.#roundTripMsMin = this.#recentMsMin;
+    this.#recentMsMin = Number.POSITIVE_INFINITY;
+    this.#lightCount = 0;
   }
 
   /** Changes the window for `bytes` that were confirmed, so that a round trip scales it by up to `factor`. */

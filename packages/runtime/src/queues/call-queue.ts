@@ -61,6 +61,8 @@ export class CallQueue {
   #last: Waiter | undefined;
   /** For how long the last call that was served had been in flight, in milliseconds. */
   #flightMs = 0;
+  /** The same, but at most as long as a call before that one. A single pause does not raise this time. */
+  #steadyFlightMs = 0;
   /** When a call was last served, or refused as `busy` further on. */
   #answeredAt = -Infinity;
   #pauseCount = 0;
@@ -169,13 +171,14 @@ export class CallQueue {
     start: () => Promise<T>,
   ): Promise<T> {
     const flight = this.#window.start(weight, startedAt);
+    const earlierMs = this.#flightMs;
     const result = start();
     result.then(
-      () => this.#end(flight, addedAt, true),
+      () => this.#end(flight, addedAt, earlierMs, true),
       (error: unknown) => {
         const fault = (this.#options.faultOf ?? faultOf)(error);
         if (fault === "busy") this.#onBusy(error);
-        this.#end(flight, addedAt, fault === undefined);
+        this.#end(flight, addedAt, earlierMs, fault === undefined);
       },
     );
     return result;
@@ -194,12 +197,14 @@ export class CallQueue {
     if (isRefusal && this.hasWaiters) this.#expiry = error;
   }
 
-  #end(flight: Flight, addedAt: number, isServed: boolean): void {
+  /** `earlierMs` is what `#flightMs` was when the call started. */
+  #end(flight: Flight, addedAt: number, earlierMs: number, isServed: boolean): void {
     const now = this.#clock.now();
     this.#window.end(flight, isServed, now);
     if (isServed) {
       this.#onServed(now);
       this.#flightMs = now - flight.startedAt;
+      this.#steadyFlightMs = Math.min(this.#flightMs, earlierMs);
       this.#backlog.complete(flight.weight, addedAt, now);
     } else this.#backlog.drop(flight.weight);
     this.#advance(now);
@@ -220,8 +225,10 @@ export class CallQueue {
     const backlog = this.#backlog;
     const isTight =
       (backlog.isSaturated || backlog.isOverloadedFor(scope.timeoutMs, now)) && !isEssential;
-    const flightMs = isTight ? Math.min(this.#flightMs, marginMs) : 0;
-    if (scope.isOverdue(marginMs + flightMs)) return this.#expire(waiter);
+    // On a long path, the margin alone would let every call time out, and none would be refused.
+    const lackingMs = isEssential ? 0 : Math.max(0, this.#steadyFlightMs - marginMs);
+    const extraMs = Math.min(isTight ? this.#flightMs : lackingMs, marginMs);
+    if (scope.isOverdue(marginMs + extraMs)) return this.#expire(waiter);
     if (isTight && now - addedAt >= longWaitMs) this.#noteOverload(now);
     this.#remove(waiter);
     waiter.start();

@@ -20,6 +20,9 @@ const preludeMs = 4000;
 /** How soon after a load calls must be as fast as before it. */
 const recoveryMs = 5000;
 
+/** A slow host rightly hands over the other groups that it leads. They are offered back after this time. */
+const offerBackMs = 600_000;
+
 /** The value to which a fixed delay rises. */
 const risenMs = 300;
 
@@ -76,7 +79,7 @@ export class LoadEpisodes {
     this.#throttle.set(this.#plan);
     // A member that is far behind needs its time to catch up, however the group behaves.
     if (disturbance !== undefined || slow.length > 0) {
-      await this.#untilCalm();
+      await this.#untilCalm(slow.length > 0 ? offerBackMs : 0);
       await driver.run(recoveryMs);
     } else await driver.run(endMs + recoveryMs - driver.nowMs);
     checker.checkSpeed("slow-after-load", before, await this.#probe());
@@ -176,10 +179,15 @@ export class LoadEpisodes {
   }
 
   /** Waits until all members are current, and no leadership is still to be returned to its host. */
-  async #untilCalm(): Promise<void> {
+  async #untilCalm(extraMs = 0): Promise<void> {
     const driver = this.#driver;
     await driver.converge();
-    await driver.until("not-placed", "without load", () => driver.testbed.isPlaced() || undefined);
+    await driver.until(
+      "not-placed",
+      "without load",
+      () => driver.testbed.isPlaced() || undefined,
+      extraMs,
+    );
     await driver.converge();
   }
 

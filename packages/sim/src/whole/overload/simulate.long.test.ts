@@ -88,3 +88,17 @@ test.for([4, 15])("seed %d holds, and gives the same run each time", async (seed
 test("an overload stays reported while a session's commands arrive in waves", async () => {
   await expect(overloadSimulation().simulate(68_000_477_768)).resolves.toHaveProperty("hash");
 });
+
+test.for([
+  ["links that an outsider fills cause no handover", 925_985_570_742],
+  ["a far outsider refuses what would time out on its way", 925_985_570_745],
+  ["the cost of a call of apply stays known under overload", 925_985_570_749],
+  ["a leader does not append what has used up its time on a link", 925_985_570_762],
+  ["a far follower keeps up while it floods its leader", 1023],
+  ["waits for apply do not raise the limit on commands", 1221],
+  ["less than three seconds of waiting are not reported", 1213],
+  ["a host that was slow gets its leaderships back", 1050],
+  ["two syncs in a round leave most of a disk for commands", 1106],
+] as const)("%s", async ([, seed]) => {
+  await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
+});

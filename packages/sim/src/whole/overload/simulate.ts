@@ -5,6 +5,7 @@ import { checkFindings, checkLogs, closeAll, demandRecovery } from "../hosts/dem
 import { calmClusterPlan } from "../hosts/plan.ts";
 import { loadNames } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
+import { usPerMs } from "../ports/timeline.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
 import type { RunReport, Writer } from "../scripted/world.ts";
 import { Injector } from "../state-machines/injector.ts";
@@ -32,7 +33,7 @@ export function runOverload(plan: OverloadPlan, writer?: Writer): Promise<RunRep
   const play: Play = (testbed, injector) => new LoadEpisodes(testbed, injector, plan).play();
   if (!plan.onHosts) return loadReplicas(whole, play, writer);
   const hostCount = nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
-  return loadHosts({ ...whole, nodes: hostCount }, nodes, play, writer);
+  return loadHosts({ ...whole, nodes: hostCount }, nodes, play, writer, plan.syncMs);
 }
 
 /** The simulation of groups with a bottleneck, under more and less load than it carries. */
@@ -64,16 +65,23 @@ export async function loadReplicas(
   return { ...summary, tickCount: Math.floor(simulatedMs / whole.tickMs) };
 }
 
-/** Like `loadReplicas`, for one of three groups on hosts. */
+/**
+ * Like `loadReplicas`, for one of three groups on hosts. Syncs take `syncMs` from the start. Otherwise a host
+ * that has not written since then would pass for one with a faster disk, and be handed leaderships.
+ */
 export async function loadHosts(
   whole: WholePlan,
   copies: number,
   play: Play,
   writer: Writer,
+  syncMs = 0,
 ): Promise<RunReport> {
   const wishes = [{ name: "a", count: 3, copies }];
   const cluster = new InjectedCluster(calmClusterPlan(wishes, whole), writer);
-  for (const computer of cluster.computers) computer.setFull(true, roomBytes);
+  for (const computer of cluster.computers) {
+    computer.setFull(true, roomBytes);
+    computer.syncUs = syncMs * usPerMs;
+  }
   const groups = await demandRecovery(cluster);
   for (const node of cluster.born) cluster.injector.victims.add(node);
   await play(testbedOnHosts(cluster), cluster.injector);

@@ -71,8 +71,13 @@ export class Driver<
   }
 
   /** Runs until `find` returns something. Throws `stall` with the text `what` if that takes too long. */
-  async until<T>(stall: WholeStall, what: string, find: () => T | undefined): Promise<T> {
-    for (const endMs = this.nowMs + boundMs; this.nowMs < endMs; await this.run(stepMs)) {
+  async until<T>(
+    stall: WholeStall,
+    what: string,
+    find: () => T | undefined,
+    extraMs = 0,
+  ): Promise<T> {
+    for (const endMs = this.nowMs + boundMs + extraMs; this.nowMs < endMs; await this.run(stepMs)) {
       const found = find();
       if (found !== undefined) return found;
     }
