@@ -147,7 +147,8 @@ export class Window {
 
   /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
   get hasBytesQueued(): boolean {
-    return this.#bytes >= freeBytes / 2 && this.delayMs > 2 * this.fixedMs;
+    const queuedMs = this.delayMs - this.fixedMs;
+    return this.#bytes >= freeBytes / 2 && queuedMs > Math.max(this.fixedMs, tellingMs / 2);
   }
 
   /** Whether any commands have lately been done. */
