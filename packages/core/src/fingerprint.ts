@@ -17,7 +17,8 @@ export interface FingerprintOptions {
   /**
    * Whether to leave out everything that only time and chance decide: timers, random numbers, which
    * followers were heard from recently, and the id of the next read. Nodes that differ only in
-   * these behave the same on every call except `tick` and `readIndex`.
+   * these behave the same on every call except `tick`, `readIndex`, and with `checkQuorum` the `step` of
+   * a request for a vote.
    *
    * @default false
    */
