@@ -104,7 +104,7 @@ export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts"
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { idempotencyKeyOf, onceTtlMs, outcomeOfNamed, proposeWithKey } from "./sessions/once.ts";
 export { ReplicaSession } from "./sessions/session.ts";
-export { submit } from "./sessions/submission.ts";
+export { submit, throwNotApplied } from "./sessions/submission.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
 export {
   decodeEntriesResponse,

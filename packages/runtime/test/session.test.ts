@@ -6,7 +6,7 @@ import {
   type Proposer,
   proposeWithKey,
 } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cluster, Watched } from "./cluster.ts";
 import { bytesOf, Journal, textOf } from "./journal.ts";
 import { LosesAnswers, newCluster, opened, propose, settled } from "./sessions.ts";
@@ -269,13 +269,36 @@ test("too many commands behind one that has not ended are refused", async () => 
 
 test("a command with a key is applied once, though answers are lost and the caller repeats it", async () => {
   const cluster = await newCluster();
-  const via = { replica: new LosesAnswers(cluster.leader.replica, 2), clock: cluster.clock };
+  const via = { replica: new LosesAnswers(cluster.leader.replica), clock: cluster.clock };
+  await settled(cluster, proposeWithKey(via, "earlier", "z"));
+  via.replica.lossCount = 2;
   const key = "k".repeat(64);
   const first = (await settled(cluster, proposeWithKey(via, key, "a"))).value;
-  expect([textOf(first.result), first.isReplay]).toEqual(["1:a", true]);
+  expect([textOf(first.result), first.isReplay]).toEqual(["2:a", true]);
   expect((await settled(cluster, proposeWithKey(via, bytesOf(key), "a"))).value).toEqual(first);
   const other = await settled(cluster, proposeWithKey(via, key, "b"));
   expect(other.error).toMatchObject({ code: "idempotency_conflict", outcome: "not-applied" });
-  expect(await cluster.read(cluster.leader)).toEqual(["a"]);
+  expect(await cluster.read(cluster.leader)).toEqual(["z", "a"]);
+  await cluster.close();
+});
+
+test("keys that have filled the memory still expire", async () => {
+  const stateMachine = exactlyOnce({
+    apply: (entries: readonly unknown[]) => entries.map(() => new Uint8Array(500_000)),
+    query: () => [],
+    memoryBytes: () => 0,
+  });
+  const cluster = new Cluster(1, { stateMachine, memoryBytesMax: 2 ** 20 });
+  await cluster.start(1);
+  await cluster.untilLed();
+  const via = { replica: cluster.leader.replica, clock: cluster.clock };
+  const codeOf = async (key: string) =>
+    (await settled(cluster, proposeWithKey(via, key, "a"))).code;
+  for (const key of ["1", "2", "3"]) expect(await codeOf(key)).toBe("resolved");
+  await cluster.run(1000);
+  expect(await codeOf("4")).toBe("busy");
+  await cluster.run(1000);
+  vi.spyOn(via.clock, "wall").mockReturnValue(via.clock.wall() + 25 * 3_600_000);
+  expect(await codeOf("4")).toBe("resolved");
   await cluster.close();
 });

@@ -32,7 +32,7 @@ export function exactlyOnce<Query, Answer>(
  *
  * How long a session is remembered depends only on the log: on the time of day with which proposers stamp
  * their commands, and on limits that are the same everywhere. If a clock is wrong, sessions expire too early
- * or too late, but nothing worse happens: a command of an unknown session is not applied.
+ * or too late. A command of an expired session is not applied, but one with an expired idempotency key is.
  *
  * Throws `invalid_options` if `inner` has durable snapshots, but is not a `DurableStateMachine`.
  */
@@ -100,7 +100,9 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     if (inner.memoryBytes !== undefined) {
       this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;
     }
-    if (inner.frees !== undefined) this.frees = (bytes) => this.#frees(bytes);
+    if (inner.frees !== undefined || inner.memoryBytes !== undefined) {
+      this.frees = (bytes) => this.#frees(bytes);
+    }
   }
 
   /** Whether `machine` was wrapped, and so gets no commands of sessions unless it is used by itself. */

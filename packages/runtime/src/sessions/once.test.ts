@@ -2,6 +2,7 @@ import { at, newEntry } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { decodeSessionCommand } from "./command.ts";
 import { exactlyOnce } from "./exactly-once.ts";
 import { proposeWithKey } from "./once.ts";
 
@@ -63,4 +64,15 @@ test.for<[string, unknown, unknown, unknown?]>([
 test("a replica that was not awaited is refused", async () => {
   const via = { replica: Promise.resolve() as never, clock: new ManualClock() };
   await expect(proposeWithKey(via, "k", "a")).rejects.toThrow("await startReplica");
+});
+
+test("a machine without sessions never gets the command", async () => {
+  const { via, isReplay } = newProposer();
+  const propose = vi.spyOn(via.replica, "propose");
+  propose.mockResolvedValue({ index: 1, result: new Uint8Array(0) });
+  for (const key of ["first", "second"]) {
+    await expect(isReplay(key)).rejects.toMatchObject({ code: "unsupported_version" });
+  }
+  const kinds = propose.mock.calls.map(([bytes]) => decodeSessionCommand(bytes).kind);
+  expect(kinds).toEqual(["open", "open"]);
 });

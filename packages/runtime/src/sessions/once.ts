@@ -4,15 +4,28 @@ import type { Applied, CallOptions } from "../api/replica.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { invalid } from "../options/call.ts";
+import { noMemory } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { encodeSessionCommand, stampOf } from "./command.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { decodeSessionResult } from "./result.ts";
 import { type AppliedOnce, appliedOnce } from "./session.ts";
-import { defaultRetryMs, type Proposer, submit, type Submitter } from "./submission.ts";
+import {
+  defaultRetryMs,
+  type Proposer,
+  submit,
+  type Submitter,
+  throwNotApplied,
+} from "./submission.ts";
 
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 export const onceTtlMs: number = 24 * 60 * 60 * 1000;
+
+/** A group that lacks memory is asked to forget its expired keys once in this many milliseconds. */
+const expiryIntervalMs = 1000;
+
+/** When `openBriefSession` was last called for a proposer, once it has succeeded there. */
+const openedAt = new WeakMap<Proposer, number>();
 
 /** Returns a copy of the bytes of a caller's idempotency key. Throws `invalid_argument`. */
 export function idempotencyKeyOf(given: unknown): Uint8Array {
@@ -45,7 +58,35 @@ export async function proposeWithKey(
     // The proposer may be a user's, which is free to change the bytes.
     handOver: (bytes, { left }) => replica.propose(bytes.slice(), left),
   };
-  return outcomeOfNamed((await submit(submitter, () => encoded, scope)).applied);
+  // A machine without sessions would take the command for its own, and might fail on it at every start.
+  if (!openedAt.has(replica)) await openBriefSession(submitter, scope);
+  const { applied } = await submit(submitter, () => encoded, scope).catch(
+    async (error: unknown) => {
+      // Keys take memory, and expire only when a command with a later stamp is applied.
+      const isDue = clock.now() - (openedAt.get(replica) ?? 0) >= expiryIntervalMs;
+      if (!lacksMemory(error) || !isDue) throw error;
+      openedAt.set(replica, clock.now());
+      await openBriefSession(submitter, scope);
+      return submit(submitter, () => encoded, scope);
+    },
+  );
+  return outcomeOfNamed(applied);
+}
+
+/**
+ * Opens a session that expires at once. A replica accepts that however little memory it has, and survives it
+ * even if its machine has no sessions.
+ */
+async function openBriefSession(submitter: Submitter, scope: Scope): Promise<void> {
+  const { replica, clock } = submitter;
+  const open = encodeSessionCommand({ kind: "open", stamp: stampOf(clock.wall()), ttlMs: 1 });
+  await submit(submitter, () => open, scope).catch(throwNotApplied);
+  openedAt.set(replica, clock.now());
+}
+
+function lacksMemory(error: unknown): boolean {
+  if (!(error instanceof RaftError) || error.outcome !== "not-applied") return false;
+  return error.code === "busy" && error.reason.startsWith(noMemory);
 }
 
 /**

@@ -79,6 +79,12 @@ export function submit(
   });
 }
 
+/** Throws the `error` of a step that comes before a command, as the error of that command. */
+export function throwNotApplied(error: unknown): never {
+  if (!(error instanceof RaftError) || error.outcome === "not-applied") throw error;
+  throw new RaftError(error.code, error.reason, { outcome: "not-applied", cause: error });
+}
+
 /** The attempts at one command. Each may take all the time that is left, so that several may be pending. */
 class Submission {
   readonly #submitter: Submitter;

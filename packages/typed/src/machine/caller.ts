@@ -15,6 +15,7 @@ import {
   retryingTimeoutMsOf,
   Scope,
   type Session,
+  throwNotApplied,
 } from "@quorate/runtime";
 import { copyOf, itemsOf } from "../values/plain.ts";
 import { encodeTypedCommand } from "./command.ts";
@@ -121,7 +122,7 @@ export class Caller {
     const format = this.#formats.at(Math.min(this.#used(), formatMax));
     const command = format.encodeCommand({ name, args, fields: undefined });
     if (this.#definition.rehearse) {
-      await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(notApplied);
+      await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(throwNotApplied);
     }
     const left = scope.leftToWrite();
     const { result } = await (key === undefined
@@ -196,15 +197,9 @@ export class Caller {
     } catch (error) {
       if (originCount !== this.#originCount) return;
       // An attempt that fails for good does so at once, at the latest the next time.
-      if (this.#clock.now() - startMs < timeoutMs / 2) notApplied(error);
+      if (this.#clock.now() - startMs < timeoutMs / 2) throwNotApplied(error);
     }
   }
-}
-
-/** Throws the error of a step before the command, whose outcome is certain whatever became of that step. */
-function notApplied(error: unknown): never {
-  if (!(error instanceof RaftError) || error.outcome === "not-applied") throw error;
-  throw new RaftError(error.code, error.reason, { outcome: "not-applied", cause: error });
 }
 
 /** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
