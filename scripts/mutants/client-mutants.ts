@@ -263,8 +263,7 @@ export const writeMutants: readonly Mutant[] = [
     id: "L14-other-entry-acknowledged",
     otherRows: ["R14"],
     property: "DUR",
-    level: "unit",
-    tests: ["packages/runtime/test/failover.test.ts"],
+    ...whole,
     patches: [
       {
         file: proposals,

@@ -40,7 +40,8 @@ and passes without it. That shows that the bug can be detected, and not how soon
 
 A run first tries the seed or the test that caught the mutant last time. If that passes, it searches: through
 all test files that the mutant names, or through up to ${defaultSeedCountMax} seeds, beginning with those
-that catch other mutants. The level \`users\` has the seeds of the store that have users: every fifth.
+that catch other mutants. Mutants of access control have the level \`users\`, and get only the
+seeds that have users.
 
 The command fails if a mutant that breaks safety survives. One that only harms liveness or availability may
 survive, since the simulator demands progress only of a healed cluster, within a generous time. The command
@@ -51,14 +52,15 @@ also fails if a mutant is *broken*: it does not run, or the unmodified code fail
 | \`--jobs N\` | runs N mutants at a time; the default is 2 |
 | \`--seeds N\` | gives up a search after N seeds |
 | \`--after-test\` | trusts that the recorded tests pass without a mutant, as after \`npm run test:all\` |
-| \`--statistics\` | demands a catch from each of the starts ${starts.join(", ")}, which takes hours |
+| \`--statistics\` | searches once from each of the seeds ${starts.join(", ")}, which takes hours |
 | \`--json\` | prints the outcomes as JSON |
 
 ## Results
 
 ${summaryOf(entries)}. [The record](../../${recordPath}) has the
-outcome of each, with its seed or test. "Seeds needed" are the median and the maximum over the starts of the
-mutant's latest run with \`--statistics\`, if it had one; other runs leave these figures as they are.
+outcome of each, with its seed or test. Its column "seeds needed" says how many seeds a search tried until one
+failed, as the median and the maximum of five searches. Only \`--statistics\` updates that column, so its
+figures can be from older code. For a mutant that a named test catches, the simulator is not run.
 
 ${subjectTable(subjects, entries)}
 

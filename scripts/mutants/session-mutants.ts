@@ -39,8 +39,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: "S10-view-changes-while-read",
     property: "LIN",
-    level: "unit",
-    tests: ["packages/runtime/src/sessions/table.test.ts"],
+    ...whole,
     patches: [
       {
         file: table,

@@ -119,8 +119,7 @@ export const streamMutants: readonly Mutant[] = [
   {
     id: "S8-failure-not-reported",
     property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
+    ...whole,
     patches: [
       {
         file: sender,

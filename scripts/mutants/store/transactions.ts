@@ -18,8 +18,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: "K1-nested-operations-not-counted",
     property: "LIN",
-    level: "unit",
-    tests: ["packages/store/src/machine/machine.test.ts"],
+    ...simulated,
     patches: [
       { file: rules, find: "totalOf(inner, room - longest)", replace: "totalOf(inner, room)" },
     ],

@@ -2,7 +2,8 @@ import { kvApp, checkKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./checks/failure.ts";
 import { withShareOfDefaults } from "./plan/defaults.ts";
-import { drawFaultRates, drawWholePlan, type WholePlan } from "./plan/plan.ts";
+import { drawPartitionPlan, drawPartitionRates, hasOnlyPartitions } from "./plan/partitions.ts";
+import { drawFaultRates, drawWholePlan, type FaultRates, type WholePlan } from "./plan/plan.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
 import { explainFailure } from "./scripted/simulation.ts";
@@ -56,7 +57,15 @@ function withSetup<T>(plan: WholePlan, use: <Query, Answer>(setup: Setup<Query, 
 
 /** The plan that `simulateWhole` runs for a seed. */
 export function planOf(seed: number, service: WholeService = "registers"): WholePlan {
-  return withShareOfDefaults(service === "store" ? drawStorePlan(seed) : drawWholePlan(seed));
+  if (service === "store") return withShareOfDefaults(drawStorePlan(seed));
+  return withShareOfDefaults(
+    hasOnlyPartitions(seed) ? drawPartitionPlan(seed) : drawWholePlan(seed),
+  );
+}
+
+function faultRatesOf(plan: WholePlan): FaultRates {
+  if (plan.store !== 0) return drawStoreFaultRates(plan);
+  return hasOnlyPartitions(plan.seed) ? drawPartitionRates(plan) : drawFaultRates(plan);
 }
 
 /** The service of a seed in a campaign that runs both: each has half of the seeds. */
@@ -139,7 +148,7 @@ export async function playWhole(
 }
 
 function record(plan: WholePlan, viewers: Viewers = {}): Promise<WholeRun> {
-  const faultRates = plan.store === 0 ? drawFaultRates(plan) : drawStoreFaultRates(plan);
+  const faultRates = faultRatesOf(plan);
   return withSetup(plan, (setup) =>
     runWhole({ ...setup, ...viewers, plan, trouble: { kind: "draw", faultRates } }),
   );

@@ -61,6 +61,9 @@ export interface App<Query, Answer> {
    * @default no state is ever altered
    */
   readonly stray?: Stray<Query, Answer>;
+
+  /** Whether equal states are saved as equal bytes, so that snapshots can be compared. @internal */
+  readonly savesSameBytes?: boolean;
 }
 
 /** An alteration of a state that no command made. */

@@ -81,6 +81,7 @@ export const kvApp: App<KvQuery, number> = {
     return whole;
   },
   workload: (draw, number) => drawCall(draw, number),
+  savesSameBytes: true,
   prepared,
   happening: eventIn,
   model: () => new SessionModel(new KvMachine()),

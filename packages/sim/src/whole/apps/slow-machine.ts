@@ -1,4 +1,4 @@
-import type { StateMachine } from "@quorate/runtime";
+import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import { sameValue } from "./same-value.ts";
 import type { Life, Microseconds, Timeline } from "../ports/timeline.ts";
@@ -57,5 +57,22 @@ export function slowed<Query, Answer>(
       }
       return second;
     },
+  };
+}
+
+/** Delays the chunks of each snapshot by `us`, so that commands are applied before they are read. */
+export function savingSlowly(
+  snapshots: MemorySnapshots,
+  us: Microseconds,
+  { timeline, life }: Pick<Slowness, "timeline" | "life">,
+): MemorySnapshots {
+  async function* delayed(chunks: ReturnType<MemorySnapshots["save"]>): AsyncGenerator<Uint8Array> {
+    await new Promise<void>((resolve) => timeline.add(us, "apply", resolve, life));
+    yield* chunks;
+  }
+  return {
+    kind: "memory",
+    save: () => delayed(snapshots.save()),
+    restore: (chunks) => snapshots.restore(chunks),
   };
 }

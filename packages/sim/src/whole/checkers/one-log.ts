@@ -14,6 +14,7 @@ import {
   type StateMachine,
   applyAsPromised,
 } from "@quorate/runtime";
+import { crc32c } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
 import type { App } from "../apps/app.ts";
 import { sameValue, valueText } from "../apps/same-value.ts";
@@ -34,6 +35,8 @@ interface PositionTracker {
   /** It was restored to the state after this many commands. */
   onPosition(count: number): void;
   onRestored(): void;
+  /** A snapshot that was begun after `count` commands has been read to its end. */
+  onSaved(count: number, checksum: number): void;
 }
 
 /**
@@ -58,6 +61,8 @@ export class OneLog<Query, Answer> {
   readonly #commands: Committed[] = [];
   /** The fingerprints of states, by the number of applied commands. */
   readonly #fingerprints = new Map<number, string>();
+  /** The checksums of snapshots, by the number of commands that they cover. */
+  readonly #checksums = new Map<number, number>();
   /** The machine in the last process of each node. */
   readonly #machines = new Map<NodeId, StateMachine<Query, Answer>>();
   readonly #strays = new Set<NodeId>();
@@ -144,6 +149,7 @@ export class OneLog<Query, Answer> {
             snapshots: this.#snapshots(snapshots, {
               place: () => count,
               onPosition: moved,
+              onSaved: (place, checksum) => this.#compareSaved(node, place, checksum),
               onRestored: () => {
                 if (this.#app.stray?.isIn(machine) === true) this.#strays.add(node);
                 this.#watch(() => this.#compare(node, count, machine));
@@ -177,7 +183,11 @@ export class OneLog<Query, Answer> {
   #snapshots(snapshots: MemorySnapshots, watch: PositionTracker): MemorySnapshots {
     return {
       kind: "memory",
-      save: () => this.#measured(withPosition(watch.place(), snapshots.save())),
+      save: () => {
+        const count = watch.place();
+        const chunks = withPosition(count, snapshots.save());
+        return this.#measured(chunks, (checksum) => watch.onSaved(count, checksum));
+      },
       restore: async (chunks) => {
         let isCutShort = false;
         const source = (async function* () {
@@ -204,13 +214,29 @@ export class OneLog<Query, Answer> {
     };
   }
 
-  async *#measured(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  async *#measured(
+    chunks: AsyncIterable<Uint8Array>,
+    onEnd: (checksum: number) => void,
+  ): AsyncGenerator<Uint8Array, void> {
     let bytes = 0;
+    let checksum = 0;
     for await (const chunk of chunks) {
       bytes += chunk.length;
       this.stateBytesMax = Math.max(this.stateBytesMax, bytes);
+      checksum = crc32c(chunk, checksum);
       yield chunk;
     }
+    onEnd(checksum);
+  }
+
+  /** I14: a snapshot has the state at its beginning, whatever is applied while it is read. */
+  #compareSaved(node: NodeId, count: number, checksum: number): void {
+    if (this.#app.savesSameBytes !== true || this.#strays.has(node)) return;
+    const known = this.#checksums.get(count) ?? checksum;
+    this.#checksums.set(count, known);
+    if (known === checksum) return;
+    const what = `the snapshot of node ${node} after ${count} commands`;
+    this.#onBroken(new Violation("I14", `${what} differs from an earlier one of that state`));
   }
 
   #checkRestored(node: NodeId, before: number, restored: number): void {

@@ -1,5 +1,5 @@
 import { registryOf, type StateMachine, withRegistry } from "@quorate/runtime";
-import { slowed } from "../apps/slow-machine.ts";
+import { savingSlowly, slowed } from "../apps/slow-machine.ts";
 import { scatter } from "../ports/scatter.ts";
 import type { Life } from "../ports/timeline.ts";
 import { durable, type DurableStore } from "./durable-store.ts";
@@ -13,7 +13,7 @@ export function asPlanned<Query, Answer>(
   store: DurableStore,
 ): StateMachine<Query, Answer> {
   const { timeline, coverage } = world;
-  const { seed, applyUsMax, diskUsMax, durableMachine } = world.plan;
+  const { seed, applyUsMax, diskUsMax, durableMachine, saveUs } = world.plan;
   const { snapshots } = machine;
   let lasting = machine;
   if (snapshots?.kind === "memory" && durableMachine !== 0) {
@@ -21,6 +21,8 @@ export function asPlanned<Query, Answer>(
       scatter(bound, seed, 79, life.node, number);
     coverage.count("durable-machine");
     lasting = durable(machine, snapshots, { store, timeline, life, syncUs: diskUsMax, choose });
+  } else if (snapshots?.kind === "memory" && saveUs > 0) {
+    lasting = { ...machine, snapshots: savingSlowly(snapshots, saveUs, { timeline, life }) };
   }
   if (applyUsMax === 0) return lasting;
   coverage.count("slow-machine");

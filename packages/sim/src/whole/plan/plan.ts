@@ -72,6 +72,8 @@ export interface WholePlan extends StorePlan {
   readonly diskUsMax: number;
   /** The maximum time that a state machine takes to apply entries or to answer; 0 for no time at all. */
   readonly applyUsMax: number;
+  /** How long a state machine in memory takes to yield the first chunk of a snapshot. @internal */
+  readonly saveUs: number;
   /** The capacity of each disk until it is healed: enough for a compacted log. 0 for no limit. */
   readonly diskBytes: number;
   /** 1 if overwriting takes as much room on the disks as writing, else 0. */
@@ -274,6 +276,7 @@ export function drawWholePlan(seed: number): WholePlan {
     frameUsMax: draw.pick([200, 2000, 2000, Math.floor(electionMs * 100)]),
     diskUsMax: draw.pick([200, 2000, 10_000, Math.floor(electionMs * 100)]),
     applyUsMax: draw.pick([0, 0, 0, 500, Math.floor(electionMs * 300)]),
+    saveUs: 0,
     copiesOnWrite: new Draw(seed, 24).pick([0, 0, 0, 1]),
     deferUs: draw.pick([1, 20, 500]),
     connectMs: draw.pick([1, 10, 50]),
@@ -407,6 +410,7 @@ export const calmWholePlan: WholePlan = {
   frameUsMax: 200,
   diskUsMax: 500,
   applyUsMax: 0,
+  saveUs: 0,
   diskBytes: 0,
   copiesOnWrite: 0,
   deferUs: 1,
