@@ -1,5 +1,5 @@
 import { type LogIndex, RaftError } from "@quorate/core";
-import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
+import type { Companion, CompanionHost, ReplicaStatus, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, RawStore, StoreMember } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
 import { Deadline } from "../checkers/settlement.ts";
@@ -111,23 +111,25 @@ export class CheckedMember implements Server {
 
   /**
    * Shows the status of the replica to the checkers of its group. A whole status is costly, so with
-   * `"if-changed"` it is made only for a new role, term or configuration.
+   * `"if-changed"` it is made only for a new role, term or configuration. Returns the status that was shown.
    */
-  checkReplica(when: "always" | "if-changed"): void {
-    if (this.#companionHost === undefined) return;
+  checkReplica(when: "always" | "if-changed"): ReplicaStatus | undefined {
+    if (this.#companionHost === undefined) return undefined;
     const { node, replica } = this.#companionHost;
     const { group } = this.#owner;
     const seen = this.#seen;
     const summary = `${node.role} ${node.term} ${node.confIndex}`;
     const isSame = seen?.group === group && seen.id === node.id;
-    if (isSame && seen.summary === summary && when === "if-changed") return;
+    if (isSame && seen.summary === summary && when === "if-changed") return undefined;
     const status = replica.status();
     // An instance opens the log of its next group while it still shows the replica of the last one.
-    if (status.forming !== undefined && status.origin?.id !== group.origin) return;
+    if (status.forming !== undefined && status.origin?.id !== group.origin) return undefined;
     this.#seen = { group, id: node.id, summary };
     this.#world.check(() =>
       isSame ? group.replicas.stepped(status) : group.replicas.started(status),
     );
+    if (status.role === "leader") group.expiry.led(this.#owner.name, status.term);
+    return status;
   }
 
   /** Returns a function that gives the calls behind the checkers of the member's current group. */

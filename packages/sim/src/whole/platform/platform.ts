@@ -19,6 +19,7 @@ import type { FaultWorld } from "../world/perform-fault.ts";
 import { PlatformCheckers } from "./checkers/all.ts";
 import { BackupChecker, type CheckedTarget } from "./checkers/backups.ts";
 import { Conditions } from "./checkers/conditions.ts";
+import type { MemberState } from "./checkers/leadership.ts";
 import { MajorityChecker } from "./checkers/majority.ts";
 import { checkIdsUnshared, checkWarned, type Origins } from "./checkers/origins.ts";
 import { RivalChecker } from "./checkers/rivals.ts";
@@ -341,10 +342,26 @@ export class Platform
     this.#deaths.review();
     this.rivals.review();
     this.#majority.check();
-    this.checkers.check();
+    this.checkers.check(this.running.flatMap((process) => this.#checkMember(process) ?? []));
     this.check(() => checkIdsUnshared(this.running));
-    for (const process of this.running) process.checkReplica("always");
     this.later(checkMs, () => this.#checkProgress());
+  }
+
+  /** Checks the replica of `process`, and returns its state if it belongs to the service's group. */
+  #checkMember(process: AppProcess): MemberState | undefined {
+    const { name, life, group, isStopping, isExiting } = process;
+    const status = process.checkReplica("always");
+    if (status === undefined || group !== this.checkers.group) return undefined;
+    const isHindered =
+      life.isPaused ||
+      process.isFrozen ||
+      isStopping ||
+      isExiting ||
+      this.conditions.hasFaultyDisks;
+    const isWorking =
+      status.state === "running" && status.forming?.phase !== "stranded" && !isHindered;
+    const hasRightTime = process.setup.machine.shiftedMs === 0;
+    return { name, status, isApart: this.isApart(life), hasRightTime, isWorking };
   }
 
   #newNetwork(): FrameNetwork {

@@ -286,8 +286,8 @@ export class AppProcess implements Running {
   }
 
   /** Shows the status of the replica to the checkers of its group. */
-  checkReplica(when: "always" | "if-changed"): void {
-    this.#store.checked?.checkReplica(when);
+  checkReplica(when: "always" | "if-changed"): ReplicaStatus | undefined {
+    return this.#store.checked?.checkReplica(when);
   }
 
   // The store and the application call the following methods.

@@ -105,7 +105,8 @@ export class Relay implements RawStore {
     this.#call(options, async (raw, left) => {
       const { conditions } = this.#world;
       const calledMs = conditions.now();
-      const ttlMs = await raw.renew(id, left).finally(() => this.#caller.group.expiry.heard(id));
+      this.#caller.group.expiry.asked(id);
+      const ttlMs = await raw.renew(id, left).finally(() => this.#caller.group.expiry.asked(id));
       if (ttlMs > 0) this.#caller.group.expiry.promised(id, calledMs + ttlMs);
       return ttlMs;
     });

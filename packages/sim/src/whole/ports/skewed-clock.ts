@@ -28,6 +28,8 @@ const settlingEventCountMax = 1000;
  * the time of day continues while the machine is suspended, and somebody may set it.
  */
 export class SkewedClock implements Clock {
+  /** By how many milliseconds `setWall` has moved the time of day ahead in all. */
+  wallSetMs = 0;
   readonly #timeline: Timeline;
   readonly #life: Life;
   readonly #deferUs: Microseconds;
@@ -168,6 +170,7 @@ export class SkewedClock implements Clock {
   /** Sets the time of day ahead by `by`, or back if `by` is negative. */
   setWall(by: Microseconds): void {
     this.#wallAhead += by;
+    this.wallSetMs += by / usPerMs;
     for (const fork of this.#forks) fork.setWall(by);
   }
 

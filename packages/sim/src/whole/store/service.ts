@@ -1,5 +1,5 @@
 import { assembleMember, type MemberAssembly, type StorePlatform } from "@quorate/coordinate";
-import { type Entry, ignoreError, type NodeId, RaftError } from "@quorate/core";
+import { type Entry, ignoreError, type NodeId, quorum, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
@@ -125,9 +125,11 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
     let rate = 0;
     for (const host of this.world.hosts) rate = Math.max(rate, host.clockRatePerMille);
     this.#fastest.setRate(rate);
+    this.#walls.noteQuorum(quorum(this.world.group.newest.voters.length));
     for (const [node, { connection }] of this.stores) {
-      if (connection.life.isAlive) this.#walls.note(connection.clock.wall() - this.#fastest.now());
-      if (connection.life.isAlive && this.#calm?.members.includes(node) !== false) continue;
+      const { life, clock } = connection;
+      if (life.isAlive) this.#walls.note(node, clock.wall() - this.#fastest.now(), clock.wallSetMs);
+      if (life.isAlive && this.#calm?.members.includes(node) !== false) continue;
       connection.cut();
       this.stores.delete(node);
     }

@@ -3,6 +3,7 @@ import type { Step } from "../../store/model/reference-store.ts";
 import type { PlatformPlan, JobPlan } from "../../plan/platform-plan.ts";
 import type { Conditions } from "./conditions.ts";
 import { Growth } from "./growth.ts";
+import type { MemberState } from "./leadership.ts";
 import { type Group, Origins } from "./origins.ts";
 import { ReportChecker } from "./reports.ts";
 import { SlotChecker } from "./slots.ts";
@@ -41,10 +42,10 @@ export class PlatformCheckers {
     return steps;
   }
 
-  /** Call this about ten times a second. */
-  check(): void {
+  /** Call this about ten times a second, with the running members of `group`. */
+  check(members: readonly MemberState[]): void {
     const { state } = this.group.reference;
-    this.group.expiry.check(state);
+    this.group.expiry.check(state, members);
     this.lead.check();
     this.lock.check();
     for (const job of this.jobs.values()) job.check(state);

@@ -38,6 +38,8 @@ export class Conditions {
   blockEndMs: number = -Infinity;
   /** By how much the time of day of a machine may be wrong without anybody having set it. */
   skewMs: number;
+  /** How much time slow clocks may have lost. */
+  driftMs = 0;
   /** Whether the time of day of any machine has been set wrong. */
   wasTimeSet = false;
   /** Whether discovery has ever named a process of another cluster. */
@@ -48,6 +50,8 @@ export class Conditions {
   readonly #regroupings = new Set<Span>();
   readonly #outages: Span[] = [];
   readonly #slowSpans: Span[] = [];
+  /** The `callMs` of each of those spans. */
+  readonly #slowCallsMs: number[] = [];
   readonly #wrongTimes: Span[] = [];
   /** When the last outage ended that a process lived through, and in which it may have lost leases. */
   #survivedMs = -Infinity;
@@ -74,11 +78,18 @@ export class Conditions {
   /** Until the returned function is called, writes take about `callMs`. */
   beginSlowness(callMs: number): () => void {
     const end = this.#begin(this.#slowSpans);
+    this.#slowCallsMs.push(callMs);
     this.callMs = callMs;
     return () => {
       end();
       this.callMs = 0;
     };
+  }
+
+  /** Notes that some clocks will lose `ms`, which leaves their time of day behind too. */
+  drifted(ms: number): void {
+    this.driftMs += ms;
+    this.skewMs += ms;
   }
 
   /** Until the returned function is called, no majority of the members has the right time of day. */
@@ -106,6 +117,12 @@ export class Conditions {
 
   wasSlow(fromMs: number, untilMs: number = this.now()): boolean {
     return overlaps(this.#slowSpans, fromMs, untilMs);
+  }
+
+  /** The greatest `callMs` since `fromMs`. */
+  callMsSince(fromMs: number): number {
+    const isRecent = (place: number): boolean => (this.#slowSpans[place]?.untilMs ?? 0) >= fromMs;
+    return Math.max(0, ...this.#slowCallsMs.filter((_, place) => isRecent(place)));
   }
 
   hadWrongTime(fromMs: number, untilMs: number = this.now()): boolean {

@@ -82,7 +82,7 @@ export async function partition(platform: Platform, how: Partition): Promise<voi
   for (const { computer } of how.apart) {
     performFault(platform, { kind: "clock-rate", node: computer.id, perMille: 980, forMs });
   }
-  conditions.skewMs += forMs / 50;
+  conditions.drifted(forMs / 50);
   platform.split(how.apart);
   if (how.target !== undefined) platform.setTargetFault(...how.target);
   const thaw = dns.freeze(addressesOf(how.frozen ?? []));

@@ -99,8 +99,7 @@ export async function breakComputers(platform: Platform): Promise<void> {
       { kind: "stuck-disk", node, forMs },
       { kind: "clock-rate", node, perMille: 990, forMs },
     ]);
-    // A clock that loses one percent leaves the time of day behind.
-    if (fault.kind === "clock-rate") conditions.skewMs += forMs / 100;
+    if (fault.kind === "clock-rate") conditions.drifted(forMs / 100);
     platform.tell(() => JSON.stringify(fault));
     performFault(platform, fault);
     await platform.pass(draw.between(1, forMs));

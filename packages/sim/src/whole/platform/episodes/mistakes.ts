@@ -61,7 +61,8 @@ export async function suspendMajority(
   if (!hasTarget(plan)) return;
   await settle(platform);
   const asleep = majorityOf(platform);
-  platform.leader.group.expiry.suspended(ms);
+  const names = asleep.map(({ name }) => name);
+  platform.leader.group.expiry.suspended(names, ms);
   for (const process of asleep) {
     process.pause(ms);
     // The end of the pause starts these clocks again. Only the time of day has gone on by then.

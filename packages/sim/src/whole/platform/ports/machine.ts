@@ -9,6 +9,8 @@ export const wallStartMs = 1_800_000_000_000;
 export class Machine {
   /** The field `boot` identifies the machine until it is switched off. */
   uptime: NonNullable<StoreMemberOptions["uptime"]>;
+  /** By how many milliseconds somebody has set the time of day ahead. */
+  shiftedMs = 0;
   readonly #now: () => number;
   readonly #clocks = new Set<SkewedClock>();
   #aheadMs: number;
@@ -30,6 +32,7 @@ export class Machine {
   /** Sets the time of day ahead by `ms`, or back if that is negative. */
   shiftTime(ms: number): void {
     this.#aheadMs += ms;
+    this.shiftedMs += ms;
     for (const clock of this.#clocks) clock.setWall(ms * usPerMs);
   }
 

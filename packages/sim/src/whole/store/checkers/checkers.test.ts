@@ -20,6 +20,7 @@ import { LeaseChecker } from "./leases.ts";
 import { checkPlainCall } from "./plain.ts";
 import { checkLeaseList, checkRange, checkScan, statesFor } from "./reads.ts";
 import { checkStatus } from "./status.ts";
+import { WallSpread } from "./wall-spread.ts";
 import { WatchChecker } from "./watches.ts";
 import { WriteChecker } from "./writes.ts";
 
@@ -324,6 +325,21 @@ describe("LeaseChecker, of a key with a time to live of 100 ms", () => {
   test("lets a new leader take off no more", () => {
     expect(() => endAt(89, 2, 10)).toThrow("1.000 ms early");
   });
+
+  test("loses nothing to terms without a leader", () => {
+    expect(() => endAt(89, 5, 10)).toThrow("1.000 ms early");
+  });
+});
+
+test("WallSpread counts a time of day that was set only if that of a majority was", () => {
+  const walls = new WallSpread();
+  walls.noteQuorum(2);
+  walls.note(1, 5, 0);
+  walls.note(2, 9000, 9000);
+  walls.note(3, -7000, -7000);
+  expect(walls.ms).toBe(5);
+  walls.note(1, 4005, 4000);
+  expect(walls.ms).toBe(4005);
 });
 
 test("FastestClock adds up rates and jumps", () => {

@@ -22,7 +22,7 @@ const roundingMs = 0.01;
  * grant or of a renewal that was acknowledged. All times are those of the fastest clock.
  *
  * The lease of an expiring key has no holder, so the time of day counts against it: once for each new
- * leader, and once more if it is a granted one. Each time, it may lose as much as those clocks differ.
+ * leader, and once more if it is a granted one. Each time, it may lose as much as `WallSpread` says.
  */
 export class LeaseChecker {
   readonly #reference: ReferenceStore;
@@ -32,8 +32,10 @@ export class LeaseChecker {
   readonly #walls: Pick<WallSpread, "ms">;
   /** The term of the last reading of the group's clock. */
   #term: Term = none;
-  /** For each lease of an expiring key: what that term was when it began. */
-  readonly #begunIn = new Map<ModelLease, Term>();
+  /** How many leaders have written such readings. */
+  #leaderCount = 0;
+  /** For each lease of an expiring key: what that count was when it began. */
+  readonly #begunIn = new Map<ModelLease, number>();
 
   constructor(reference: ReferenceStore, walls: Pick<WallSpread, "ms"> = { ms: 0 }) {
     this.#reference = reference;
@@ -42,10 +44,13 @@ export class LeaseChecker {
 
   /** The reference store has a new step. */
   stepped({ command, before, state, time }: Step): void {
-    if (command.kind === "clock" && state !== before) this.#term = command.term;
+    if (command.kind === "clock" && state !== before && command.term !== this.#term) {
+      this.#term = command.term;
+      this.#leaderCount += 1;
+    }
     if (command.kind === "write" || command.kind === "increment") {
       for (const lease of state.leases) {
-        if (!before.leases.includes(lease)) this.#begunIn.set(lease, this.#term);
+        if (!before.leases.includes(lease)) this.#begunIn.set(lease, this.#leaderCount);
       }
     }
     if (command.kind !== "expire" && command.kind !== "expire-keys") return;
@@ -115,10 +120,10 @@ export class LeaseChecker {
 
   /** How much of its time `lease` may have lost in `state` because the times of day differ. */
   #earlyMsMax(lease: ModelLease, { implicit }: State): number {
-    const term = this.#begunIn.get(lease);
-    if (term === undefined) return 0;
+    const leaderCount = this.#begunIn.get(lease);
+    if (leaderCount === undefined) return 0;
     const isGranted = implicit.every((one) => one.lease !== lease);
-    return (this.#term - term + Number(isGranted)) * this.#walls.ms;
+    return (this.#leaderCount - leaderCount + Number(isGranted)) * this.#walls.ms;
   }
 
   #check({ leases, untilMs }: LeaseGuarantee): void {
