@@ -203,7 +203,7 @@ const store: readonly Row[] = [
   row("K53", "a rate limit with a tolerance refuses below its limit"),
 ];
 
-/** Numbered like the scenarios of docs/internals/simulator.md. */
+/** Numbered like the tests in packages/sim/test/platform. */
 const forming: readonly Row[] = [
   row("F1", "instances with disjoint views found two groups, and keep them"),
   row("F2", "an instance that sees too few founds a group"),

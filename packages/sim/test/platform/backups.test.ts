@@ -1,5 +1,5 @@
 // @module-tag long
-// The numbers are those of the table of scenarios in docs/internals/simulator.md.
+// The numbers are those of the pitfalls F1, F2 and so on in scripts/mutants/rows.ts.
 import { at, expected } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";

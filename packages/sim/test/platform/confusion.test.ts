@@ -1,4 +1,4 @@
-// The numbers are those of the table of scenarios in docs/internals/simulator.md.
+// The numbers are those of the pitfalls F1, F2 and so on in scripts/mutants/rows.ts.
 import { assert, at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";

@@ -1,4 +1,4 @@
-// Instances that are short of processor time: row 21 of the table in docs/internals/simulator.md.
+// Instances that are short of processor time: the pitfall F21 in scripts/mutants/rows.ts.
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
