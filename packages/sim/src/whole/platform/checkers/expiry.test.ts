@@ -2,7 +2,7 @@ import { newEntry } from "@quorate/core";
 import { encodeStoreCommand, type Step } from "@quorate/store";
 import { beforeEach, describe, expect, test } from "vitest";
 import { ReferenceStore } from "../../store/model/reference-store.ts";
-import { Conditions } from "./conditions.ts";
+import { Conditions, recoveryMs } from "./conditions.ts";
 import { ExpiryChecker } from "./expiry.ts";
 import type { MemberState } from "./leadership.ts";
 
@@ -200,6 +200,14 @@ describe("a lease", () => {
     history.pass(3000);
     history.blocked = [];
     expectDueIn(ttlMs);
+  });
+
+  test("may count from when a blocked follower has sent a renewal on", () => {
+    history.blocked = ["c"];
+    history.checker.asked(id);
+    history.pass(20_000);
+    history.blocked = [];
+    expectDueIn(recoveryMs + 1000 + ttlMs);
   });
 
   test("may count from a renewal that was never answered", () => {

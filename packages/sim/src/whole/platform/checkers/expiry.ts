@@ -35,7 +35,7 @@ interface TimedLease {
   startMs: number;
   /** For how long the service has been without an outage since the last renewal. */
   workedMs: number;
-  /** When the last renewal was sent or failed, for as long as it may still reach a leader. */
+  /** The latest time at which an unanswered renewal is sent. Undefined once it can no longer arrive. */
   unansweredMs: number | undefined;
 }
 
@@ -153,6 +153,8 @@ export class ExpiryChecker {
       if (isBlocked && timed.startMs >= this.#checkedMs) timed.startMs = nowMs;
       if (timed.unansweredMs !== undefined) {
         timed.startMs = nowMs;
+        // A blocked member may have the renewal, and sends it once it has woken and found the leader.
+        if (members.some((one) => !one.isWorking)) timed.unansweredMs = nowMs + recoveryMs;
         if (this.#hasHadTime(leader, timed.unansweredMs)) timed.unansweredMs = undefined;
       }
       timed.startMs = Math.max(timed.startMs, leader?.remembersFromMs ?? 0);
