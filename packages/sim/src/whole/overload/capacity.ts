@@ -12,14 +12,18 @@ const capacityMax = 200;
 const servedMs = 0.55 * callTimeoutMs;
 
 /** How many commands a second the bottleneck serves, if it pays its fixed cost once a second. */
-export function capacityOf(plan: OverloadPlan): number {
+export function servedRateOf(plan: OverloadPlan): number {
   const bytes = plan.commandBytes + headerBytes;
   return Math.min(
-    capacityMax,
     rateOf(plan.linkBytesPerSecond) / bytes,
     (rateOf(plan.diskBytesPerSecond) / bytes) * (1 - plan.syncMs / 1000),
     (1000 - plan.applyCallMs) / plan.applyCommandMs,
   );
+}
+
+/** The rate by which loads are sized. Unlike `servedRateOf`, it is finite without a bottleneck. */
+export function capacityOf(plan: OverloadPlan): number {
+  return Math.min(capacityMax, servedRateOf(plan));
 }
 
 /** The bottleneck of a plan that has only one, as a status names it. */

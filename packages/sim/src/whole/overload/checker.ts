@@ -7,7 +7,7 @@ import type { AnyCall } from "../state-machines/clients.ts";
 import type { Driver } from "../state-machines/driver.ts";
 import { callTimeoutMs } from "../state-machines/plan.ts";
 import { describeCall } from "../world/describe.ts";
-import { bottleneckOf, capacityOf, fixedDelayMsOf, rateOf } from "./capacity.ts";
+import { bottleneckOf, capacityOf, fixedDelayMsOf, rateOf, servedRateOf } from "./capacity.ts";
 import type { Load } from "./load.ts";
 import type { LoadEpisode, OverloadPlan } from "./plan.ts";
 
@@ -75,7 +75,7 @@ export class LoadChecker {
       if (status === undefined) continue;
       if (status.overload !== undefined) names.push(status.overload.bottleneck);
       const count = status.last.index - status.appliedIndex;
-      note(count / capacityOf(this.#plan), `the log of n${from}`);
+      note(count / servedRateOf(this.#plan), `the log of n${from}`);
     }
   }
 
