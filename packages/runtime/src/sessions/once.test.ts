@@ -1,7 +1,8 @@
-import { at, newEntry } from "@quorate/core";
+import { at, newEntry, RaftError } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { noMemory } from "../time/refusals.ts";
 import { decodeSessionCommand } from "./command.ts";
 import { exactlyOnce } from "./exactly-once.ts";
 import { proposeWithKey } from "./once.ts";
@@ -75,4 +76,19 @@ test("a machine without sessions never gets the command", async () => {
   }
   const kinds = propose.mock.calls.map(([bytes]) => decodeSessionCommand(bytes).kind);
   expect(kinds).toEqual(["open", "open"]);
+});
+
+test("neither first calls nor a full memory leave sessions that would displace keys", async () => {
+  const { via, isReplay } = newProposer();
+  const propose = vi.spyOn(via.replica, "propose");
+  await Promise.all([isReplay("a"), isReplay("b")]);
+  vi.spyOn(via.clock, "now").mockReturnValue(via.clock.now() + 1000);
+  propose.mockRejectedValueOnce(new RaftError("busy", noMemory));
+  expect(await isReplay("a")).toBe(true);
+  const commands = propose.mock.calls.map(([bytes]) => decodeSessionCommand(bytes));
+  expect(commands.filter(({ kind }) => kind !== "once")).toMatchObject([
+    { kind: "open" },
+    { kind: "close", session: 1 },
+    { kind: "close" },
+  ]);
 });

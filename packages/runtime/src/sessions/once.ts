@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import { bytesOf } from "../options/bytes.ts";
@@ -17,6 +17,7 @@ import {
   type Submitter,
   throwNotApplied,
 } from "./submission.ts";
+import { uint48Max } from "./uint48.ts";
 
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 export const onceTtlMs: number = 24 * 60 * 60 * 1000;
@@ -24,8 +25,11 @@ export const onceTtlMs: number = 24 * 60 * 60 * 1000;
 /** A group that lacks memory is asked to forget its expired keys once in this many milliseconds. */
 const expiryIntervalMs = 1000;
 
-/** When `openBriefSession` was last called for a proposer, once it has succeeded there. */
-const openedAt = new WeakMap<Proposer, number>();
+/** The proposers whose machines have shown sessions, and when each last had expired keys removed. */
+const expiredAt = new WeakMap<Proposer, number>();
+
+/** The checks for sessions that are under way. These promises never reject. */
+const checks = new WeakMap<Proposer, Promise<unknown>>();
 
 /** Returns a copy of the bytes of a caller's idempotency key. Throws `invalid_argument`. */
 export function idempotencyKeyOf(given: unknown): Uint8Array {
@@ -58,30 +62,52 @@ export async function proposeWithKey(
     // The proposer may be a user's, which is free to change the bytes.
     handOver: (bytes, { left }) => replica.propose(bytes.slice(), left),
   };
-  // A machine without sessions would take the command for its own, and might fail on it at every start.
-  if (!openedAt.has(replica)) await openBriefSession(submitter, scope);
-  const { applied } = await submit(submitter, () => encoded, scope).catch(
-    async (error: unknown) => {
-      // Keys take memory, and expire only when a command with a later stamp is applied.
-      const isDue = clock.now() - (openedAt.get(replica) ?? 0) >= expiryIntervalMs;
-      if (!lacksMemory(error) || !isDue) throw error;
-      openedAt.set(replica, clock.now());
-      await openBriefSession(submitter, scope);
-      return submit(submitter, () => encoded, scope);
-    },
-  );
+  const propose = async (): Promise<Applied> => {
+    scope.checkInTime();
+    return (await submit(submitter, () => encoded, scope)).applied;
+  };
+  while (!expiredAt.has(replica)) await shareCheck(submitter, scope);
+  const applied = await propose().catch(async (error: unknown) => {
+    const isDue = clock.now() - (expiredAt.get(replica) ?? 0) >= expiryIntervalMs;
+    if (!lacksMemory(error) || !isDue) throw error;
+    // Keys take memory, and expire only when a later stamp is applied. No session has this id.
+    await closeSession(submitter, uint48Max, scope);
+    return propose();
+  });
   return outcomeOfNamed(applied);
 }
 
+/** Checks for sessions, or waits until the check of another call has ended. */
+async function shareCheck(submitter: Submitter, scope: Scope): Promise<unknown> {
+  const { replica } = submitter;
+  const pending = checks.get(replica);
+  if (pending !== undefined)
+    return scope.wait("a leader: is a majority of the group running?", pending);
+  const check = checkSessions(submitter, scope).finally(() => checks.delete(replica));
+  checks.set(replica, check.catch(ignoreError));
+  return check;
+}
+
 /**
- * Opens a session that expires at once. A replica accepts that however little memory it has, and survives it
- * even if its machine has no sessions.
+ * A machine without sessions would take a command with a key for its own, and might fail on it at every
+ * start. A replica survives only the opening of a session, so that comes first.
  */
-async function openBriefSession(submitter: Submitter, scope: Scope): Promise<void> {
+async function checkSessions(submitter: Submitter, scope: Scope): Promise<void> {
+  const open = encodeSessionCommand({
+    kind: "open",
+    stamp: stampOf(submitter.clock.wall()),
+    ttlMs: 1,
+  });
+  const { applied } = await submit(submitter, () => open, scope).catch(throwNotApplied);
+  // Even an expired session can take the place of a key.
+  await closeSession(submitter, applied.index, scope);
+}
+
+async function closeSession(submitter: Submitter, session: number, scope: Scope): Promise<void> {
   const { replica, clock } = submitter;
-  const open = encodeSessionCommand({ kind: "open", stamp: stampOf(clock.wall()), ttlMs: 1 });
-  await submit(submitter, () => open, scope).catch(throwNotApplied);
-  openedAt.set(replica, clock.now());
+  expiredAt.set(replica, clock.now());
+  const close = encodeSessionCommand({ kind: "close", stamp: stampOf(clock.wall()), session });
+  await submit(submitter, () => close, scope).catch(throwNotApplied);
 }
 
 function lacksMemory(error: unknown): boolean {
