@@ -93,7 +93,7 @@ test("a burst of costly commands after cheap ones does not enter the log as a wh
   expect(pipeline.run(30_000).latencyMs).toBeLessThan(5000);
 });
 
-test.each([280, 300, 320, 340])(
+test.each([-20, 0, 20, 40].map((ms) => leaderTimes.queueMs + ms))(
   "a rate under the limit is not taken for the capacity, at %d ms",
   (rttMs) => {
     const pipeline = started({ linkBytes: 2e6 });
