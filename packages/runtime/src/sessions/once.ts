@@ -81,8 +81,9 @@ export async function proposeWithKey(
 async function shareCheck(submitter: Submitter, scope: Scope): Promise<unknown> {
   const { replica } = submitter;
   const pending = checks.get(replica);
-  if (pending !== undefined)
+  if (pending !== undefined) {
     return scope.wait("a leader: is a majority of the group running?", pending);
+  }
   const check = checkSessions(submitter, scope).finally(() => checks.delete(replica));
   checks.set(replica, check.catch(ignoreError));
   return check;
