@@ -1,5 +1,11 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import { exactlyOnce, openSession, type ReplicaEvent, type StateMachine } from "@quorate/runtime";
+import {
+  exactlyOnce,
+  openSession,
+  proposeWithKey,
+  type ReplicaEvent,
+  type StateMachine,
+} from "@quorate/runtime";
 import { replicatedOn, type ReplicatedQuery } from "@quorate/typed";
 import { describe, expect, test } from "vitest";
 import { endOf } from "../../typed/test/group.ts";
@@ -112,6 +118,23 @@ test("a session repeats a command that another host has lost, though no leader i
   group.fate = "silent";
   expect(await group.done(endOf(session.propose("a")))).toBe("done");
   expect((await group.done(handle.read("count"))).answer).toMatchObject({ count: 1 });
+});
+
+test("a command with an idempotency key applies once, at hosts with and without a copy", async () => {
+  const group = await new RoutedGroup((host) => exactlyOnce(counter(host))).begin();
+  const [withCopy, withoutCopy] = [group.handle(2), group.handle(4)];
+  const order = (replica: typeof withCopy, key: string, command = "a") =>
+    group.done(proposeWithKey({ replica, clock: group.clock }, key, command));
+  const first = await order(withoutCopy, "first");
+  expect(await order(withCopy, "first")).toEqual({ ...first, isReplay: true });
+
+  group.fate = "lost";
+  const second = await order(withoutCopy, "second");
+  expect(second.isReplay).toBe(true);
+  await group.move(1, 4);
+  expect(await order(withoutCopy, "second")).toEqual(second);
+  await expect(order(withCopy, "second", "b")).rejects.toThrow("idempotency_conflict");
+  expect((await group.done(withCopy.read("count"))).answer).toMatchObject({ count: 2 });
 });
 
 test("a deadline, a signal and closing say whether a host may have the command", async () => {

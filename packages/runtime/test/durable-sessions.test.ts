@@ -5,6 +5,7 @@ import {
   encodeSessionCommand,
   openSession,
   type Proposer,
+  proposeWithKey,
 } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
@@ -75,6 +76,28 @@ test.each([1, 2])(
     for (let step = stepCount; step > 0; step -= stride) await crashAt(step, count);
   },
 );
+
+test("an idempotency key outlasts a restore and a crash of all databases", async () => {
+  const group = await startDatabases();
+  const { clock, leader } = group;
+  const absent = at(group.followers, 0);
+  const order = (replica: Proposer) =>
+    group.done(proposeWithKey({ replica, clock }, "order-1", "a", patient));
+  group.hub.isolate(absent.id);
+  const first = await order(leader.replica);
+  await group.done(leader.replica.snapshot());
+  group.hub.rejoin(absent.id);
+  await group.done(absent.replica.read(null, patient));
+  expect(absent.database.restoreCount).toBe(1);
+
+  const ids = [...group.ids];
+  for (const id of ids) await group.crash(id);
+  for (const id of ids) await group.start(id);
+  for (const { replica } of group.nodes) {
+    expect(await order(replica)).toEqual({ ...first, isReplay: true });
+  }
+  expect(await agreedCommands(group)).toEqual(["a"]);
+});
 
 /** Proposes through any replica, and puts each command into the log a second time, somewhat later. */
 function repeating(
