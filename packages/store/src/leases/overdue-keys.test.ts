@@ -72,7 +72,7 @@ longTest(
     const queued = Array.from({ length: 65_536 }, write);
     const excess = write();
     giveUp();
-    expect(await excess).toMatchObject({ code: "busy", outcome: "not-applied" });
+    expect(await members.done(excess)).toMatchObject({ code: "busy", outcome: "not-applied" });
     expect([...new Set(await Promise.all(queued))]).toEqual([gaveUp]);
     untilGone.mockRestore();
     expect(await members.done(write())).toMatchObject({ result: { kind: "put" } });
