@@ -92,7 +92,7 @@ test("an overload stays reported while a session's commands arrive in waves", as
 test.for([
   ["links that an outsider fills cause no handover", 925_985_570_742],
   ["a far outsider refuses what would time out on its way", 925_985_570_745],
-  ["the cost of a call of apply stays known under overload", 925_985_570_749],
+  ["a state machine with costly calls keeps its rate under overload", 925_985_570_749],
   ["a leader does not append what has used up its time on a link", 925_985_570_762],
   ["a far follower keeps up while it floods its leader", 1023],
   ["waits for apply do not raise the limit on commands", 1221],
