@@ -234,6 +234,7 @@ export class HostComputer extends Computer {
       ["unavailable", "catch_up_failed", "removed"].includes(code) ||
       this.#isOfDisk(process, error) ||
       (code === "snapshot_failed" && this.wasDiskSlow && error.message.includes("for the disk")) ||
+      (code === "snapshot_failed" && this.wasFull && error.message.includes("(disk_full: ")) ||
       this.#world.mayFail(this.id, code);
     if (!isPossible || !isComplete(error.message)) this.#blame(`reports ${String(error)}`);
   }

@@ -28,3 +28,7 @@ test.for([411_647_241_198, 411_647_241_232])(
 test("a host does not blame its disk for a pause of its process", async () => {
   await expect(hostsSimulation().simulate(280_966_394_658)).resolves.toBeDefined();
 });
+
+test("a host may warn of snapshots that fail on a full disk", async () => {
+  await expect(hostsSimulation().simulate(557_710_046_085)).resolves.toBeDefined();
+});
