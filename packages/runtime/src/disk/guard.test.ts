@@ -95,8 +95,8 @@ test.each([1999, 2000])(
   },
 );
 
-/** A guard whose log has just outgrown the reserve, on a disk that reports `freeBytes`. */
-async function outgrown(
+/** A guard with an empty log, on a disk that reports `freeBytes`. */
+async function guarded(
   disk: MemoryDisk,
   freeBytes: number,
   deps: Partial<DiskGuardDeps> = {},
@@ -116,8 +116,17 @@ async function outgrown(
     { ...hostOf(log, reserve), budget, isStoring: () => false, ...deps },
   );
   onTestFinished(() => guard.stop().then(() => log.close()));
-  const entries = [newEntry({ term: 1, index: 1 }, "command", new Uint8Array(1_200_000))];
-  await guard.append({ entries, hardState: { term: 1, vote: 0, commitIndex: 0 } });
+  const append = async (index: number, bytes: number): Promise<void> => {
+    const entries = [newEntry({ term: 1, index }, "command", new Uint8Array(bytes))];
+    await guard.append({ entries, hardState: { term: 1, vote: 0, commitIndex: 0 } });
+  };
+  return { reserve, append, clock };
+}
+
+/** A guard whose log has just outgrown the reserve. */
+async function outgrown(...setup: Parameters<typeof guarded>) {
+  const { reserve, append, clock } = await guarded(...setup);
+  await append(1, 1_200_000);
   /** The mebibytes of the reserve, and then half a second passes. */
   return async (): Promise<number> => {
     await setImmediate();
@@ -139,7 +148,7 @@ test.each([
 );
 
 test.each([
-  [500, 4500],
+  [500, 9500],
   [60_000, 10_000],
 ])(
   "DiskGuard follows a step of the reserve of %i ms with a pause of %i ms",
@@ -154,6 +163,22 @@ test.each([
     expect(await next()).toBe(2);
   },
 );
+
+test("DiskGuard pauses even after a step with which the reserve has caught up", async () => {
+  const { reserve, append, clock } = await guarded(new MemoryDisk(), 2 ** 40);
+  await append(1, 100_000);
+  while (reserve.isOutgrown) {
+    clock.advance(500);
+    await setImmediate();
+  }
+  const { bytes } = reserve;
+  await append(2, 1_200_000);
+  await setImmediate();
+  expect(reserve.bytes).toBe(bytes);
+  clock.advance(500);
+  await setImmediate();
+  expect(reserve.bytes).toBeGreaterThan(bytes);
+});
 
 test("DiskGuard lets the reserve of an idle log grow after a snapshot", async () => {
   let isStoring = true;

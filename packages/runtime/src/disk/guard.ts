@@ -348,7 +348,8 @@ export class DiskGuard {
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
     const beganMs = this.#clock.now();
     if (isRoomy && (await reserve.growSlightly())) {
-      if (reserve.isOutgrown && !this.#isStopped) this.#pause.start(this.#clock.now() - beganMs);
+      // Even a reserve that has caught up pauses, since a busy log outgrows it again at once.
+      if (!this.#isStopped) this.#pause.start(this.#clock.now() - beganMs);
     } else if (!(await reserve.grow())) await this.#compactInTime("all");
   }
 
