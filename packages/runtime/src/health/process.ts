@@ -14,8 +14,11 @@ export function reachMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): numbe
   return 3 * Math.max(1000, tickMs * electionTimeoutTicks);
 }
 
+/** How long a narrow link may stay full after the last frame has waited for it, in milliseconds. */
+const drainMs = 2000;
+
 /** A load shows in the figures until a whole window has passed without it. */
-const loadMemoryMs = 2 * windowMs;
+const loadMemoryMs = 2 * windowMs + drainMs;
 
 /** How many groups of a process may hand over in one tick for a cause that they share. */
 const turnCountMax = 8;

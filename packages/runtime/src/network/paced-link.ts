@@ -91,6 +91,8 @@ export class PacedLink {
       // Nobody sends a result again, and the network may have been given a longer queue for them.
       return frameTypeOf(chunks) === "forward-result" && this.#deps.send(chunks, onSent);
     }
+    // Forwarded commands come back as entries. If they took the larger share, the follower would fall behind.
+    this.#writer.setYields(frameTypeOf(chunks) === "forward");
     const borrow = onSent && afterAllUsers(onSent);
     const sinceMs = this.#deps.clock.now();
     this.#last = { chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined };

@@ -84,6 +84,11 @@ export class PieceWriter {
     return this.#unconfirmed.map(({ frame }) => frame);
   }
 
+  /** Sets `SendWindow.yields`. */
+  setYields(yields: boolean): void {
+    this.#window.yields = yields;
+  }
+
   /** Counts a frame that was sent whole, and asks for a receipt if enough of them were. */
   onWhole(bytes: number): void {
     const nowMs = this.#deps.clock.now();

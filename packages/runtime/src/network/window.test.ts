@@ -99,3 +99,27 @@ test.for([1000, 2500, 12_500])(
     expect(Math.max(...sides.map(({ waitMs }) => waitMs))).toBeLessThan(600);
   },
 );
+
+/** Returns the window of a short path, after round trips of 400 ms with so many KiB in each direction. */
+function windowAfter(trips: readonly (readonly [own: number, opposing: number])[]): number {
+  const window = new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 });
+  window.onSent(0, 100 * kibi, -10);
+  window.onEcho(0, 0);
+  let nowMs = 0;
+  for (const [place, [own, opposing]] of trips.entries()) {
+    window.onSent(place + 1, own * kibi, nowMs);
+    for (let step = 0; step < 40; step++) window.onHeard((opposing * kibi) / 40, (nowMs += 10));
+    window.onEcho(place + 1, nowMs);
+  }
+  return window.bytes;
+}
+
+test("a delay that stays when the data of both sides doubles is taken for distance", () => {
+  const first = [100, 40] as const;
+  expect(windowAfter([first, [200, 90]])).toBeGreaterThan(windowAfter([first]));
+});
+
+test("a delay that the peer's data explains is taken for a queue", () => {
+  const first = [100, 40] as const;
+  expect(windowAfter([first, [200, 40]])).toBeLessThan(windowAfter([first]));
+});

@@ -24,6 +24,14 @@ interface Sent extends Portion {
   silentMs: number;
 }
 
+/** When a round trip began, how long it took, and how much travelled in each direction meanwhile. */
+interface RoundTrip {
+  readonly atMs: number;
+  readonly ms: number;
+  readonly flightBytes: number;
+  readonly opposingBytes: number;
+}
+
 /** A silence of up to so many spans is put down to a pause of either process, and not to the link. */
 const pauseSpansMax = 3;
 
@@ -44,9 +52,11 @@ const lightCountMax = 16;
  *
  * While the peer sends much data too, confirmations wait behind that data and arrive in bunches, which would
  * pass for a wide link. The window is then steered towards a target for the round trip. Both sides see the
- * same round trip, so the side that sends less has the higher target, or the other would starve it.
+ * same round trip, so a side's target rises as its share falls, or the other would starve it.
  */
 export class SendWindow {
+  /** Whether this side takes the smaller share while data flows in both directions. */
+  yields = false;
   readonly #limits: WindowLimits;
   readonly #sent: Sent[] = [];
   /** What was confirmed within the last round trip and span. */
@@ -59,6 +69,8 @@ export class SendWindow {
   /** The shortest round trip since `#roundTripMsMin` was last renewed, and how many of them had no load. */
   #recentMsMin = Number.POSITIVE_INFINITY;
   #lightCount = 0;
+  /** The first of a series of late round trips that took about equally long. */
+  #firstLate: RoundTrip | undefined;
 
   constructor(limits: WindowLimits) {
     this.#limits = limits;
@@ -118,19 +130,26 @@ export class SendWindow {
     const roundTripMs = nowMs - last.atMs;
     const opposingBytes = this.#heardBytes - last.heardBytes;
     this.#onRoundTrip(roundTripMs, 8 * (last.flightBytes + opposingBytes) < bytesMin);
+    const { atMs, flightBytes } = last;
+    if (wasLoaded) this.#detectLongerPath({ atMs, ms: roundTripMs, flightBytes, opposingBytes });
     const measuredBytes = this.#measure(bytes, nowMs);
     const pauseMs = Math.max(0, last.silentMs - this.#roundTripMsMin);
+    const isSmallest = this.#bytes === bytesMin && flightBytes <= 1.5 * bytesMin;
     if (wasLoaded && 2 * opposingBytes >= bytesMin) {
-      const share = opposingBytes / (opposingBytes + last.flightBytes);
-      const targetMs = this.#roundTripMsMin + 1.5 * spanMs + share * opposedMs + 2 * pauseMs;
-      this.#steer(bytes, last.flightBytes, targetMs / roundTripMs);
+      const share = opposingBytes / (opposingBytes + flightBytes);
+      const baseMs = this.#roundTripMsMin + (this.yields ? 0.75 : 1.5) * spanMs;
+      const targetMs = baseMs + share * opposedMs + 2 * pauseMs;
+      // The smallest window cannot give way any further, so its target rises instead.
+      if (isSmallest && roundTripMs > targetMs && roundTripMs <= longPathMsMax) {
+        this.#roundTripMsMin += roundTripMs - targetMs;
+      }
+      this.#steer(bytes, flightBytes, targetMs / roundTripMs);
       return true;
     }
     const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
     const isLate = wasLoaded && roundTripMs > this.#roundTripMsMin + excusedMs;
     // If even the smallest window is late, the path may have become longer. If it is narrow instead, this
     // mistake adds two spans to its queue, after which the window is no longer the smallest.
-    const isSmallest = this.#bytes === bytesMin && last.flightBytes <= 1.5 * bytesMin;
     if (isLate && isSmallest && roundTripMs <= longPathMsMax) this.#roundTripMsMin = roundTripMs;
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
@@ -144,6 +163,20 @@ export class SendWindow {
     if (this.#recentMsMin <= longPathMsMax) this.#roundTripMsMin = this.#recentMsMin;
     this.#recentMsMin = Number.POSITIVE_INFINITY;
     this.#lightCount = 0;
+  }
+
+  /** A queue grows with the data in flight. So a delay that is the same for half the data is distance. */
+  #detectLongerPath(trip: RoundTrip): void {
+    const { bytesMin, spanMs } = this.#limits;
+    const first = this.#firstLate;
+    if (trip.ms <= this.#roundTripMsMin + spanMs || trip.ms > longPathMsMax) {
+      this.#firstLate = undefined;
+    } else if (first === undefined || Math.abs(trip.ms - first.ms) > first.ms / 8) {
+      this.#firstLate = trip;
+    } else if (hasHalfTheData(trip, first, bytesMin) || hasHalfTheData(first, trip, bytesMin)) {
+      // One pause of a process may have delayed two round trips that overlap.
+      if (trip.atMs >= first.atMs + first.ms) this.#roundTripMsMin = Math.min(trip.ms, first.ms);
+    }
   }
 
   /** Changes the window for `bytes` that were confirmed, so that a round trip scales it by up to `factor`. */
@@ -169,4 +202,10 @@ export class SendWindow {
     for (const one of confirmed) sum += nowMs - one.atMs < spanMs ? 2 * one.bytes : one.bytes;
     return Math.min(bytesMax, Math.max(bytesMin, sum));
   }
+}
+
+/** Either direction may be the narrow one, unless it carried much less than the smallest window. */
+function hasHalfTheData(one: RoundTrip, other: RoundTrip, bytesMin: number): boolean {
+  const opposingBytesMax = Math.max(other.opposingBytes / 2, 0.75 * bytesMin);
+  return one.flightBytes <= other.flightBytes / 2 && one.opposingBytes <= opposingBytesMax;
 }
