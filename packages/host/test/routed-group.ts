@@ -14,7 +14,7 @@ import type { RequestHandler, Requests } from "../src/api/ports.ts";
 import { Router } from "../src/routing/router.ts";
 
 /** What happens to a request: it is answered, or its answer is lost, or it never comes. */
-export type Fate = "answered" | "lost" | "silent";
+export type Fate = "answered" | "lost" | "late" | "silent";
 
 /** One group on hosts 1 to 3, and the routers of hosts 1 to 5. A test moves the copies and the time. */
 export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answer>> {
@@ -132,6 +132,10 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
     const answer = await handler(from, request, ms);
     void this.onAnswered?.();
     if (fate === "lost") throw new RaftError("leadership_lost", "the link has ended");
+    if (fate === "late") {
+      await new Promise<void>((resolve) => this.clock.setTimer(ms, resolve));
+      throw new RaftError("deadline_exceeded", `host ${to} did not answer in time`);
+    }
     return fate === "silent" ? new Promise(() => {}) : answer;
   }
 }

@@ -83,6 +83,22 @@ test("a command whose answer is lost is not sent again, but a read is", async ()
   expect(group.asked).toHaveLength(3);
 });
 
+test("a timeout casts doubt on the leader only if it has answered nothing else meanwhile", async () => {
+  const group = await begin();
+  const handle = group.handle(4);
+  await group.done(handle.propose("a"));
+  const leaders = [];
+  for (const answersAnother of [true, false]) {
+    group.fate = "late";
+    const late = endOf(handle.propose("b"));
+    if (answersAnother) await group.done(handle.propose("c"));
+    await group.run(6000);
+    expect(await late).toMatch(/^unknown, deadline_exceeded/);
+    leaders.push(handle.status().leader);
+  }
+  expect(leaders).toEqual([1, 0]);
+});
+
 test("a read goes on to the next host when one falls silent, and a late answer counts", async () => {
   const group = await begin();
   const handle = group.handle(4);

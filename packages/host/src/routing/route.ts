@@ -27,6 +27,8 @@ export class Route {
   /** The host that leads, as far as is known here, and its term. */
   leader: NodeId = none;
   term: Term = 0;
+  /** How many calls another host has answered as the leader. */
+  answerCount = 0;
   readonly #listeners = new Set<RouteListener>();
   #watched: Copy | undefined;
   #unwatch: (() => void) | undefined;

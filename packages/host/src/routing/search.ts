@@ -1,4 +1,4 @@
-import { messageOf, type NodeId, none, RaftError } from "@quorate/core";
+import { hasCode, messageOf, type NodeId, none, RaftError } from "@quorate/core";
 import {
   backoffMs,
   type CallOptions,
@@ -212,16 +212,20 @@ export class Search<Result> {
     const request = this.#call.request();
     this.#holder = "there";
     this.#asked = host;
+    const { answerCount } = route;
     let bytes: Uint8Array;
     try {
       bytes = await requests.ask(host, "route", request, timeoutMs);
     } catch (error) {
-      route.doubt(host);
+      // A leader that answers other calls is only busy. Calls by a detour would pass those that wait.
+      const isBusy = hasCode(error, "deadline_exceeded") && route.answerCount > answerCount;
+      if (!isBusy) route.doubt(host);
       throw error;
     }
     const reply = replyIn(bytes);
     if (reply.term === 0) route.doubt(host);
     else route.learn(reply.leader, reply.term);
+    if (host === route.leader) route.answerCount++;
     if (reply.error !== undefined) throw reply.error;
     return reply;
   }
