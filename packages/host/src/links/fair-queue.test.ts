@@ -64,3 +64,10 @@ test("a frame that is withdrawn does not leave", () => {
   queue.withdraw(flow, kept);
   expect(flow.bytes).toBe(0);
 });
+
+test("a large frame overdraws a small window by at most 32 KiB", () => {
+  const window = new SendWindow({ bytesMin: 132 * kibi, bytesMax: 132 * kibi, spanMs: 25 });
+  const queue = new FairQueue(window);
+  queue.push(new Flow(), parcelOf(1, block.length));
+  expect(queue.take().reduce((sum, { bytes }) => sum + bytes, 0)).toBe(160 * kibi);
+});

@@ -163,7 +163,7 @@ export class FairQueue {
   }
 
   #split(flow: Flow, parcel: Parcel): void {
-    const pieces = split(parcel, ++this.#splitCount);
+    const pieces = split(parcel, ++this.#splitCount, this.#window.bytes);
     flow.parcels = [...pieces, ...flow.parcels.slice(flow.next + 1)];
     flow.next = 0;
     this.#count(flow, (pieces.length - 1) * parcelHeadBytesMax);

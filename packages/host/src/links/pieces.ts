@@ -3,7 +3,7 @@ import { joinChunks } from "@quorate/core";
 import { ChunkQueue } from "@quorate/wire";
 import type { Parcel, Piece } from "./bundle.ts";
 
-/** The size of all pieces but the last, in bytes. */
+/** The size of the largest piece, in bytes. */
 export const pieceBytes: number = 64 * 1024;
 
 /** The largest payload that a link carries, in bytes: no network takes a larger frame. */
@@ -12,15 +12,20 @@ export const payloadBytesMax: number = 1024 * 1024 * 1024;
 /** Pieces of this many frames are kept. Frames are split one at a time, but the network may reorder. */
 const partialCountMax = 2;
 
-/** The pieces of `parcel`, which is the frame numbered `whole`. Nothing is copied. */
-export function split(parcel: Parcel, whole: number): Parcel[] {
+/**
+ * The pieces of `parcel`, which is the frame numbered `whole`. Nothing is copied. A small window gets smaller
+ * pieces, since the last piece overdraws it, and heartbeats wait behind that too.
+ */
+export function split(parcel: Parcel, whole: number, windowBytes: number = Infinity): Parcel[] {
   const { route, type } = parcel;
-  const count = Math.ceil(parcel.bytes / pieceBytes);
+  const isHalved = windowBytes < 4 * pieceBytes && parcel.bytes <= payloadBytesMax / 2;
+  const bytesMax = isHalved ? pieceBytes / 2 : pieceBytes;
+  const count = Math.ceil(parcel.bytes / bytesMax);
   const rest = new ChunkQueue(parcel.chunks);
   rest.take([], parcel.skippedBytes);
   return Array.from({ length: count }, (_, index) => {
     const chunks: Uint8Array[] = [];
-    const bytes = rest.take(chunks, pieceBytes);
+    const bytes = rest.take(chunks, bytesMax);
     return { route, type, piece: { whole, index, count }, chunks, skippedBytes: 0, bytes };
   });
 }
