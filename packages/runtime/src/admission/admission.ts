@@ -11,6 +11,7 @@ import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
 import type { BatchSize } from "../state/batch-size.ts";
 import type { ApplyCalls } from "../state/pace.ts";
+import { noMemory } from "../time/refusals.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 import { Window, type WindowTimes } from "./window.ts";
@@ -253,7 +254,11 @@ export class Admission<Command extends Candidate> {
   /** `peer` has answered a request. So the earlier ones have arrived too, or never will. */
   onAnswered(peer: NodeId, result: ForwardResult): void {
     if (peer !== this.#deps.node.leader) return;
-    if (!result.ok && result.code === "busy") this.#unrefusedMs = 0;
+    if (!result.ok && result.code === "busy") {
+      this.#unrefusedMs = 0;
+      // Sending less does not cure a lack of memory.
+      if (!result.message.startsWith(noMemory)) this.window?.onRefused();
+    }
     this.window?.onDone(result.requestId, this.#isOverloaded());
   }
 

@@ -76,6 +76,12 @@ export class DelayLimit {
     this.#assumed = 0;
   }
 
+  /** Lowers the limit to `amount`, until the next round. */
+  lower(amount: number): void {
+    this.#amount = Math.min(this.#amount, amount);
+    this.#factor = 1;
+  }
+
   /** Raises the limit to `amount`, until the next round. */
   raise(amount: number): void {
     this.#amount = Math.max(this.#amount, amount);

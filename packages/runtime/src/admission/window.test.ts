@@ -29,3 +29,25 @@ test("one slow command limits the next burst, however many quick ones came befor
     expect(burstAfter([...quick, 100, 0.1])).toBeGreaterThan(500);
   }
 });
+
+/** The sizes of a follower's rounds under overload, which take 200 ms however many commands they have. */
+function roundsWith(refusedCountOf: (count: number) => number): number[] {
+  let [now, id] = [0, 0];
+  const window = new Window({ now: () => now }, leaderTimes);
+  return Array.from({ length: 4 }, () => {
+    while (window.hasRoom(10_000, 5000)) window.add(++id, 10_000);
+    const { count } = window;
+    now += 200;
+    for (let left = refusedCountOf(count); left > 0; left--) window.onRefused();
+    window.onDone(id, true);
+    return count;
+  });
+}
+
+test("a follower sends about as much as its leader serves, however quickly the rest is refused", () => {
+  expect(roundsWith((count) => count - 10).at(-1)).toBeLessThan(20);
+});
+
+test("a rare refusal does not keep a follower's window from growing", () => {
+  expect(roundsWith(() => 1)).toEqual(roundsWith(() => 0));
+});

@@ -31,6 +31,15 @@ const costlyCountMin = 4;
 /** The share of its remaining time that a command may be expected to take. */
 const usedShare = 0.8;
 
+/**
+ * A full round pays for two syncs, of which the fixed delay often shows only one. So under overload, the
+ * limit on bytes allows for more of that delay, up to this many milliseconds.
+ */
+const extraMsMax = 250;
+
+/** A follower sends less if its leader has served less than this share of a round. */
+const servedShareMin = 0.9;
+
 /** A burst is divided into this many batches, so that each makes room as soon as it is done. */
 const batchesPerWindow = 8;
 
@@ -92,6 +101,8 @@ export class Window {
   #overloadedCount = 0;
   /** How many rounds in a row had one small command, which was done quickly. */
   #lightCount = 0;
+  /** How many commands the leader has refused since the last round ended. */
+  #refusedCount = 0;
   #doneAt = -Infinity;
   /** A batch that is timed until its commit, and how long the last such batch took. */
   #timed: Batch | undefined;
@@ -206,6 +217,11 @@ export class Window {
     this.#timed = undefined;
   }
 
+  /** The leader has had no time for a forwarded command. Call this before `onDone`. */
+  onRefused(): void {
+    this.#refusedCount++;
+  }
+
   /** The commands up to `position` are done. `isOverloaded` says whether commands have long been waiting. */
   onDone(position: number, isOverloaded: boolean): void {
     if (this.#first === undefined || this.#first.position > position) return;
@@ -269,6 +285,8 @@ export class Window {
 
   #endRound(isOverloaded: boolean): void {
     const { count, peak, delayMs } = this.#round;
+    const servedShare = Math.max(0.5, 1 - this.#refusedCount / count);
+    this.#refusedCount = 0;
     this.#roundEnd = undefined;
     this.#overloadedCount = isOverloaded ? this.#overloadedCount + 1 : 0;
     const queueMs = isOverloaded ? this.#times.queueMs : this.#times.patienceMs;
@@ -276,7 +294,10 @@ export class Window {
     const isLight = count === 1 && peak < tellingBytes && delayMs < lightMsMax && !isOverloaded;
     this.#lightCount = isLight ? this.#lightCount + 1 : 0;
     if (this.#lightCount > lightStride && this.#lightCount % lightStride !== 0) return;
-    this.#limitBytes(calls, queueMs);
+    // Refusals end commands early, however many there are, which would pass for spare capacity.
+    if (isOverloaded && servedShare < servedShareMin) {
+      this.#bytesLimit.lower(servedShare * this.#round.amount);
+    } else this.#limitBytes(calls, queueMs);
     if (calls !== undefined && calls.count > 0) {
       this.#limitCount(calls, queueMs);
       if (!isOverloaded) this.#countLimit.raise(this.#assumedCount(calls));
@@ -309,7 +330,8 @@ export class Window {
     // The fixed cost of a call of `apply` is part of every delay.
     const callMs = Math.min(this.#countLimit.fixedMs, round.delayMs);
     if (callMs > (round.fixedMsMin ?? limit.fixedMs)) round.fixedMsMin = callMs;
-    limit.onRound(round, queueMs);
+    const extraMs = isOverloaded ? Math.min(2 * limit.fixedMs, extraMsMax) : 0;
+    limit.onRound(round, queueMs + extraMs);
     if (isOverloaded) return;
     if (round.amount < tellingBytes) limit.assume(Math.max(before, assumedBytes));
     else if (!this.#hasQueued()) limit.assume(assumedBytes);

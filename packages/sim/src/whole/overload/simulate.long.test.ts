@@ -99,6 +99,14 @@ test.for([
   ["less than three seconds of waiting are not reported", 1213],
   ["a host that was slow gets its leaderships back", 1050],
   ["two syncs in a round leave most of a disk for commands", 1106],
+  ["a full round on a disk with slow syncs is long enough", 2029],
+  ["followers on narrow links learn the outcomes of their commands", 1026],
+  ["a follower does not take quick refusals for spare capacity", 2028],
+  ["a follower's commands leave room for the entries that come back", 2066],
+  ["a light load at all members survives a longer path", 999_977_287_375],
+  ["a follower's smallest window adapts to a longer path", 3451],
+  ["a link that has just been full causes no handover", 3525],
+  ["an outsider's commands keep their order after a timeout", 5067],
 ] as const)("%s", async ([, seed]) => {
   await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
 });
