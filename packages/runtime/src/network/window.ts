@@ -1,3 +1,5 @@
+import { PathLength } from "./path-length.ts";
+
 /** The bounds of a window. */
 export interface WindowLimits {
   readonly bytesMin: number;
@@ -24,22 +26,8 @@ interface Sent extends Portion {
   silentMs: number;
 }
 
-/** When a round trip began, how long it took, and how much travelled in each direction meanwhile. */
-interface RoundTrip {
-  readonly atMs: number;
-  readonly ms: number;
-  readonly flightBytes: number;
-  readonly opposingBytes: number;
-}
-
 /** A silence of up to so many spans is put down to a pause of either process, and not to the link. */
 const pauseSpansMax = 3;
-
-/** The longest round trip that is put down to a change of the path, in milliseconds. */
-const longPathMsMax = 500;
-
-/** The shortest of so many round trips without a load is taken for the present length of the path. */
-const lightCountMax = 16;
 
 /**
  * How many bytes may be on their way to a peer. Whatever the network has taken waits in one line, in the
@@ -58,6 +46,7 @@ export class SendWindow {
   /** Whether this side takes the smaller share while data flows in both directions. */
   yields = false;
   readonly #limits: WindowLimits;
+  readonly #path: PathLength;
   readonly #sent: Sent[] = [];
   /** What was confirmed within the last round trip and span. */
   readonly #confirmed: Portion[] = [];
@@ -65,15 +54,10 @@ export class SendWindow {
   #heardBytes = 0;
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #bytes: number;
-  #roundTripMsMin = Number.POSITIVE_INFINITY;
-  /** The shortest round trip since `#roundTripMsMin` was last renewed, and how many of them had no load. */
-  #recentMsMin = Number.POSITIVE_INFINITY;
-  #lightCount = 0;
-  /** The first of a series of late round trips that took about equally long. */
-  #firstLate: RoundTrip | undefined;
 
   constructor(limits: WindowLimits) {
     this.#limits = limits;
+    this.#path = new PathLength(limits);
     this.#bytes = limits.bytesMin;
   }
 
@@ -129,54 +113,30 @@ export class SendWindow {
     this.#sentBytes -= bytes;
     const roundTripMs = nowMs - last.atMs;
     const opposingBytes = this.#heardBytes - last.heardBytes;
-    this.#onRoundTrip(roundTripMs, 8 * (last.flightBytes + opposingBytes) < bytesMin);
     const { atMs, flightBytes } = last;
-    if (wasLoaded) this.#detectLongerPath({ atMs, ms: roundTripMs, flightBytes, opposingBytes });
+    const trip = { atMs, ms: roundTripMs, flightBytes, opposingBytes };
+    this.#path.onRoundTrip(trip, wasLoaded);
     const measuredBytes = this.#measure(bytes, nowMs);
-    const pauseMs = Math.max(0, last.silentMs - this.#roundTripMsMin);
+    const pauseMs = Math.max(0, last.silentMs - this.#path.ms);
     const isSmallest = this.#bytes === bytesMin && flightBytes <= 1.5 * bytesMin;
     if (wasLoaded && 2 * opposingBytes >= bytesMin) {
       const share = opposingBytes / (opposingBytes + flightBytes);
-      const baseMs = this.#roundTripMsMin + (this.yields ? 0.75 : 1.5) * spanMs;
+      const baseMs = this.#path.ms + (this.yields ? 0.75 : 1.5) * spanMs;
       const targetMs = baseMs + share * opposedMs + 2 * pauseMs;
       // The smallest window cannot give way any further, so its target rises instead.
-      if (isSmallest && roundTripMs > targetMs && roundTripMs <= longPathMsMax) {
-        this.#roundTripMsMin += roundTripMs - targetMs;
+      if (isSmallest && roundTripMs > targetMs) {
+        this.#path.onLateAtSmallest(trip, this.#path.ms + (roundTripMs - targetMs));
       }
       this.#steer(bytes, flightBytes, targetMs / roundTripMs);
       return true;
     }
     const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
-    const isLate = wasLoaded && roundTripMs > this.#roundTripMsMin + excusedMs;
+    const isLate = wasLoaded && roundTripMs > this.#path.ms + excusedMs;
     // If even the smallest window is late, the path may have become longer. If it is narrow instead, this
     // mistake adds two spans to its queue, after which the window is no longer the smallest.
-    if (isLate && isSmallest && roundTripMs <= longPathMsMax) this.#roundTripMsMin = roundTripMs;
+    if (isLate && isSmallest) this.#path.onLateAtSmallest(trip, roundTripMs);
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
-  }
-
-  /** A side that took its path for shorter than it is would be starved once data flows in both directions. */
-  #onRoundTrip(ms: number, isLight: boolean): void {
-    this.#roundTripMsMin = Math.min(this.#roundTripMsMin, ms);
-    this.#recentMsMin = Math.min(this.#recentMsMin, ms);
-    if (!isLight || ++this.#lightCount < lightCountMax) return;
-    if (this.#recentMsMin <= longPathMsMax) this.#roundTripMsMin = this.#recentMsMin;
-    this.#recentMsMin = Number.POSITIVE_INFINITY;
-    this.#lightCount = 0;
-  }
-
-  /** A queue grows with the data in flight. So a delay that is the same for half the data is distance. */
-  #detectLongerPath(trip: RoundTrip): void {
-    const { bytesMin, spanMs } = this.#limits;
-    const first = this.#firstLate;
-    if (trip.ms <= this.#roundTripMsMin + spanMs || trip.ms > longPathMsMax) {
-      this.#firstLate = undefined;
-    } else if (first === undefined || Math.abs(trip.ms - first.ms) > first.ms / 8) {
-      this.#firstLate = trip;
-    } else if (hasHalfTheData(trip, first, bytesMin) || hasHalfTheData(first, trip, bytesMin)) {
-      // One pause of a process may have delayed two round trips that overlap.
-      if (trip.atMs >= first.atMs + first.ms) this.#roundTripMsMin = Math.min(trip.ms, first.ms);
-    }
   }
 
   /** Changes the window for `bytes` that were confirmed, so that a round trip scales it by up to `factor`. */
@@ -196,16 +156,10 @@ export class SendWindow {
     // Confirmations that are close together share an item, so that the list stays short.
     if (latest !== undefined && nowMs - latest.atMs < spanMs / 16) latest.bytes += bytes;
     else confirmed.push({ bytes, atMs: nowMs });
-    const sinceMs = nowMs - spanMs - this.#roundTripMsMin;
+    const sinceMs = nowMs - spanMs - this.#path.ms;
     while ((confirmed[0]?.atMs ?? nowMs) < sinceMs) confirmed.shift();
     let sum = 0;
     for (const one of confirmed) sum += nowMs - one.atMs < spanMs ? 2 * one.bytes : one.bytes;
     return Math.min(bytesMax, Math.max(bytesMin, sum));
   }
-}
-
-/** Either direction may be the narrow one, unless it carried much less than the smallest window. */
-function hasHalfTheData(one: RoundTrip, other: RoundTrip, bytesMin: number): boolean {
-  const opposingBytesMax = Math.max(other.opposingBytes / 2, 0.75 * bytesMin);
-  return one.flightBytes <= other.flightBytes / 2 && one.opposingBytes <= opposingBytesMax;
 }

@@ -1,0 +1,79 @@
+/** When a round trip began, how long it took, and how much travelled in each direction meanwhile. */
+export interface RoundTrip {
+  readonly atMs: number;
+  readonly ms: number;
+  readonly flightBytes: number;
+  readonly opposingBytes: number;
+}
+
+/** The longest round trip that is put down to a change of the path, in milliseconds. */
+const longPathMsMax = 500;
+
+/** The shortest of so many round trips without a load is taken for the present length of the path. */
+const lightCountMax = 16;
+
+/**
+ * Estimates the round trip to a peer without any queue. Every shorter round trip lowers the estimate.
+ * A longer one raises it only if there is a sign that the path has changed, because a queue looks the same.
+ */
+export class PathLength {
+  readonly #bytesMin: number;
+  readonly #spanMs: number;
+  #ms = Number.POSITIVE_INFINITY;
+  /** The shortest round trip since the estimate was last renewed, and how many of them had no load. */
+  #recentMsMin = Number.POSITIVE_INFINITY;
+  #lightCount = 0;
+  /** The first of a series of late round trips that took about equally long. */
+  #firstLate: RoundTrip | undefined;
+
+  /** `bytesMin` is the smallest window. A round trip is late if it exceeds the estimate by `spanMs`. */
+  constructor(limits: { readonly bytesMin: number; readonly spanMs: number }) {
+    this.#bytesMin = limits.bytesMin;
+    this.#spanMs = limits.spanMs;
+  }
+
+  /** The estimate in milliseconds, which is infinite before the first round trip. */
+  get ms(): number {
+    return this.#ms;
+  }
+
+  /** Records a round trip. `wasLoaded` says whether it carried enough for the peer to confirm it at once. */
+  onRoundTrip(trip: RoundTrip, wasLoaded: boolean): void {
+    this.#ms = Math.min(this.#ms, trip.ms);
+    this.#recentMsMin = Math.min(this.#recentMsMin, trip.ms);
+    if (8 * (trip.flightBytes + trip.opposingBytes) < this.#bytesMin) this.#onLight();
+    if (wasLoaded) this.#onLoaded(trip);
+  }
+
+  /** Raises the estimate to `ms`, because `trip` was late although the window cannot shrink any further. */
+  onLateAtSmallest(trip: RoundTrip, ms: number): void {
+    if (trip.ms <= longPathMsMax) this.#ms = ms;
+  }
+
+  /** A side that took its path for shorter than it is would be starved once data flows in both directions. */
+  #onLight(): void {
+    if (++this.#lightCount < lightCountMax) return;
+    if (this.#recentMsMin <= longPathMsMax) this.#ms = this.#recentMsMin;
+    this.#recentMsMin = Number.POSITIVE_INFINITY;
+    this.#lightCount = 0;
+  }
+
+  /** A queue grows with the data in flight. So a delay that is the same for half the data is distance. */
+  #onLoaded(trip: RoundTrip): void {
+    const first = this.#firstLate;
+    if (trip.ms <= this.#ms + this.#spanMs || trip.ms > longPathMsMax) {
+      this.#firstLate = undefined;
+    } else if (first === undefined || Math.abs(trip.ms - first.ms) > first.ms / 8) {
+      this.#firstLate = trip;
+    } else if (this.#hasHalfTheData(trip, first) || this.#hasHalfTheData(first, trip)) {
+      // One pause of a process may have delayed two round trips that overlap.
+      if (trip.atMs >= first.atMs + first.ms) this.#ms = Math.min(trip.ms, first.ms);
+    }
+  }
+
+  /** Either direction may be the narrow one, unless it carried much less than the smallest window. */
+  #hasHalfTheData(one: RoundTrip, other: RoundTrip): boolean {
+    const opposingBytesMax = Math.max(other.opposingBytes / 2, 0.75 * this.#bytesMin);
+    return one.flightBytes <= other.flightBytes / 2 && one.opposingBytes <= opposingBytesMax;
+  }
+}
