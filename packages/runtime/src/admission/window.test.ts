@@ -51,3 +51,21 @@ test("a follower sends about as much as its leader serves, however quickly the r
 test("a rare refusal does not keep a follower's window from growing", () => {
   expect(roundsWith(() => 1)).toEqual(roundsWith(() => 0));
 });
+
+test("under overload, a disk that syncs twice in a full round writes for four fifths of the time", () => {
+  const [syncMs, bytesPerMs, length] = [100, 2000, 10_000];
+  let [now, index, writeMs] = [0, 0, 0];
+  const window = new Window({ now: () => now }, leaderTimes);
+  for (let round = 0; round < 5; round++) {
+    window.add(++index, 64);
+    now += syncMs;
+    window.onDone(index, false);
+  }
+  for (let round = 0; round < 10; round++) {
+    while (window.hasRoom(length, 5000)) window.add(++index, length);
+    writeMs = (window.count * length) / bytesPerMs;
+    now += 2 * syncMs + writeMs;
+    window.onDone(index, true);
+  }
+  expect(writeMs / (2 * syncMs + writeMs)).toBeGreaterThan(0.8);
+});
