@@ -115,7 +115,7 @@ export {
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue, leftShareMin } from "./queues/call-queue.ts";
 export type { SharedPath } from "./queues/window.ts";
-export { noMemory, overloadError, Refusals } from "./time/refusals.ts";
+export { isMemoryRefusal, noMemory, overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";

@@ -4,7 +4,7 @@ import {
   backoffMs,
   type CallOptions,
   leftShareMin,
-  noMemory,
+  isMemoryRefusal,
   type Scope,
   whenAborted,
 } from "@quorate/runtime";
@@ -213,7 +213,7 @@ export class RequestAttempts {
     const isCutShort = error.code === "no_answer" && this.#scope.isOverdue(1);
     if (isCutShort && this.#failed !== undefined) return;
     const isWrite = request.isRepeatable === true && !isRead(request) && request.lane !== "urgent";
-    this.#isBusy = isWrite && error.code === "busy" && !error.message.startsWith(noMemory);
+    this.#isBusy = isWrite && error.code === "busy" && !isMemoryRefusal(error.code, error.message);
     // A request to a stopping node may be cut off, and then its outcome is unknown.
     const isLeaving = error.code === "closed" || error.code === "removed";
     const isNamed = error.message.startsWith(endpoint.origin);

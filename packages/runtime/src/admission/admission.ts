@@ -11,7 +11,7 @@ import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
 import type { BatchSize } from "../state/batch-size.ts";
 import type { ApplyCalls } from "../state/pace.ts";
-import { noMemory } from "../time/refusals.ts";
+import { isMemoryRefusal } from "../time/refusals.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 import { Window, type WindowTimes } from "./window.ts";
@@ -257,7 +257,7 @@ export class Admission<Command extends Candidate> {
     if (!result.ok && result.code === "busy") {
       this.#unrefusedMs = 0;
       // Sending less does not cure a lack of memory.
-      if (!result.message.startsWith(noMemory)) this.window?.onRefused();
+      if (!isMemoryRefusal(result.code, result.message)) this.window?.onRefused();
     }
     this.window?.onDone(result.requestId, this.#isOverloaded());
   }

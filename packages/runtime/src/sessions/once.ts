@@ -4,7 +4,7 @@ import type { Applied, CallOptions } from "../api/replica.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { invalid } from "../options/call.ts";
-import { noMemory } from "../time/refusals.ts";
+import { isMemoryRefusal } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { encodeSessionCommand, stampOf } from "./command.ts";
 import { onceKeyBytesMax } from "./limits.ts";
@@ -113,7 +113,7 @@ async function closeSession(submitter: Submitter, session: number, scope: Scope)
 
 function lacksMemory(error: unknown): boolean {
   if (!(error instanceof RaftError) || error.outcome !== "not-applied") return false;
-  return error.code === "busy" && error.reason.startsWith(noMemory);
+  return isMemoryRefusal(error.code, error.reason);
 }
 
 /**

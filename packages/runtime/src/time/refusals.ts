@@ -40,3 +40,8 @@ export class Refusals {
     }));
   }
 }
+
+/** Whether a command was refused with this `code` and `reason` because the leader lacks memory. */
+export function isMemoryRefusal(code: string, reason: string): boolean {
+  return code === "busy" && reason.startsWith(noMemory);
+}
