@@ -198,3 +198,20 @@ test("votes that have changed the expression once do not overrule processes that
   await until(5);
   expect(crons).toEqual(["1000", "1500", "1000"]);
 });
+
+test("votes that have skipped slots once do not overrule clocks that start later", async () => {
+  const { members, open, start, until } = await world(lasting, forever);
+  const aheads: boolean[] = [];
+  const mirror = await members.done(open().store.as("bytes").mirror("_quorate/jobs/%C3%A9%2Fjob/"));
+  mirror.onChange(() => {
+    const [, slot] = /"nextSlot":(\d+)/.exec(new TextDecoder().decode(mirror.get(""))) ?? [];
+    const isAhead = Number(slot) > year / 2;
+    if (isAhead !== aheads.at(-1)) aheads.push(isAhead);
+  });
+  await crash({ start, until }, 0.5);
+  start(year).callMs = 20;
+  await members.until(() => aheads.includes(true));
+  for (const later of [start(), start()]) later.callMs = 20;
+  await until(5);
+  expect(aheads).toEqual([false, true, false]);
+});

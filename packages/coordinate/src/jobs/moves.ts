@@ -49,7 +49,7 @@ export interface SchedulerView {
 export interface JobMove {
   readonly state: JobState;
   readonly trouble?: Trouble | undefined;
-  /** Whether the move reverses a decision of other processes, which may reverse it in turn. */
+  /** Whether processes with another clock or expression may reverse the move. */
   readonly overrules?: boolean;
 }
 
@@ -227,6 +227,7 @@ function miss(state: JobState, job: JobSettings, time: number): JobMove {
   return {
     state: { ...state, nextSlot, missedSlot: state.nextSlot },
     trouble: { kind: "missed", error, slot: state.nextSlot },
+    overrules: true,
   };
 }
 
