@@ -85,3 +85,7 @@ test.for(Array.from({ length: sized(3, 3, 100) }, (_, place) => place + 1))(
     expect((await stateMachinesSimulation().simulate(seed)).hash).toBe(hash);
   },
 );
+
+test("a leader whose call outlasts its patience may hand over to a voter that has got further", async () => {
+  await expect(stateMachinesSimulation().simulate(480_081_206_763)).resolves.toHaveProperty("hash");
+});
