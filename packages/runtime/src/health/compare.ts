@@ -105,7 +105,12 @@ export function findSlowMembers(
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
       const othersMs = theirMs("highMs");
       const isSlow = isMuchLess(theirMs(theirs), timeOf(voter, cause, voters, own, excuse));
-      return isSlow && ms > othersMs ? { id: voter.id, cause, ms, othersMs } : [];
+      // If all loops are late, none is named, but each may still delay the answers of a disk or a link.
+      const loopMs =
+        cause === "disk" || cause === "network" ? (voter.health?.loop[theirs] ?? 0) : 0;
+      return isSlow && ms > Math.max(othersMs, delayCountMax * loopMs)
+        ? { id: voter.id, cause, ms, othersMs }
+        : [];
     });
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });

@@ -248,11 +248,19 @@ test.each<[Scene, "slow" | "unreachable" | "event-loop-lag", boolean]>([
   expect(hasHelped(situation, at(situation.followers, 0), reason)).toBe(expected);
 });
 
+const lateLoop = { loop: ms(150) };
+const allLate = (second: Partial<HealthReport>): Scene => ({
+  nodes: { 1: lateLoop, 2: { ...lateLoop, ...second }, 3: lateLoop },
+});
+
 test.each<Row>([
   ["a slow disk", { nodes: { 2: slowDisk } }, "2 disk 300 2"],
   ["a distant leader", distant, "1 network 150 2"],
   ["a loaded leader", { ...distant, loadedMs: 0 }, ""],
   ["a late loop", { nodes: { 2: { ...slowDisk, loop: ms(150) } } }, "2 processor 150 1"],
+  ["late loops everywhere, which delay one disk", allLate({ disk: ms(152) }), ""],
+  ["late loops everywhere, and a slow disk", allLate({ disk: ms(900) }), "2 disk 900 2"],
+  ["late loops everywhere, which delay one voter's links", { ...allLate({}), ...distant }, ""],
   ["one slow link", { links: { "2-3": far(200) } }, "2 network 3 200 2"],
   ["equal regions", { links: { all: far(150) } }, ""],
   [

@@ -65,3 +65,7 @@ test.for([8, 32])("seed %d holds, and gives the same run each time", async (seed
   const { hash } = await slownessSimulation().simulate(seed);
   expect((await slownessSimulation().simulate(seed)).hash).toBe(hash);
 });
+
+test("event loops that are late everywhere do not pass for a slow disk", async () => {
+  await expect(slownessSimulation().simulate(232_018_433_161)).resolves.toHaveProperty("hash");
+});
