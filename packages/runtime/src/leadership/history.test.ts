@@ -39,3 +39,19 @@ test("the restarts of a preferred member do not lengthen the wait", () => {
   history.onAttempt({ from: 2, to: 1, term: 4, reason: "priority" });
   expect(history.noticeOf(4).futileCount).toBe(2);
 });
+
+test.for([
+  ["its successor leads a moment later", 2, 100, 1],
+  ["another voter leads", 3, 100, 0],
+  ["its successor leads a minute later", 2, 60_000, 0],
+] as const)("the count of a handover that was given up, if %s", ([, id, afterMs, count]) => {
+  const clock = new ManualClock();
+  const [leader, voter] = [new LeadershipHistory(clock), new LeadershipHistory(clock)];
+  leader.onAttempt({ from: 1, to: 2, term: 1, reason: "slow" });
+  voter.onNotice(leader.noticeOf(1));
+  leader.onFailed(1);
+  voter.onNotice(leader.noticeOf(1));
+  clock.advance(afterMs);
+  voter.onLeading(id, 2);
+  expect(voter.noticeOf(2).futileCount).toBe(count);
+});

@@ -40,6 +40,8 @@ export class LeadershipHistory {
   #handovers = noHandovers;
   /** What holds again if the handover that this leader has begun fails. */
   #before: Handovers | undefined;
+  /** What held until a leader gave up its handover, and when this node heard of that. */
+  #abandoned: { readonly handovers: Handovers; readonly at: number } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -105,10 +107,22 @@ export class LeadershipHistory {
 
   onNotice({ term, slow, handover, futileCount, futileAgoMs }: Notice): void {
     if (term < this.#term) return;
+    if (this.#handovers.last?.term === term && handover?.term !== term) {
+      this.#abandoned = { handovers: this.#handovers, at: this.#clock.now() };
+    }
     this.#term = term;
     this.setSlow(slow);
     this.#before = undefined;
     this.#handovers = { last: handover, futileCount, futileAt: this.#clock.now() - futileAgoMs };
+  }
+
+  /** This node leads `term`. On a slow link, a handover can succeed just after its leader has given it up. */
+  onLeading(id: NodeId, term: Term): void {
+    if (this.#abandoned === undefined) return;
+    const { handovers, at } = this.#abandoned;
+    this.#abandoned = undefined;
+    const isSuccessor = handovers.last?.to === id && handovers.last.term === term - 1;
+    if (isSuccessor && this.#clock.now() - at < windowMs) this.#handovers = handovers;
   }
 
   setSlow(slow: readonly SlowMember[]): void {

@@ -207,6 +207,7 @@ export class Leadership implements SurveyListener {
     this.#priority.onTicks(count, inquiry !== undefined);
     const apply = this.#deps.applyMonitor?.onTicks(count);
     if (inquiry === undefined) return;
+    this.history.onLeading(this.#deps.node.id, inquiry.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     const isPriorityDue = this.#priority.isDue && this.#isOutranked;
     const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;

@@ -66,6 +66,9 @@ test.for([8, 32])("seed %d holds, and gives the same run each time", async (seed
   expect((await slownessSimulation().simulate(seed)).hash).toBe(hash);
 });
 
-test("event loops that are late everywhere do not pass for a slow disk", async () => {
-  await expect(slownessSimulation().simulate(232_018_433_161)).resolves.toHaveProperty("hash");
+test.for([
+  ["event loops that are late everywhere do not pass for a slow disk", 232_018_433_161],
+  ["a handover counts if it succeeds after its leader has given it up", 909_350_627_942],
+] as const)("%s (seed %d)", async ([, seed]) => {
+  await expect(slownessSimulation().simulate(seed)).resolves.toHaveProperty("hash");
 });
