@@ -55,3 +55,13 @@ test.for([
   voter.onLeading(id, 2);
   expect(voter.noticeOf(2).futileCount).toBe(count);
 });
+
+test("a handover that was given up does not replace its successor's own", () => {
+  const history = new LeadershipHistory(new ManualClock());
+  const before = history.noticeOf(1);
+  history.onNotice({ ...before, handover: { from: 1, to: 2, term: 1, reason: "slow" } });
+  history.onNotice(before);
+  history.onAttempt({ from: 2, to: 3, term: 2, reason: "requested" });
+  history.onLeading(2, 2);
+  expect(history.wasChosen(3, 3)).toBe(true);
+});

@@ -141,6 +141,7 @@ export class LeadershipHistory {
     const isReturn = count > 0 && isPreferred && this.#lastHopeful?.from === news.to;
     this.#term = news.term;
     this.#before = before;
+    this.#abandoned = undefined;
     this.#handovers =
       hopeful.includes(news.reason) || isReturn
         ? { last: news, futileCount: count + 1, futileAt: this.#clock.now() }
