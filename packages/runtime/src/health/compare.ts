@@ -105,12 +105,9 @@ export function findSlowMembers(
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
       const othersMs = theirMs("highMs");
       const isSlow = isMuchLess(theirMs(theirs), timeOf(voter, cause, voters, own, excuse));
-      // If all loops are late, none is named, but each may still delay the answers of a disk or a link.
-      const loopMs =
-        cause === "disk" || cause === "network" ? (voter.health?.loop[theirs] ?? 0) : 0;
-      return isSlow && ms > Math.max(othersMs, delayCountMax * loopMs)
-        ? { id: voter.id, cause, ms, othersMs }
-        : [];
+      const isDelayed = cause === "disk" || cause === "network";
+      const msMin = Math.max(othersMs, isDelayed ? commonDelayMs(voters, theirs) : 0);
+      return isSlow && ms > msMin ? { id: voter.id, cause, ms, othersMs } : [];
     });
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });
@@ -152,7 +149,13 @@ function slowLinkOf(
   if (third === undefined) return undefined;
   const othersMs = Math.max(tripMs(a, third, "highMs"), tripMs(b, third, "highMs"));
   const ms = tripMs(a, b, "highMs");
-  return ms > othersMs ? { id: a.id, cause: "network", peer: b.id, ms, othersMs } : undefined;
+  const msMin = Math.max(othersMs, commonDelayMs(voters, theirs));
+  return ms > msMin ? { id: a.id, cause: "network", peer: b.id, ms, othersMs } : undefined;
+}
+
+/** If all loops are late, none is named. Returns the time of a disk or a link that they may explain. */
+function commonDelayMs({ reached }: Voters, bound: Bound): number {
+  return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop[bound] ?? []));
 }
 
 function timeOf(

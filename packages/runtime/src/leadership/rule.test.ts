@@ -261,6 +261,16 @@ test.each<Row>([
   ["late loops everywhere, which delay one disk", allLate({ disk: ms(152) }), ""],
   ["late loops everywhere, and a slow disk", allLate({ disk: ms(900) }), "2 disk 900 2"],
   ["late loops everywhere, which delay one voter's links", { ...allLate({}), ...distant }, ""],
+  [
+    "late loops everywhere, which delay one link",
+    { ...allLate({}), links: { "2-3": far(200) } },
+    "",
+  ],
+  [
+    "one loop that is a little late",
+    { nodes: { 2: { loop: ms(40), disk: ms(150) } } },
+    "2 disk 150 2",
+  ],
   ["one slow link", { links: { "2-3": far(200) } }, "2 network 3 200 2"],
   ["equal regions", { links: { all: far(150) } }, ""],
   [
