@@ -62,6 +62,8 @@ export class Application {
   readonly runs: Set<RunUnderWay> = new Set();
   readonly store: Store;
   isLeading = false;
+  /** When the latest run of any job began. */
+  lastStartMs: number = -Infinity;
   readonly #world: PlatformContext;
   readonly #process: ApplicationDeps;
   readonly #life: Life;
@@ -186,6 +188,7 @@ export class Application {
       if ((claimant ?? this.#process.name) !== this.#process.name) world.count("claim-retracted");
     });
     this.runs.add(run);
+    this.lastStartMs = run.startMs;
     this.#leased.add(signal);
     await this.#sleep(job.runMs);
     this.#leased.delete(signal);

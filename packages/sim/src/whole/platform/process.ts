@@ -251,17 +251,23 @@ export class AppProcess implements Running {
     const graceMs =
       (plan.membership === "forming" ? 30_000 : 15_000) + runMs + 20 * conditions.callMs;
     const sentAt = timeline.now;
-    timeline.add(graceMs * usPerMs, "world", () => {
+    const sentMs = conditions.now();
+    const endGrace = (lateMs: number): void => {
       if (!this.life.isAlive) return;
       // A voter that nobody has replaced rightly tries its last backup until it is killed.
       const isSaving =
         this.setup.target.isFaultyFor(this.life) &&
         this.warnings.some(({ reason }) => reason.includes("leaves without a replacement"));
       if (isSaving || this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
+      else if (lateMs > 0) timeline.add(Math.ceil(lateMs * usPerMs), "world", () => endGrace(0));
       else {
         world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
       }
-    });
+    };
+    // A slot whose claim was in flight at the signal is still run, and the period then counts from its start.
+    timeline.add(graceMs * usPerMs, "world", () =>
+      endGrace((this.application?.lastStartMs ?? sentMs) - sentMs),
+    );
     timeline.reach(this.loops.application.life, "call", () => {
       this.#shutDown().catch((error: unknown) => world.broken(error));
     });

@@ -69,3 +69,8 @@ test("instances that crash in turns have the time to open a long log", async () 
   const run = runPlatform(drawPlatformPlan(981_862_925_541, "forming"));
   await expect(run).resolves.toHaveProperty("coverage");
 });
+
+test("a process ends if its claim is confirmed after the signal, and the group then goes away", async () => {
+  const run = runPlatform(drawPlatformPlan(649_212_380_540, "fixed"));
+  await expect(run).resolves.toHaveProperty("coverage");
+});
