@@ -36,3 +36,14 @@ test("a choice is no event: a run in which others choose nothing is the same run
   const [calm, other] = await Promise.all(traces);
   expect(other).toEqual(calm);
 });
+
+test("a process hears of its connections in order, even as it is resumed", async () => {
+  const timeline = new Timeline(new Trace(undefined));
+  const life = { node: 1, isAlive: true, isPaused: true };
+  const told: string[] = [];
+  timeline.reach(life, "link", () => told.push("disconnected"));
+  timeline.resume(life);
+  timeline.reach(life, "link", () => told.push("connected"));
+  while (told.length < 2) await timeline.advance();
+  expect(told).toEqual(["disconnected", "connected"]);
+});

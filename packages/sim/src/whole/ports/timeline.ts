@@ -54,6 +54,8 @@ export class Timeline {
   readonly #eventQueue = new EventQueue<TimelineEvent | Choice>();
   readonly #trace: Trace;
   #held: TimelineEvent[] = [];
+  /** The changes of connections that each process has yet to be told, the oldest first. */
+  readonly #untold = new WeakMap<Life, (() => void)[]>();
   #eventCount = 0;
   /** How many more rounds of promise jobs the current event gets. */
   #addedRoundCount = 0;
@@ -88,11 +90,9 @@ export class Timeline {
   /** Calls `act` on a process now, or when the process is resumed. */
   reach(life: Life, kind: EventKind, act: () => void): void {
     if (!life.isAlive) return;
-    if (life.isPaused) {
-      this.#held.push({ kind, life, act });
-      return;
-    }
-    act();
+    if (kind === "link") this.#tellInOrder(life, act);
+    else if (life.isPaused) this.#held.push({ kind, life, act });
+    else act();
   }
 
   /** Gives the current event `count` more rounds of promise jobs, in which no time passes. */
@@ -132,6 +132,17 @@ export class Timeline {
     await settle();
     for (; this.#addedRoundCount > 0; this.#addedRoundCount--) await done;
     return kind === "defer" ? life : undefined;
+  }
+
+  /** A process that was just resumed must not hear of a new connection before the end of the last one. */
+  #tellInOrder(life: Life, tell: () => void): void {
+    const untold = this.#untold.get(life) ?? [];
+    if (!life.isPaused && untold.length === 0) return tell();
+    untold.push(tell);
+    this.#untold.set(life, untold);
+    const act = (): void => untold.shift()?.();
+    if (life.isPaused) this.#held.push({ kind: "link", life, act });
+    else this.add(0, "link", act, life);
   }
 }
 
