@@ -102,6 +102,7 @@ test.for([
   ["waits for apply do not raise the limit on commands", 1221],
   ["less than three seconds of waiting are not reported", 1213],
   ["a host that was slow gets its leaderships back", 1050],
+  ["a host that could not reach another gets its leaderships back", 513_489_133_533],
   ["two syncs in a round leave most of a disk for commands", 1106],
   ["followers on narrow links learn the outcomes of their commands", 1026],
   ["a follower's commands leave room for the entries that come back", 2066],
