@@ -17,6 +17,9 @@ export const overloadMs = 15_000;
 /** The share of the capacity that must succeed under overload. */
 const usefulShareMin = 0.75;
 
+/** About half of the longest time between two batches, in milliseconds. */
+const shiftMsMax = 700;
+
 /**
  * How many of the writes from some time on must succeed for each one whose outcome is unknown. The first
  * writes of an overload are let in before the capacity can have been measured.
@@ -123,10 +126,11 @@ export class LoadChecker {
   }
 
   get #usefulShare(): number {
-    const { length } = this.#writesThat("applied").filter(({ endAt = 0 }) =>
-      isJudged(endAt / usPerMs - this.#beganMs),
+    const count = this.#writesThat("applied").reduce(
+      (sum, { endAt = 0 }) => sum + weightOf(endAt / usPerMs - this.#beganMs),
+      0,
     );
-    return length / ((capacityOf(this.#plan) * (overloadMs - callTimeoutMs)) / 1000);
+    return count / ((capacityOf(this.#plan) * (overloadMs - callTimeoutMs)) / 1000);
   }
 
   get #figures(): string {
@@ -204,6 +208,15 @@ export class LoadChecker {
 }
 
 /** Whether the moment `ms` after the beginning of an overload counts. */
+/**
+ * How much a success at `ms` counts. One batch can be a tenth of all successes, so the count is averaged over
+ * all shifts of the judged time by up to `shiftMsMax`, and does not depend on where a batch happens to end.
+ */
+function weightOf(ms: number): number {
+  const insideMs = Math.min(ms - callTimeoutMs, overloadMs - ms);
+  return Math.max(0, Math.min(1, (insideMs + shiftMsMax) / (2 * shiftMsMax)));
+}
+
 function isJudged(ms: number): boolean {
   return ms >= callTimeoutMs && ms < overloadMs;
 }

@@ -89,9 +89,12 @@ test("an overload stays reported while a session's commands arrive in waves", as
   await expect(overloadSimulation().simulate(68_000_477_768)).resolves.toHaveProperty("hash");
 });
 
-test.for([2028, 2029])("seed %d meets the targets for useful work", async (seed) => {
-  await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
-});
+test.for([2028, 2029, 513_489_133_538])(
+  "seed %d meets the targets for useful work",
+  async (seed) => {
+    await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
+  },
+);
 
 test.for([
   ["links that an outsider fills cause no handover", 925_985_570_742],
