@@ -10,7 +10,6 @@ import type {
 import type { KvAnswer, KvQuery, Operation } from "@quorate/store";
 import { Violation } from "../../checking/checker.ts";
 import { Draw } from "../../engine/draw.ts";
-import { WholeLivenessFailure } from "../checks/liveness.ts";
 import type { Computer } from "../computers/computer.ts";
 import type { Running } from "../computers/process.ts";
 import type { CrashKind } from "../decisions/decision.ts";
@@ -21,6 +20,7 @@ import { Application, type Hang, WorkFailure } from "./application.ts";
 import type { Group } from "./checkers/origins.ts";
 import { claimsFor } from "./checkers/slots.ts";
 import { hasBackups, type PlatformContext, type Setup } from "./context.ts";
+import { beginGracePeriod } from "./grace.ts";
 import { type OpenStore, ProcessStore } from "./process-store.ts";
 import type { Server } from "./relay.ts";
 import { EventLoop } from "./thread/event-loop.ts";
@@ -241,33 +241,19 @@ export class AppProcess implements Running {
   /** Sends SIGTERM, and SIGKILL when the grace period is over. */
   stop(): void {
     const world = this.#world;
-    const { plan, conditions, timeline } = world;
+    const { timeline } = world;
     if (this.isStopping || !this.life.isAlive) return;
     this.isStopping = true;
     world.tell(() => `${this.name} is told to stop`);
     world.changed();
-    const runMs = Math.max(0, ...plan.jobs.map((job) => job.runMs));
-    // An instance waits for up to 25 s for another to take over its vote.
-    const graceMs =
-      (plan.membership === "forming" ? 30_000 : 15_000) + runMs + 20 * conditions.callMs;
     const sentAt = timeline.now;
-    const sentMs = conditions.now();
-    const endGrace = (lateMs: number): void => {
-      if (!this.life.isAlive) return;
+    beginGracePeriod(world, this, () => {
       // A voter that nobody has replaced rightly tries its last backup until it is killed.
       const isSaving =
         this.setup.target.isFaultyFor(this.life) &&
         this.warnings.some(({ reason }) => reason.includes("leaves without a replacement"));
-      if (isSaving || this.#longPauseEnd > sentAt + deadConnectionUs) this.end("kill");
-      else if (lateMs > 0) timeline.add(Math.ceil(lateMs * usPerMs), "world", () => endGrace(0));
-      else {
-        world.broken(new WholeLivenessFailure("not-stopped", `${this.name}, after ${graceMs} ms`));
-      }
-    };
-    // A slot whose claim was in flight at the signal is still run, and the period then counts from its start.
-    timeline.add(graceMs * usPerMs, "world", () =>
-      endGrace((this.application?.lastStartMs ?? sentMs) - sentMs),
-    );
+      return isSaving || this.#longPauseEnd > sentAt + deadConnectionUs;
+    });
     timeline.reach(this.loops.application.life, "call", () => {
       this.#shutDown().catch((error: unknown) => world.broken(error));
     });
