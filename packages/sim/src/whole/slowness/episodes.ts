@@ -186,7 +186,11 @@ export class SlowEpisodes {
     driver.testbed.tell("the fault ends");
     this.#faults.end();
     // No call shows that a link between followers has recovered. The group looks at it every 30 s.
-    await driver.run(graceMs + (fault === "slow-link" ? 30_000 : 0));
+    const waitMs = graceMs + (fault === "slow-link" ? 30_000 : 0);
+    // The members measure that time by their own clocks, which drift in runs with lease reads.
+    const { world } = driver.testbed;
+    const perMille = Math.min(...world.born.map((node) => world.host(node).clockRatePerMille));
+    await driver.run(Math.ceil((1000 * waitMs) / perMille));
     const fromMs = driver.nowMs;
     checker.checkServed(await this.#callsDuring(sampleMs / 2, []));
     checker.checkCleared(fromMs);

@@ -69,6 +69,7 @@ test.for([8, 32])("seed %d holds, and gives the same run each time", async (seed
 test.for([
   ["event loops that are late everywhere do not pass for a slow disk", 232_018_433_161],
   ["a handover counts if it succeeds after its leader has given it up", 909_350_627_942],
+  ["a leader with a slow clock clears its name in time by that clock", 616_491_517_401],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   await expect(slownessSimulation().simulate(seed)).resolves.toHaveProperty("hash");
 });
