@@ -12,10 +12,18 @@ export class GroupChecker {
   /** The highest index that any copy knew to be committed while it was in a term. */
   readonly #commitIndexes = new Map<Term, LogIndex>();
   #shadow: GroupShadow | undefined;
+  /** The index of the configuration that the first leader had. */
+  #firstConfIndex: LogIndex = 0;
+  #former: GroupChecker | undefined;
 
   /** The latest configuration that a copy has applied; undefined until the group has had a leader. */
   get confState(): ConfState | undefined {
     return this.#shadow?.newest;
+  }
+
+  /** This group begins with a part of the log of `former`, whose configurations its copies apply again. */
+  replays(former: GroupChecker): void {
+    this.#former = former;
   }
 
   /** A copy has opened. */
@@ -52,7 +60,15 @@ export class GroupChecker {
     this.#statuses.set(id, status);
     this.#commitIndexes.set(term, Math.max(commitIndex, this.#commitIndexes.get(term) ?? 0));
     // Until a group has had a leader, it may be given other founders.
-    if (status.role === "leader") this.#shadow ??= new GroupShadow(confState);
-    if (commitIndex > 0) this.#shadow?.report(id, confIndex, confState);
+    if (status.role === "leader" && this.#shadow === undefined) {
+      this.#shadow = new GroupShadow(confState);
+      this.#firstConfIndex = confIndex;
+    }
+    if (commitIndex > 0) this.#shadowAt(confIndex)?.report(id, confIndex, confState);
+  }
+
+  #shadowAt(index: LogIndex): GroupShadow | undefined {
+    const former = index < this.#firstConfIndex ? this.#former : undefined;
+    return former === undefined ? this.#shadow : former.#shadowAt(index);
   }
 }

@@ -177,6 +177,7 @@ export class Origins {
   rewind(former: Group): Group {
     this.#groups.delete(former.origin);
     const group = this.of(former.origin);
+    group.replicas.replays(former.replicas);
     this.served.push(group);
     return group;
   }

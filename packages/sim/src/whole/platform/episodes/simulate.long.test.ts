@@ -74,3 +74,9 @@ test("a process ends if its claim is confirmed after the signal, and the group t
   const run = runPlatform(drawPlatformPlan(649_212_380_540, "fixed"));
   await expect(run).resolves.toHaveProperty("coverage");
 });
+
+test("a member whose disk was put back may still replay changes of members when another leads", async () => {
+  const episodes = ["order-without-target", "one-sided-partition", "disks-put-back"] as const;
+  const run = runPlatform({ ...drawPlatformPlan(198_118_172_964, "forming"), episodes });
+  await expect(run).resolves.toHaveProperty("coverage");
+});
