@@ -15,7 +15,8 @@ export interface CallOptions {
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
-   * How long the call may take, in milliseconds. More than 0, at most 2^31 - 1.
+   * How long the call may take, in milliseconds. More than 0, at most 2^31 - 1. The time of a proposal
+   * may begin as late as the end of this turn of the event loop.
    *
    * @default `ReplicaOptions.callTimeoutMs`
    */

@@ -56,18 +56,21 @@ export function refusalDefect(
 export class Deadline {
   readonly #clock: SkewedClock;
   readonly #timeoutMs: number;
-  readonly #at: number;
+  readonly #calledAt: number;
 
   /** `clock` is that of the process, which may take `timeoutMs` from now on. */
   constructor(clock: SkewedClock, timeoutMs: number) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#at = clock.now() + timeoutMs;
+    this.#calledAt = clock.now();
   }
 
   /** The violation if the call ends only now, although nothing kept the process from ending it in time. */
   get defect(): Violation | undefined {
-    const lateMs = this.#clock.overdueMs(this.#at);
+    // The time of a proposal runs from the end of the turn in which it was made.
+    const lateMs = this.#clock.overdueMs(
+      this.#clock.resumptionOf(this.#calledAt) + this.#timeoutMs,
+    );
     // Calls may expire late by 1/64 of their timeouts, and at least by a millisecond.
     if (lateMs <= 2 + this.#timeoutMs / 32) return undefined;
     const what =

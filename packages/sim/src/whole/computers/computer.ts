@@ -106,7 +106,9 @@ export abstract class Computer {
   }
 
   pause(): void {
-    if (this.life !== undefined) this.life.isPaused = true;
+    if (this.life?.isPaused !== false) return;
+    this.life.isPaused = true;
+    this.process?.clock.onPause();
   }
 
   /** Stops the machine and its clock, except for the time of day. */

@@ -44,6 +44,8 @@ export class SkewedClock implements Clock {
   #busyUntil: Microseconds = 0;
   /** What this clock showed when its process last went on after a pause, or when the clock last jumped. */
   #wokeAt: Microseconds = 0;
+  /** What it showed just before that pause or jump. */
+  #pausedAt: Microseconds = -Infinity;
   /** How far the time of day is ahead of the clock, without the current suspension. */
   #wallAhead: Microseconds;
 
@@ -116,6 +118,18 @@ export class SkewedClock implements Clock {
     return this.now() - Math.max(dueAt, this.#wokeAt / usPerMs);
   }
 
+  /** The process is being paused. */
+  onPause(): void {
+    this.#pausedAt = this.#show();
+  }
+
+  /** When the process went on, if it was paused before the work that it deferred at `atMs`; else `atMs`. */
+  resumptionOf(atMs: number): number {
+    const afterUs = this.#pausedAt - Math.round(atMs * usPerMs);
+    const turnUs = Math.ceil((this.#deferUs * this.#ratePerMille) / trueRatePerMille);
+    return afterUs >= 0 && afterUs <= turnUs ? Math.max(atMs, this.#wokeAt / usPerMs) : atMs;
+  }
+
   wall(): number {
     const missed = this.#suspended ? this.#passed() : 0;
     return wallStartMs + (this.#show() + this.#wallAhead + missed) / usPerMs;
@@ -143,6 +157,7 @@ export class SkewedClock implements Clock {
 
   /** Jumps ahead by `by`. */
   jump(by: Microseconds): void {
+    this.onPause();
     this.#start += by;
     this.#wokeAt = this.#show();
     this.#armAll();

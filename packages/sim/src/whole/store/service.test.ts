@@ -90,6 +90,10 @@ longTest("a node that closes while many writes wait for a leader leaves no timer
   await expect(simulateWhole(708_235_739_293, { service: "store" })).resolves.toBeDefined();
 });
 
+longTest("a proposal is not late if its process is paused in the turn of the call", async () => {
+  await expect(simulateWhole(583_981_127_905, { service: "store" })).resolves.toBeDefined();
+});
+
 longTest("a watch that starves fails the run", async () => {
   vi.spyOn(StoreMember.prototype, "watch").mockReturnValue(new Promise(() => {}));
   const { failure } = await replay({ plan, decisions }, setup);
