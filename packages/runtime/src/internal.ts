@@ -29,6 +29,8 @@ export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeApplyReport, encodeApplyReport } from "./calls/apply-survey.ts";
 export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health/messages.ts";
+export { DigestBudget } from "./digests/schedule.ts";
+export { inBackground } from "./state/background-digest.ts";
 export { ProcessHealth } from "./health/process.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";

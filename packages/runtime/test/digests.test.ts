@@ -1,3 +1,4 @@
+import { at } from "@quorate/core";
 import { explain } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
 import { MemoryDisk } from "@quorate/wal/testing";
@@ -179,5 +180,37 @@ test("a replica that was away is compared when it comes back", async () => {
   cluster.hub.rejoin(away.id);
   await cluster.until(() => away.replica.status().state === "failed");
   expect(away.replica.status().failure).toContain("diverged");
+  await cluster.close();
+});
+
+test("slow digests take a small share of the time, and still stop a replica that differs", async () => {
+  const cluster = new Cluster(3);
+  /** Node 3 leaves out no digest, as a member of 0.7.0 does. */
+  const setups = [{ digestMs: 150 }, { digestMs: 400 }, { digestMs: 0, digestEveryCount: 4096 }];
+  const machines = setups.map(() => new DigestedJournal());
+  let slowestMs = 0;
+  for (const [offset, { digestMs, ...options }] of setups.entries()) {
+    const journal = at(machines, offset);
+    const digest = async (): Promise<Uint8Array> => {
+      await new Promise<void>((resolve) => cluster.clock.setTimer(digestMs, resolve));
+      if (offset === 1) slowestMs += digestMs;
+      return journal.digest();
+    };
+    const stateMachine = { apply: journal.apply.bind(journal), query: () => [], digest };
+    await cluster.start(offset + 1, new MemoryDisk(), { stateMachine, ...options });
+  }
+  await cluster.untilLed();
+  await cluster.run(1500);
+  const [wrong, other] = [cluster.node(1), cluster.node(3)];
+  await cluster.write(other, "x");
+  await cluster.run(500);
+  at(machines, 0).commands.push("what nobody wrote");
+  while (wrong.replica.status().state !== "failed" && other.replica.status().appliedIndex < 600) {
+    for (let count = 0; count < 10; count++) cluster.propose(other, "x");
+    await cluster.run(500, 50);
+  }
+  expect(wrong.replica.status().failure).toContain("diverged");
+  expect(other.replica.status().appliedIndex).toBeGreaterThan(64);
+  expect(slowestMs).toBeLessThan(cluster.clock.now() / 20 + 2 * 400);
   await cluster.close();
 });

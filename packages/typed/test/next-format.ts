@@ -23,10 +23,11 @@ const second: TypedFormat = {
   encodeReturned: (value) => inverted(firstFormat.encodeReturned(value)),
   encodeThrown: (thrown, classes) => inverted(firstFormat.encodeThrown(thrown, classes)),
   decodeResult: (bytes, classes) => firstFormat.decodeResult(inverted(bytes), classes),
-  newEncoder(state, earlier) {
-    const encoder = firstFormat.newEncoder(state, earlier);
+  newEncoder(state) {
+    const encoder = firstFormat.newEncoder(state);
     return {
       take: (bytesMin) => inverted(encoder.take(bytesMin)),
+      preserve: (object) => encoder.preserve(object),
       get memoryBytes() {
         return encoder.memoryBytes;
       },

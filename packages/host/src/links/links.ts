@@ -1,4 +1,4 @@
-import { openHostedReplica } from "@quorate/runtime";
+import { DigestBudget, openHostedReplica } from "@quorate/runtime";
 import type { Links } from "../api/links.ts";
 import { CatalogNetwork } from "./catalog-network.ts";
 import { CopyNetwork } from "./copy-network.ts";
@@ -8,11 +8,17 @@ import { type LinksOptions, Switchboard } from "./switchboard.ts";
 export function openLinks(options: LinksOptions): Links {
   const { clock, tickMs } = options;
   const board = new Switchboard(options);
+  const digestBudget = new DigestBudget();
   return {
     catalogNetwork: new CatalogNetwork(options.network, board),
     openCopy: (group, copy) => {
       const network = new CopyNetwork(group, copy.id, board);
-      return openHostedReplica({ ...copy, network, clock, tickMs }, network, board.health);
+      return openHostedReplica(
+        { ...copy, network, clock, tickMs },
+        network,
+        board.health,
+        digestBudget,
+      );
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),

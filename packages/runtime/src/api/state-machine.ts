@@ -50,8 +50,8 @@ export interface StateMachine<Query, Answer> {
    * accident should have different digests; the digest need not resist deliberate forgery.
    *
    * Called between applies, which wait for it, so it is best kept up to date by `apply` rather than computed
-   * here. Queries may run at the same time. If it throws, rejects or returns anything else, the replica
-   * stops with `state_machine_failed`.
+   * here. By default, a slow digest is called less often. Queries may run at the same time. If it throws,
+   * rejects or returns anything else, the replica stops with `state_machine_failed`.
    */
   digest?(): Uint8Array | Promise<Uint8Array>;
   /**

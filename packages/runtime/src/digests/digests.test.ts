@@ -9,6 +9,7 @@ import {
 } from "@quorate/wire";
 import { expect, test } from "vitest";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
+import { ManualClock } from "../testing/manual-clock.ts";
 import { Digests, keptDigestCount } from "./digests.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 
@@ -27,6 +28,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
       digestEveryCount: 8,
       stateMachine: { digest },
       disk,
+      clock: new ManualClock(),
       network: {
         send: (to, chunks) => {
           const { payload } = decodeCall(decodeFrame(chunks).payload);

@@ -12,7 +12,6 @@ import {
 import { type Disk, markDiverged } from "@quorate/wal";
 import {
   decodeDigests,
-  digestBytesMax,
   encodeCall,
   encodeDigests,
   encodeFrame,
@@ -22,13 +21,13 @@ import {
 import type { DigestStatus } from "../api/status.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { methods } from "../calls/calls.ts";
-import { type DigestOptions, digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
+import { digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
 import type { Events } from "../base/events.ts";
+import { DigestTaker, type DigestTakerOptions } from "./taker.ts";
 import { differing } from "./verdict.ts";
 import { failureOf } from "../api/failure.ts";
 import type { Forwarding } from "../calls/forwarding.ts";
 import type { Network } from "../api/ports.ts";
-import type { StateMachine } from "../api/state-machine.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { CoreView } from "../api/core.ts";
 
@@ -39,8 +38,7 @@ import type { CoreView } from "../api/core.ts";
 export const keptDigestCount = 16;
 
 /** What digests are made from, and where they are sent. */
-export interface DigestsOptions extends Required<DigestOptions> {
-  readonly stateMachine: Pick<StateMachine<never, unknown>, "digest">;
+export interface DigestsOptions extends DigestTakerOptions {
   readonly network: Pick<Network, "send">;
   readonly disk: Disk;
 }
@@ -71,7 +69,7 @@ interface OwnDigest extends Told {
 /**
  * Compares this replica's state with the states that the others derived from the same log. At certain
  * indexes, which all replicas agree on, the state machine computes a digest of its state, and every member
- * sends it to all others:
+ * sends it to all others. A member whose digests are slow leaves out some of these indexes.
  *
  *     applied up to an agreed index ──► digest ──► kept, told ──► compared with what was told
  *                                                                       │
@@ -89,6 +87,7 @@ export class Digests {
   /** The interval of comparison: see `nextDigestIndex`; 0 for none. */
   readonly #everyCount: number;
   readonly #deps: DigestsDeps;
+  readonly #taker: DigestTaker;
   /**
    * The latest digests of this replica, ascending. They are of its current state: after a restore, the list
    * starts again.
@@ -107,6 +106,11 @@ export class Digests {
     this.#options = options;
     this.#everyCount = digestEveryCountOf(options);
     this.#deps = deps;
+    this.#taker = new DigestTaker(options, {
+      onTaken: (digest) => this.#onTaken(digest),
+      onFailed: (error) => this.#fail(error),
+      resume: (work) => deps.loop.resume(work),
+    });
   }
 
   /** Which members are known to agree; undefined as long as this replica has no digest. */
@@ -142,7 +146,7 @@ export class Digests {
 
   /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
   #takeSoon(index: LogIndex, term: Term): void {
-    this.#deps.interrupt({ run: () => this.#take(index, term), onStopped: () => {} });
+    this.#deps.interrupt({ run: () => this.#taker.take(index, term), onStopped: () => {} });
   }
 
   /**
@@ -176,7 +180,7 @@ export class Digests {
   /** Stops comparing. Resolves when nothing is left running. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#marking;
+    await Promise.all([this.#marking, this.#taker.stop()]);
   }
 
   #others(): readonly NodeId[] {
@@ -184,36 +188,9 @@ export class Digests {
     return membersOf(confState).filter((member) => member !== id);
   }
 
-  /** Runs between applies: gets the digest from the state machine. */
-  #take(index: LogIndex, term: Term): void | Promise<void> {
-    const { stateMachine } = this.#options;
-    const { loop } = this.#deps;
+  #onTaken(taken: StateDigest): void {
     if (this.#isStopped) return;
-    let digest: unknown;
-    try {
-      digest = stateMachine.digest?.();
-    } catch (error) {
-      this.#fail(error);
-      return;
-    }
-    if (digest instanceof Uint8Array) {
-      this.#onTaken(index, term, digest);
-      return;
-    }
-    return Promise.resolve(digest).then(
-      (given) => loop.resume(() => this.#onTaken(index, term, given)),
-      (error: unknown) => loop.resume(() => this.#fail(error)),
-    );
-  }
-
-  #onTaken(index: LogIndex, term: Term, given: unknown): void {
-    if (this.#isStopped) return;
-    if (!(given instanceof Uint8Array) || given.length < 1 || given.length > digestBytesMax) {
-      this.#fail(new TypeError(`digest must return a Uint8Array of 1 to ${digestBytesMax} bytes`));
-      return;
-    }
-    // Not `slice`: a Buffer's `slice` shares its memory.
-    const own = { index, term, digest: new Uint8Array(given), text: hexOf(given) };
+    const own = { text: hexOf(taken.digest), ...taken };
     this.#own.push(own);
     const forgotten = this.#own.length > keptDigestCount ? this.#own.shift() : undefined;
     if (forgotten !== undefined) this.#reported.delete(forgotten.index);

@@ -23,6 +23,7 @@ import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
+import type { DigestBudget } from "../digests/schedule.ts";
 import type { ProcessHealth } from "../health/process.ts";
 import type { Random } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
@@ -126,14 +127,15 @@ export async function openInstanceReplica<Query, Answer>(
 
 /**
  * Opens a replica as `openReplica` does, for a copy on a host. The replica takes no ticks while
- * `liveness` stands in for its heartbeats, and `hostHealth` measures for all replicas of the host.
+ * `liveness` stands in for its heartbeats, and all copies share `hostHealth` and `digestBudget`.
  */
 export async function openHostedReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
   liveness: Liveness,
   hostHealth: ProcessHealth,
+  digestBudget: DigestBudget,
 ): Promise<Replica<Query, Answer>> {
-  return open({ ...validateReplicaOptions(options), liveness, hostHealth });
+  return open({ ...validateReplicaOptions(options), liveness, hostHealth, digestBudget });
 }
 
 /** The rooms only pass queries and answers on, so they do not carry the types of those. */

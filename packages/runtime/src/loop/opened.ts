@@ -1,6 +1,7 @@
 import type { RaftNode, Storage } from "@quorate/core";
 import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { BaseOptions, Entries } from "../base/resources.ts";
+import type { DigestBudget } from "../digests/schedule.ts";
 import type { ProcessHealth } from "../health/process.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
@@ -9,6 +10,8 @@ import type { CountedNetwork } from "../network/counted.ts";
 export interface LoopOptions<Query = unknown, Answer = unknown> extends BaseOptions<Query, Answer> {
   /** Measures for all replicas of a host. */
   readonly hostHealth?: ProcessHealth | undefined;
+  /** The time that the digests of all replicas of a host may take. */
+  readonly digestBudget?: DigestBudget | undefined;
   /** Releases the lock that `lockDisk` took. Never rejects. */
   readonly unlockDisk?: (() => Promise<void>) | undefined;
 }

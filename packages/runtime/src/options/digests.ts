@@ -12,16 +12,25 @@ export interface DigestOptions {
    * With a value up to the default, a young group also compares after entries 1, 2, 4, 8 and so on.
    * Replicas with different values compare at the indexes that they have in common.
    *
+   * Without this option, a replica leaves out as many of the multiples of 4096 as it takes to keep digests
+   * to about a twentieth of the time. With it, a replica leaves out none, however long they take.
+   *
    * @default 4096
    */
   readonly digestEveryCount?: number;
+}
+
+/** The same options, with the default filled in. */
+export interface CompleteDigestOptions extends Required<DigestOptions> {
+  /** Whether `digestEveryCount` is only the default, so that slow digests may be left out. */
+  readonly skipsSlowDigests?: boolean;
 }
 
 const everyCountMax = 2 ** 30;
 const everyCountDefault = 4096;
 
 /** Fills in the default. Throws `invalid_options` for a value of the wrong type or range. */
-export function validateDigestOptions(options: DigestOptions): Required<DigestOptions> {
+export function validateDigestOptions(options: DigestOptions): CompleteDigestOptions {
   const digestEveryCount = atLeastOne(
     "digestEveryCount",
     options.digestEveryCount ?? everyCountDefault,
@@ -30,10 +39,10 @@ export function validateDigestOptions(options: DigestOptions): Required<DigestOp
   if (digestEveryCount > everyCountMax || !Number.isInteger(Math.log2(digestEveryCount))) {
     refuse(`digestEveryCount must be a power of two up to 2^30: got ${digestEveryCount}`);
   }
-  return { digestEveryCount };
+  return { digestEveryCount, skipsSlowDigests: digestEveryCount !== options.digestEveryCount };
 }
 
-/** The interval of comparison: digests are compared at its multiples; 0 if they are not compared. */
+/** The interval of comparison: digests may be compared at its multiples; 0 if they are not compared. */
 export function digestEveryCountOf(
   options: Required<DigestOptions> & {
     readonly stateMachine: Pick<StateMachine<never, unknown>, "digest">;

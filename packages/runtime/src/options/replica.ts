@@ -280,6 +280,8 @@ export interface CompleteReplicaOptions<Query, Answer>
    * Whether the reserve grows with the data, so that `reserveBytes` is only its maximum. @internal
    */
   readonly reserveGrows: boolean;
+  /** See `CompleteDigestOptions`. @internal */
+  readonly skipsSlowDigests?: boolean;
   readonly raft: Omit<
     RaftOptions,
     "storage" | "seed" | "appliedIndex" | "applied" | "join" | "holdMessages"

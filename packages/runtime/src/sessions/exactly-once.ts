@@ -1,5 +1,6 @@
 import { type Entry, RaftError, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
+import { inBackground, runsInBackground } from "../state/background-digest.ts";
 import type { Given } from "../state/results.ts";
 import { decodeSessionCommand } from "./command.ts";
 import { DurableKeeper } from "./durable-keeper.ts";
@@ -96,7 +97,14 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     sessionTraces.wrapped.add(inner);
     this.snapshots = keeper.snapshots;
     if (inner.keepsCommands === false) this.keepsCommands = false;
-    if (inner.digest !== undefined) this.digest = () => this.#digest(inner.digest?.() ?? nothing);
+    const innerDigest = (): Uint8Array | Promise<Uint8Array> => inner.digest?.() ?? nothing;
+    if (runsInBackground(inner.digest) && keeper instanceof MemoryKeeper) {
+      this.digest = inBackground(async () => {
+        // The sessions will have changed by the time that the inner digest is known.
+        const summary = keeper.summary();
+        return combinedDigest(await innerDigest(), summary);
+      });
+    } else if (inner.digest !== undefined) this.digest = () => this.#digest(innerDigest());
     if (inner.memoryBytes !== undefined) {
       this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;
     }

@@ -5,6 +5,9 @@ import { decodeTypedCommand, encodeTypedCommand, type TypedCommand } from "./com
 import { checkHead } from "./head.ts";
 import { decodeTypedResult, encodeReturned, encodeThrown } from "./result.ts";
 
+/** Encodes a state as it was when the encoder was created. */
+export type StateEncoder = Pick<DataEncoder, "take" | "preserve" | "memoryBytes">;
+
 /**
  * One way to write commands, results and the state as bytes. A command says which format it has, and its
  * result has the same. Snapshots and digests have that of the group. See docs/internals/upgrades.md.
@@ -17,10 +20,7 @@ export interface TypedFormat {
   readonly encodeThrown: typeof encodeThrown;
   readonly decodeResult: typeof decodeTypedResult;
   /** For snapshots and digests. */
-  newEncoder(
-    state: unknown,
-    earlier?: WeakMap<object, object>,
-  ): Pick<DataEncoder, "take" | "memoryBytes">;
+  newEncoder(state: unknown): StateEncoder;
   newDecoder(): Pick<DataDecoder, "add" | "end">;
 }
 
@@ -32,7 +32,7 @@ export const firstFormat: TypedFormat = {
   encodeReturned,
   encodeThrown,
   decodeResult: decodeTypedResult,
-  newEncoder: (state, earlier) => new DataEncoder(state, earlier),
+  newEncoder: (state) => new DataEncoder(state),
   newDecoder: () => new DataDecoder(),
 };
 

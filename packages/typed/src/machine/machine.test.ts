@@ -97,6 +97,25 @@ longTest(
   },
 );
 
+test("digests and a snapshot that overlap each have the state of their own moment", async () => {
+  const [member, other] = [new Member(), new Member()];
+  const expected = [];
+  const digests = [];
+  for (const each of [member, other]) each.run("grow", 3);
+  const saved = member.save();
+  for (let round = 0; round < 3; round++) {
+    expected.push(await other.machine.digest());
+    other.run("touch");
+  }
+  for (let round = 0; round < 3; round++) {
+    digests.push(member.machine.digest());
+    member.run("touch");
+  }
+  await member.machine.snapshots.restore(saved);
+  expect(await Promise.all(digests)).toEqual(expected);
+  expect(await member.machine.digest()).toEqual(expected[0]);
+});
+
 test("a snapshot fails if a later one has begun", async () => {
   const member = new Member();
   const saved = member.save();

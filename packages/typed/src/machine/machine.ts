@@ -1,5 +1,5 @@
 import { type Entry, type LogIndex, RaftError, shortened } from "@quorate/core";
-import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
+import { inBackground, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { copyOf, isSame, put } from "../values/plain.ts";
 import type { StatePath, Transaction } from "../drafts/transaction.ts";
 import type { Definition, Platform, StateFunction } from "./definition.ts";
@@ -77,6 +77,8 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     },
   };
 
+  readonly digest: () => Promise<Uint8Array> = inBackground(() => this.#state.digest());
+
   constructor(
     definition: Definition,
     platform: Platform,
@@ -137,10 +139,6 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     const { name } = this.#formats.decodeCommand(command);
     // No command is proposed before the initial fields, not even one that makes room.
     return name === undefined || this.#definition.frees.has(name);
-  }
-
-  digest(): Promise<Uint8Array> {
-    return this.#state.digest();
   }
 
   memoryBytes(): number {

@@ -1,9 +1,10 @@
 import { ignoreError, RaftError } from "@quorate/core";
+import { allEnded } from "@quorate/runtime";
 import { crc32c } from "@quorate/wire";
-import { put, shallowCopyOf } from "../values/plain.ts";
+import { put } from "../values/plain.ts";
 import { Transaction } from "../drafts/transaction.ts";
-import { firstFormat, type Formats, type TypedFormat } from "./format.ts";
-import { type Image, readSaved, type Saved, snapshotChunks } from "./snapshot.ts";
+import { firstFormat, type Formats, type StateEncoder, type TypedFormat } from "./format.ts";
+import { type Image, readSaved, snapshotChunks } from "./snapshot.ts";
 
 /** How much is encoded before the event loop has its turn. */
 const blockBytes = 32 * 1024;
@@ -13,8 +14,10 @@ export class KeptState {
   readonly #pause: () => Promise<void>;
   #image: Image = [new Set(), {}];
   #format = firstFormat;
-  /** While a snapshot is being read: the objects that have changed since it began, as they were then. */
-  #earlier: WeakMap<object, object> | undefined;
+  /** The encoder of the snapshot that is being read, if any. */
+  #saving: StateEncoder | undefined;
+  /** The encoders of the digests that are being computed, with their results. */
+  readonly #digesting = new Map<StateEncoder, Promise<unknown>>();
   #memoryBytes = 0;
   #isMeasuring = false;
   /** Whether there was a commit since `measure` last began. */
@@ -40,7 +43,7 @@ export class KeptState {
     return this.#memoryBytes;
   }
 
-  /** Begins to bring `memoryBytes` up to date. The state may change meanwhile: an estimate is enough. */
+  /** Begins to bring `memoryBytes` up to date. */
   measure(): void {
     if (this.#isMeasuring || !this.#hasChanged) return;
     this.#isMeasuring = true;
@@ -78,14 +81,14 @@ export class KeptState {
 
   /** The state as it is now, which may be read while it changes, until the next call; and `registry`. */
   save(registry: unknown): AsyncIterable<Uint8Array> {
-    this.#earlier = new WeakMap();
-    const format = this.#format;
-    return snapshotChunks(format, this.#blocks(format, [...this.#image, registry], this.#earlier));
+    this.#saving = this.#format.newEncoder([...this.#image, registry]);
+    return snapshotChunks(this.#format, this.#savedBlocks(this.#saving, this.#image));
   }
 
   /** Resolves with the registry that was saved. */
   async restore(chunks: AsyncIterable<Uint8Array>, formats: Formats): Promise<unknown> {
-    // There may not be memory for both.
+    // There may not be memory for both states, and a digest keeps the earlier one alive.
+    if (this.#digesting.size > 0) await allEnded([...this.#digesting.values()]);
     this.#image = [new Set(), {}];
     const { saved, format } = await readSaved(chunks, formats);
     const [known, state, registry] = saved;
@@ -95,43 +98,59 @@ export class KeptState {
     return registry;
   }
 
-  /** Covers the order of keys too, which commands can see. The state must not change before it resolves. */
-  async digest(): Promise<Uint8Array> {
-    let sum = 0;
-    let length = 0;
-    for await (const block of this.#blocks(this.#format, this.#image)) {
-      sum = crc32c(block, sum);
-      length += block.length;
-    }
-    const digest = new DataView(new ArrayBuffer(8));
-    digest.setUint32(0, sum, true);
-    digest.setUint32(4, length, true);
-    return new Uint8Array(digest.buffer);
+  /**
+   * The digest of the state as it is now, which may change before the promise resolves. It covers the order
+   * of keys too, which commands can see.
+   */
+  digest(): Promise<Uint8Array> {
+    const encoder = this.#format.newEncoder(this.#image);
+    const digest = checksumOf(this.#blocks(encoder, this.#image)).finally(() =>
+      this.#digesting.delete(encoder),
+    );
+    this.#digesting.set(encoder, digest);
+    return digest;
   }
 
-  async *#blocks(
-    format: TypedFormat,
-    image: Image | Saved,
-    earlier?: WeakMap<object, object>,
-  ): AsyncGenerator<Uint8Array> {
-    const encoder = format.newEncoder(image, earlier);
+  async *#savedBlocks(encoder: StateEncoder, image: Image): AsyncGenerator<Uint8Array> {
     try {
-      for (;;) {
-        if (earlier !== undefined && earlier !== this.#earlier) {
+      for await (const block of this.#blocks(encoder, image)) {
+        if (encoder !== this.#saving) {
           throw new RaftError("snapshot_failed", "a later snapshot has begun");
         }
-        const block = encoder.take(blockBytes);
         yield block;
-        if (block.length < blockBytes) break;
-        await this.#pause();
       }
-      if (image[1] === this.#image[1]) this.#memoryBytes = encoder.memoryBytes;
     } finally {
-      if (earlier === this.#earlier) this.#earlier = undefined;
+      if (encoder === this.#saving) this.#saving = undefined;
     }
+  }
+
+  async *#blocks(encoder: StateEncoder, image: Image): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const block = encoder.take(blockBytes);
+      yield block;
+      if (block.length < blockBytes) break;
+      await this.#pause();
+    }
+    if (image === this.#image) this.#memoryBytes = encoder.memoryBytes;
   }
 
   readonly #preserve = (object: object): void => {
-    if (this.#earlier?.has(object) === false) this.#earlier.set(object, shallowCopyOf(object));
+    this.#saving?.preserve(object);
+    if (this.#digesting.size === 0) return;
+    for (const encoder of this.#digesting.keys()) encoder.preserve(object);
   };
+}
+
+/** The CRC32C of `blocks`, and their length. */
+async function checksumOf(blocks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  let sum = 0;
+  let length = 0;
+  for await (const block of blocks) {
+    sum = crc32c(block, sum);
+    length += block.length;
+  }
+  const digest = new DataView(new ArrayBuffer(8));
+  digest.setUint32(0, sum, true);
+  digest.setUint32(4, length, true);
+  return new Uint8Array(digest.buffer);
 }

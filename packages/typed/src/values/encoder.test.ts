@@ -1,9 +1,10 @@
 import { runInNewContext } from "node:vm";
+import { at, joinChunks } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DataDecoder, decodeData } from "./decoder.ts";
 import { DataEncoder, encodeData } from "./encoder.ts";
-import { copyOf, isSame } from "./plain.ts";
+import { contentsOf, copyOf, isObject, isSame, kindOf, put } from "./plain.ts";
 
 // Any scalar value. The unit "binary" of fast-check gives the same, but takes a second to set up.
 const character = fc
@@ -41,6 +42,38 @@ test("plain data comes back as it was from blocks of any size, and from a copy",
       expect(encodeData(copyOf(value)).join()).toBe(encodeData(value).join());
     }),
     { numRuns: 300 },
+  );
+});
+
+/** All objects in `value`. */
+function objectsIn(value: unknown): object[] {
+  if (!isObject(value)) return [];
+  return [value, ...contentsOf(value, kindOf(value)).flatMap(objectsIn)];
+}
+
+function change(object: object): void {
+  if (object instanceof Date) object.setTime(7);
+  else if (object instanceof Uint8Array) object.fill(7);
+  else if (Array.isArray(object)) object.unshift({});
+  else put(object, "a", [7]);
+}
+
+test("an encoder gives the data as it was at first, whichever objects change between its blocks", () => {
+  const changes = fc.array(fc.array(fc.nat(), { maxLength: 3 }), { size: "medium" });
+  fc.assert(
+    fc.property(fc.array(data), changes, (given, picksOfBlocks) => {
+      const value = copyOf([given, given]);
+      const [expected, objects] = [encodeData(value), objectsIn(value)];
+      const encoder = new DataEncoder(value);
+      const blocks = picksOfBlocks.map((picks) => {
+        for (const object of picks.map((pick) => at(objects, pick % objects.length))) {
+          encoder.preserve(object);
+          change(object);
+        }
+        return encoder.take(1);
+      });
+      expect(joinChunks([...blocks, encoder.take(Infinity)]).join()).toBe(expected.join());
+    }),
   );
 });
 

@@ -1,4 +1,4 @@
-import { contentsOf, isDate, isObject, kindOf, notPlain } from "./plain.ts";
+import { contentsOf, isDate, isObject, kindOf, notPlain, shallowCopyOf } from "./plain.ts";
 import { tags } from "./tags.ts";
 
 /** `value` as bytes. Throws for what is not plain data. */
@@ -10,7 +10,9 @@ const double = new DataView(new ArrayBuffer(8));
 
 /** Encodes plain data a block at a time, breadth first, so that the caller can do other work in between. */
 export class DataEncoder {
-  readonly #earlier: WeakMap<object, object> | undefined;
+  /** The contents that objects had before they changed, and copies of such dates and bytes. */
+  #earlierContents: WeakMap<object, readonly unknown[]> | undefined;
+  #earlierLeaves: WeakMap<object, object> | undefined;
   /** The number of each object that was met. */
   readonly #numbers = new Map<object, number>();
   /**
@@ -25,15 +27,26 @@ export class DataEncoder {
   #length = 0;
   #memoryBytes = 0;
 
-  /** An object that changes before the end must first be put into `earlier`, with a shallow copy. */
-  constructor(value: unknown, earlier?: WeakMap<object, object>) {
+  /** An object that changes before the end must first be passed to `preserve`. */
+  constructor(value: unknown) {
     this.#contents = [value];
-    this.#earlier = earlier;
   }
 
   /** Roughly how much memory the data takes that was encoded so far. */
   get memoryBytes(): number {
     return this.#memoryBytes;
+  }
+
+  /** `object` is about to change. Keeps what it holds now, unless the encoder has already read that. */
+  preserve(object: object): void {
+    const kind = kindOf(object);
+    if (kind === "date" || kind === "bytes") {
+      if (this.#numbers.has(object) || this.#earlierLeaves?.has(object) === true) return;
+      (this.#earlierLeaves ??= new WeakMap()).set(object, shallowCopyOf(object));
+      return;
+    }
+    if (this.#hasBegun(object) || this.#earlierContents?.has(object) === true) return;
+    (this.#earlierContents ??= new WeakMap()).set(object, contentsOf(object, kind));
   }
 
   /** The next values: at least `bytesMin` bytes, unless they are the last. Empty after those. */
@@ -48,12 +61,19 @@ export class DataEncoder {
       const holder = this.#holders[this.#begunCount];
       if (holder === undefined) break;
       this.#begunCount += 1;
-      this.#contents = contentsOf(this.#earlier?.get(holder) ?? holder, kindOf(holder));
+      this.#contents = this.#earlierContents?.get(holder) ?? contentsOf(holder, kindOf(holder));
       this.#at = 0;
       this.#varint(this.#contents.length);
     }
     this.#memoryBytes += this.#length;
     return this.#bytes.slice(0, this.#length);
+  }
+
+  /** Whether the contents of `holder` have been listed. Holders are begun in the order of their numbers. */
+  #hasBegun(holder: object): boolean {
+    const latest = this.#holders[this.#begunCount - 1];
+    if (latest === undefined) return false;
+    return (this.#numbers.get(holder) ?? Infinity) <= (this.#numbers.get(latest) ?? -1);
   }
 
   #value(value: unknown): void {
@@ -78,7 +98,7 @@ export class DataEncoder {
     const kind = kindOf(object);
     this.#memoryBytes += kind === "object" || kind === "array" ? 32 : 160;
     this.#varint(tags[kind]);
-    const value = this.#earlier?.get(object) ?? object;
+    const value = this.#earlierLeaves?.get(object) ?? object;
     if (kind === "date" && isDate(value)) this.#number(value.getTime());
     else if (value instanceof Uint8Array) {
       this.#varint(value.length);
