@@ -30,6 +30,12 @@ export function releaseOf(version: string): Release {
   return release;
 }
 
+/** Whether the release of `commit` is the one with `version`, or a later one. */
+export function isSince(version: string, commit: string): boolean {
+  const commits = releases().map((one) => one.commit);
+  return commits.indexOf(commit) >= commits.indexOf(releaseOf(version).commit);
+}
+
 /** Unpacks a release's program into `dir`, and returns its URL. From 0.3.0 on, it is also the library. */
 export function unpackRelease({ commit }: Release, dir: string): string {
   const path = join(dir, `${commit}.mjs`);

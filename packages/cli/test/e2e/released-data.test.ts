@@ -7,6 +7,7 @@ import { decodeSessionResult, exactlyOnce } from "@quorate/runtime";
 import { structured } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
+import { isSince } from "../../../../scripts/processes/released.ts";
 import { Cluster } from "../cluster.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
@@ -25,7 +26,7 @@ test.for(sampled(releasesWith("node-1"), 1))("the data of release %s opens whole
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = await Cluster.prepare(3, [], `${released}/${name}`);
   const etcd = `127.0.0.1:${(await freePorts(1))[0]}`;
-  const hasStore = name !== "2c6eb60";
+  const hasStore = isSince("0.2.0", name);
   for (const node of cluster.nodes) node.start(hasStore && node.id === 1 ? ["--etcd", etcd] : []);
   await cluster.settled();
   const read = async (key: string, node: number): Promise<string | number> => {
@@ -54,8 +55,9 @@ test.for(sampled(releasesWith("node-1"), 1))("the data of release %s opens whole
     return status?.origin?.founders.join() === "1,2,3" && isWell === true;
   });
   if (hasStore) await expectStore(cluster);
-  if (hasStore && name !== "b3f5156") await expectFormat3(cluster);
-  if (name === "e3b4fb0") await expectShare(cluster);
+  if (isSince("0.3.0", name)) await expectFormat3(cluster);
+  if (isSince("0.6.0", name)) await expectShare(cluster);
+  if (isSince("0.7.0", name)) expect(await read("contended", 2)).toBe("6");
   if (hasStore) await expectUsers(cluster, etcd);
 });
 
@@ -124,6 +126,9 @@ async function expectUsers({ endpoints }: Cluster, etcd: string): Promise<void> 
 }
 
 test.for(releasesWith("typed"))("the typed state of release %s opens whole", async (name) => {
+  // An idempotency key is forgotten after a day.
+  vi.useFakeTimers({ toFake: ["Date"], now: Date.UTC(2026, 0) });
+  onTestFinished(() => void vi.useRealTimers());
   const dataDir = await copyOfReleased(name, "typed");
   const stock = replicated({
     initial: () => ({
@@ -145,6 +150,11 @@ test.for(releasesWith("typed"))("the typed state of release %s opens whole", asy
   const options = { id: 1, cluster, dataDir, segmentBytes: 8192, reserveBytes: 0 };
   const replica = await startReplica({ ...options, stateMachine: stock });
   onTestFinished(() => replica.close());
+  if (isSince("0.7.0", name)) {
+    // What was done once is not done again.
+    await stock.on(replica, { timeoutMs: 600_000, idempotencyKey: "before" }).add("pear", 3);
+    await stock.on(replica, { timeoutMs: 600_000, idempotencyKey: "after" }).add("fig", 1);
+  }
   expect(await stock.on(replica, { timeoutMs: 600_000 }).all()).toEqual({
     items: new Map(Object.entries({ apple: 6, pear: 3, fig: 1 })),
     tags: new Set("apf"),
