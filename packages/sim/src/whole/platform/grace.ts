@@ -10,28 +10,42 @@ interface StoppingProcess {
   end(how: "kill"): void;
 }
 
+/** For how long a job that stops waits for the answer to a claim that is in flight. */
+const claimWaitMs = 10_000;
+
+/** What a grace period needs of its world. */
+interface GraceWorld extends Pick<PlatformContext, "timeline" | "broken"> {
+  readonly plan: Pick<PlatformContext["plan"], "membership"> & {
+    readonly jobs: readonly { readonly runMs: number }[];
+  };
+  readonly conditions: Pick<PlatformContext["conditions"], "callMs" | "now">;
+}
+
 /** Fails the run if `process` outlives its grace period, unless it `isExcused` then and is killed instead. */
 export function beginGracePeriod(
-  world: PlatformContext,
+  world: GraceWorld,
   process: StoppingProcess,
   isExcused: () => boolean,
 ): void {
   const { plan, conditions, timeline } = world;
   const runMs = Math.max(0, ...plan.jobs.map((job) => job.runMs));
   // An instance waits for up to 25 s for another to take over its vote.
-  const graceMs =
-    (plan.membership === "forming" ? 30_000 : 15_000) + runMs + 20 * conditions.callMs;
+  const isForming = plan.membership === "forming";
+  const graceMs = (isForming ? 30_000 : 15_000) + runMs + 20 * conditions.callMs;
   const sentMs = conditions.now();
   const end = (lateMs: number): void => {
     if (!process.life.isAlive) return;
     if (isExcused()) process.end("kill");
     else if (lateMs > 0) timeline.add(Math.ceil(lateMs * usPerMs), "world", () => end(0));
     else {
-      world.broken(new WholeLivenessFailure("not-stopped", `${process.name}, after ${graceMs} ms`));
+      const what = `${process.name}, after ${Math.round(conditions.now() - sentMs)} ms`;
+      world.broken(new WholeLivenessFailure("not-stopped", what));
     }
   };
   // A slot whose claim was in flight at the signal is still run, and the period then counts from its start.
+  // The longer period of an instance has room for that already.
+  const lateMsMax = isForming ? 0 : claimWaitMs;
   timeline.add(graceMs * usPerMs, "world", () =>
-    end((process.application?.lastStartMs ?? sentMs) - sentMs),
+    end(Math.min(lateMsMax, (process.application?.lastStartMs ?? sentMs) - sentMs)),
   );
 }
