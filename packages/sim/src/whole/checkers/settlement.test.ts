@@ -38,3 +38,26 @@ test("a call may end late only if its process could not end it in time", async (
   clock.jump(1_000_000);
   expect(deadline.defect).toBeUndefined();
 });
+
+test.for([
+  { isProposal: true, endMs: 180 },
+  { isProposal: false, endMs: 100 },
+])(
+  "a pause in the turn of a call postpones only the end of a proposal: %o",
+  async ({ isProposal, endMs }) => {
+    const timeline = new Timeline(new Trace(undefined));
+    const clock = new SkewedClock(timeline, { node: 1, isAlive: true, isPaused: false }, 1);
+    const passUntil = async (ms: number): Promise<void> => {
+      timeline.add(ms * 1000 - timeline.now, "world", () => {});
+      await timeline.advance();
+    };
+    const deadline = new Deadline(clock, 100, { isProposal });
+    clock.onPause();
+    await passUntil(80);
+    clock.resume();
+    await passUntil(endMs);
+    expect(deadline.defect).toBeUndefined();
+    await passUntil(endMs + 10);
+    expect(deadline.defect?.message).toContain("ended 10 ms late");
+  },
+);

@@ -52,25 +52,32 @@ export function refusalDefect(
   return new Violation("contract", `a ${request} is rejected with ${message}`);
 }
 
+/** What decides when the time of a call begins. */
+export interface CallKind {
+  /** Whether the call proposes a command. */
+  readonly isProposal?: boolean;
+}
+
 /** When a call must have ended. */
 export class Deadline {
   readonly #clock: SkewedClock;
   readonly #timeoutMs: number;
   readonly #calledAt: number;
+  readonly #isProposal: boolean;
 
   /** `clock` is that of the process, which may take `timeoutMs` from now on. */
-  constructor(clock: SkewedClock, timeoutMs: number) {
+  constructor(clock: SkewedClock, timeoutMs: number, { isProposal = false }: CallKind = {}) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#calledAt = clock.now();
+    this.#isProposal = isProposal;
   }
 
   /** The violation if the call ends only now, although nothing kept the process from ending it in time. */
   get defect(): Violation | undefined {
     // The time of a proposal runs from the end of the turn in which it was made.
-    const lateMs = this.#clock.overdueMs(
-      this.#clock.resumptionOf(this.#calledAt) + this.#timeoutMs,
-    );
+    const fromMs = this.#isProposal ? this.#clock.resumptionOf(this.#calledAt) : this.#calledAt;
+    const lateMs = this.#clock.overdueMs(fromMs + this.#timeoutMs);
     // Calls may expire late by 1/64 of their timeouts, and at least by a millisecond.
     if (lateMs <= 2 + this.#timeoutMs / 32) return undefined;
     const what =

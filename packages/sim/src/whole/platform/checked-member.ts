@@ -43,6 +43,7 @@ export interface MemberOwner {
  * replica's statuses, of the state after each entry, and of the answer to each call.
  */
 export class CheckedMember implements Server {
+  readonly name: string;
   readonly life: Life;
   readonly endings: Set<() => void>;
   readonly #world: PlatformContext;
@@ -55,6 +56,7 @@ export class CheckedMember implements Server {
   #seen: { readonly group: Group; readonly id: number; readonly summary: string } | undefined;
 
   constructor(world: PlatformContext, owner: MemberOwner, member: StoreMember) {
+    this.name = owner.name;
     this.life = owner.life;
     this.endings = owner.endings;
     this.#world = world;
@@ -71,6 +73,7 @@ export class CheckedMember implements Server {
   over(remote: RemoteSide): Server {
     const raw = this.#checkedCalls(remote);
     return {
+      name: this.name,
       life: remote.loop.life,
       endings: this.endings,
       get raw() {
@@ -182,7 +185,7 @@ class PathInGroup implements CallPath {
     const { life } = this.#caller;
     const { reference } = this.#group;
     const called = { place: reference.steps.length, ...reference.now() };
-    const lateness = this.#time(call.options.timeoutMs ?? callTimeoutMs);
+    const lateness = this.#time(call);
     const check = (told: T | RaftError): void => {
       const defect = lateness() ?? storeRefusalDefect(told);
       if (defect !== undefined) {
@@ -209,10 +212,11 @@ class PathInGroup implements CallPath {
   }
 
   /** Returns a function that gives the violation if a call which begins now has ended too late. */
-  #time(timeoutMs: number): () => Violation | undefined {
+  #time<T>(call: Call<T>): () => Violation | undefined {
+    const { timeoutMs = callTimeoutMs } = call.options;
     const { clock } = this.#caller;
-    const usual = new Deadline(clock, timeoutMs);
-    const stalled = new Deadline(clock, timeoutMs + silenceMsMax);
+    const usual = new Deadline(clock, timeoutMs, call);
+    const stalled = new Deadline(clock, timeoutMs + silenceMsMax, call);
     const wasCallerBlocked = blockingOf(this.#caller);
     const wasMemberBlocked = blockingOf(this.#owner);
     // The time of a write counts from the end of its turn, which a blocked event loop postpones.

@@ -352,16 +352,12 @@ export class Platform
     const { name, life, group, isStopping, isExiting } = process;
     const status = process.checkReplica("always");
     if (status === undefined || group !== this.checkers.group) return undefined;
-    const isHindered =
-      life.isPaused ||
-      process.isFrozen ||
-      isStopping ||
-      isExiting ||
-      this.conditions.hasFaultyDisks;
+    const isBlocked = life.isPaused || process.isFrozen;
+    const isHindered = isBlocked || isStopping || isExiting || this.conditions.hasFaultyDisks;
     const isWorking =
       status.state === "running" && status.forming?.phase !== "stranded" && !isHindered;
     const hasRightTime = process.setup.machine.shiftedMs === 0;
-    return { name, status, isApart: this.isApart(life), hasRightTime, isWorking };
+    return { name, status, isApart: this.isApart(life), hasRightTime, isBlocked, isWorking };
   }
 
   #newNetwork(): FrameNetwork {

@@ -20,6 +20,8 @@ import type { EventLoop } from "./thread/event-loop.ts";
 
 /** A member that takes calls. */
 export interface Server {
+  /** The name of its process. */
+  readonly name: string;
   readonly life: Life;
   /** The calls of the member, behind the checkers of the group that it belongs to now. */
   readonly raw: RawStore;
@@ -102,11 +104,12 @@ export class Relay implements RawStore {
     this.#call(this.#once(options), (raw, left) => raw.revoke(id, left));
 
   readonly renew: Method<"renew"> = (id, options) =>
-    this.#call(options, async (raw, left) => {
+    this.#call(options, async (raw, left, { name }) => {
       const { conditions } = this.#world;
       const calledMs = conditions.now();
-      this.#caller.group.expiry.asked(id);
-      const ttlMs = await raw.renew(id, left).finally(() => this.#caller.group.expiry.asked(id));
+      const asked = (): void => this.#caller.group.expiry.asked(id, name);
+      asked();
+      const ttlMs = await raw.renew(id, left).finally(asked);
       if (ttlMs > 0) this.#caller.group.expiry.promised(id, calledMs + ttlMs);
       return ttlMs;
     });

@@ -121,7 +121,9 @@ export class Callers<Query, Answer> {
     this.#pending.add(record);
     const options = this.#optionsOf(request, life);
     timeline.reach(life, "call", () => {
-      const deadline = new Deadline(clock, options.timeoutMs ?? plan.callTimeoutMs);
+      const deadline = new Deadline(clock, options.timeoutMs ?? plan.callTimeoutMs, {
+        isProposal: record.call.kind === "write",
+      });
       this.#hand(record, replica, options, { deadline, propose: given?.propose });
     });
     return record;

@@ -24,6 +24,7 @@ class History {
   names = ["a", "b", "c"];
   apart: readonly string[] = [];
   blocked: readonly string[] = [];
+  stopping: readonly string[] = [];
   /** The processes whose time of day was set wrong. */
   wrong: readonly string[] = [];
   readonly #reference = new ReferenceStore(() => ({ worldMs: this.nowMs, fastestMs: this.nowMs }));
@@ -63,7 +64,8 @@ class History {
       status: { id, role, term, leader, confState, confIndex: 0, commitIndex: 0, appliedIndex: 0 },
       isApart: this.apart.includes(name),
       hasRightTime: !this.wrong.includes(name),
-      isWorking: !this.blocked.includes(name),
+      isBlocked: this.blocked.includes(name),
+      isWorking: !this.blocked.includes(name) && !this.stopping.includes(name),
     };
   }
 }
@@ -204,14 +206,28 @@ describe("a lease", () => {
 
   test("may count from when a blocked follower has sent a renewal on", () => {
     history.blocked = ["c"];
-    history.checker.asked(id);
+    history.checker.asked(id, "c");
+    // A client turns to another member.
+    history.checker.asked(id, "b");
     history.pass(20_000);
     history.blocked = [];
     expectDueIn(recoveryMs + 1000 + ttlMs);
   });
 
+  test("must not wait for a blocked follower that was given no renewal", () => {
+    history.blocked = ["c"];
+    history.checker.asked(id, "b");
+    expectDueIn(ttlMs + 1000);
+  });
+
+  test("must not wait for a follower that has a renewal and only shuts down", () => {
+    history.stopping = ["c"];
+    history.checker.asked(id, "c");
+    expectDueIn(ttlMs + 1000);
+  });
+
   test("may count from a renewal that was never answered", () => {
-    history.checker.asked(id);
+    history.checker.asked(id, "b");
     expectDueIn(ttlMs + 1000);
   });
 });

@@ -35,8 +35,16 @@ interface TimedLease {
   startMs: number;
   /** For how long the service has been without an outage since the last renewal. */
   workedMs: number;
-  /** The latest time at which an unanswered renewal is sent. Undefined once it can no longer arrive. */
-  unansweredMs: number | undefined;
+  /** Undefined once no renewal without an answer can arrive at a leader. */
+  unanswered: Unanswered | undefined;
+}
+
+/** The renewals of a lease that have had no answer. */
+interface Unanswered {
+  /** The processes whose members were given one. */
+  readonly names: Set<string>;
+  /** The latest time at which such a member sends it on. */
+  sentMs: number;
 }
 
 /** A time in which the monotonic clocks of some processes stood still. */
@@ -93,16 +101,17 @@ export class ExpiryChecker {
     this.#suspensions.push({ names, ms, fromMs: this.#conditions.now(), delayed: new Set() });
   }
 
-  /** A renewal was sent, or has ended without a promise. */
-  asked(id: LeaseId): void {
+  /** A renewal was given to the member of the process `name`, or has ended there without a promise. */
+  asked(id: LeaseId, name: string): void {
     const nowMs = this.#conditions.now();
-    this.#leases.set(id, { startMs: nowMs, workedMs: 0, unansweredMs: nowMs });
+    const names = new Set(this.#leases.get(id)?.unanswered?.names).add(name);
+    this.#leases.set(id, { startMs: nowMs, workedMs: 0, unanswered: { names, sentMs: nowMs } });
   }
 
   /** A holder was given its lease, or a renewal of it. */
   promised(id: LeaseId, untilMs: number): void {
     this.#promisedUntilMs.set(id, Math.max(untilMs, this.#promisedUntilMs.get(id) ?? 0));
-    this.#leases.set(id, { startMs: this.#conditions.now(), workedMs: 0, unansweredMs: undefined });
+    this.#leases.set(id, { startMs: this.#conditions.now(), workedMs: 0, unanswered: undefined });
     this.#checkPromise(id);
   }
 
@@ -151,11 +160,14 @@ export class ExpiryChecker {
       if (timed === undefined) continue;
       // A copy of a renewal may wait at a blocked leader, and counts from when that leader wakes.
       if (isBlocked && timed.startMs >= this.#checkedMs) timed.startMs = nowMs;
-      if (timed.unansweredMs !== undefined) {
+      const { unanswered } = timed;
+      if (unanswered !== undefined) {
         timed.startMs = nowMs;
-        // A blocked member may have the renewal, and sends it once it has woken and found the leader.
-        if (members.some((one) => !one.isWorking)) timed.unansweredMs = nowMs + recoveryMs;
-        if (this.#hasHadTime(leader, timed.unansweredMs)) timed.unansweredMs = undefined;
+        // A blocked member that has a renewal sends it once it has woken and found the leader.
+        if (members.some((one) => one.isBlocked && unanswered.names.has(one.name))) {
+          unanswered.sentMs = nowMs + recoveryMs;
+        }
+        if (this.#hasHadTime(leader, unanswered.sentMs)) timed.unanswered = undefined;
       }
       timed.startMs = Math.max(timed.startMs, leader?.remembersFromMs ?? 0);
       const dueMs = timed.startMs + ttlMs;

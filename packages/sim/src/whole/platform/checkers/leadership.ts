@@ -12,6 +12,8 @@ export interface MemberState {
   readonly isApart: boolean;
   /** False while somebody has set the time of day on its machine wrong. */
   readonly hasRightTime: boolean;
+  /** Whether the member's event loop stands still. */
+  readonly isBlocked: boolean;
   /** False while the member is blocked, shuts down or holds back all answers, or its disk may be stuck. */
   readonly isWorking: boolean;
 }

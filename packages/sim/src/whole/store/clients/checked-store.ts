@@ -262,6 +262,6 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
         }
       }
     };
-    return this.connection.call({ what: request, options, make, check });
+    return this.connection.call({ what: request, isProposal: true, options, make, check });
   }
 }

@@ -2,14 +2,14 @@ import { RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { AccessError, type StoreMember } from "@quorate/store";
 import { Violation } from "../../../checking/checker.ts";
-import { Deadline, refusalDefect } from "../../checkers/settlement.ts";
+import { type CallKind, Deadline, refusalDefect } from "../../checkers/settlement.ts";
 import type { SkewedClock } from "../../ports/skewed-clock.ts";
 import type { Life } from "../../ports/timeline.ts";
 import { type Called, textOf, verdicts } from "../checkers/call.ts";
 import type { ClientContext } from "./context.ts";
 
 /** One call to a process. */
-export interface Call<T> {
+export interface Call<T> extends CallKind {
   /** Describes it in the trace. */
   readonly what: unknown;
   readonly options: CallOptions;
@@ -80,10 +80,8 @@ export class Connection implements CallPath {
       const { world, reference } = this.#context;
       world.timeline.reach(this.life, "call", () => {
         const called = { place: reference.steps.length, ...reference.now() };
-        const deadline = new Deadline(
-          this.clock,
-          call.options.timeoutMs ?? world.plan.callTimeoutMs,
-        );
+        const timeoutMs = call.options.timeoutMs ?? world.plan.callTimeoutMs;
+        const deadline = new Deadline(this.clock, timeoutMs, call);
         const end = (told: T | RaftError): void => {
           if (!this.life.isAlive || !this.#pending.delete(reject)) return;
           this.#check(call, told, called, deadline);
