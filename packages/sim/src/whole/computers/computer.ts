@@ -6,6 +6,7 @@ import { transferUsOf } from "../ports/send-queue.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
 import { changingCalls, type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
+import type { DiskTroubles } from "./disk-troubles.ts";
 import type { Running } from "./process.ts";
 import type { ComputerWorld } from "./world.ts";
 
@@ -48,8 +49,8 @@ export abstract class Computer {
   diskStuckUntil: Microseconds = 0;
   diskFullUntil: Microseconds = 0;
   wasFull = false;
-  /** Whether a fault has ever made the disk slow or stuck. */
-  wasDiskSlow = false;
+  /** Only a computer whose warnings are judged by its disk has this. */
+  diskTroubles: DiskTroubles | undefined;
   clockRatePerMille: number;
   pausedUntil: Microseconds = 0;
   readonly traps: Trap[] = [];
@@ -109,6 +110,7 @@ export abstract class Computer {
     if (this.life?.isPaused !== false) return;
     this.life.isPaused = true;
     this.process?.clock.onPause();
+    this.diskTroubles?.onPause();
   }
 
   /** Stops the machine and its clock, except for the time of day. */
@@ -121,6 +123,7 @@ export abstract class Computer {
     const { life, clock } = this.process ?? {};
     if (life?.isPaused !== true) return;
     clock?.resume();
+    this.diskTroubles?.onResume();
     this.#world.timeline.resume(life);
   }
 
@@ -191,7 +194,9 @@ export abstract class Computer {
     const most = isSlowCall(call) ? plan.diskUsMax : Math.ceil(plan.diskUsMax / 20);
     const least = isSlowCall(call) ? Math.floor(most * this.diskShareMin) : 0;
     const usual = 1 + least + scatter(most - least, plan.seed, 77, this.id, run, number);
-    return Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
+    const latency = Math.max(usual * this.diskFactor, this.diskStuckUntil - timeline.now);
+    if (latency > usual) this.diskTroubles?.onDelayed(timeline.now + latency);
+    return latency;
   }
 
   /** Books a call on the disk, and returns the time that its rate and its slow syncs add. */

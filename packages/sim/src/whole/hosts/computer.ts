@@ -6,6 +6,7 @@ import { Deadline } from "../checkers/settlement.ts";
 import { isComplete } from "../checks/explanations.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { Computer } from "../computers/computer.ts";
+import { DiskTroubles } from "../computers/disk-troubles.ts";
 import type { Running } from "../computers/process.ts";
 import { hasDefaults } from "../plan/defaults.ts";
 import { limitsOf } from "../plan/options.ts";
@@ -64,6 +65,7 @@ const values: ValueBytes = {
 export class HostComputer extends Computer {
   readonly directories: Directories;
   readonly machines: Machines;
+  override readonly diskTroubles: DiskTroubles;
   work: Work = { ...noWork };
   /** Whether it stays down, whatever would start it. */
   isHeldDown = false;
@@ -77,6 +79,7 @@ export class HostComputer extends Computer {
     this.#world = world;
     this.directories = new Directories(world.plan.copiesOnWrite === 1);
     this.machines = new Machines(id, world);
+    this.diskTroubles = new DiskTroubles(world.timeline, world.plan);
   }
 
   get process(): Running | undefined {
@@ -200,6 +203,7 @@ export class HostComputer extends Computer {
 
   setFull(isFull: boolean, roomBytes = 0): void {
     this.wasFull ||= isFull;
+    this.diskTroubles.setFull(isFull);
     this.directories.setRoom(isFull ? roomBytes : Number.POSITIVE_INFINITY);
   }
 
@@ -233,8 +237,7 @@ export class HostComputer extends Computer {
     const isPossible =
       ["unavailable", "catch_up_failed", "removed"].includes(code) ||
       this.#isOfDisk(process, error) ||
-      (code === "snapshot_failed" && this.wasDiskSlow && error.message.includes("for the disk")) ||
-      (code === "snapshot_failed" && this.wasFull && error.message.includes("(disk_full: ")) ||
+      (code === "snapshot_failed" && this.diskTroubles.explains(error.message)) ||
       this.#world.mayFail(this.id, code);
     if (!isPossible || !isComplete(error.message)) this.#blame(`reports ${String(error)}`);
   }

@@ -98,12 +98,10 @@ function performOn(
       host.jumpClock(what.byMs * usPerMs);
       break;
     case "slow-disk":
-      host.wasDiskSlow = true;
       host.diskFactor = what.factor;
       world.later(what.forMs, () => (host.diskFactor = 1));
       break;
     case "stuck-disk":
-      host.wasDiskSlow = true;
       host.diskStuckUntil = Math.max(host.diskStuckUntil, now + what.forMs * usPerMs);
       break;
     case "full-disk":
