@@ -22,8 +22,11 @@ async function startThree({ start }: Machine, variables: Record<string, string> 
   return all;
 }
 
-/** On a busy machine, one process may really be slower than the others, whether or not any of them ends. */
-const aboutSlowMember = /^quorate: .*#one-member-is-slow.*\n/gm;
+/**
+ * On a busy machine, one process may really get less processor time than the others. All processes share one
+ * disk and the loopback, so no other warning about a slow member is expected.
+ */
+const aboutSlowProcess = /^quorate: .* has a slow process: .*#one-member-is-slow.*\n/gm;
 
 /** Ends `app`, and returns how it has exited and what it has printed meanwhile. */
 async function outcomeOf(app: App) {
@@ -32,7 +35,7 @@ async function outcomeOf(app: App) {
   const { stdout, stderr } = app.process;
   // These lines come from the application's own `onForming`, and from its task of `lead`.
   const printed = stdout.slice(stdout.indexOf("ending\n")).replaceAll(/^(left|leads) .*\n/gm, "");
-  return { exit, stdout: printed, stderr: stderr.slice(before).replaceAll(aboutSlowMember, "") };
+  return { exit, stdout: printed, stderr: stderr.slice(before).replaceAll(aboutSlowProcess, "") };
 }
 
 describe.concurrent("a process that ends", { timeout: 360_000 }, () => {
