@@ -101,7 +101,11 @@ function withPunctualLoop(situation: Situation): Followers {
   );
 }
 
-/** The successor must have applied further, so a command that hangs everywhere moves nothing. */
+/**
+ * The successor must have applied further, so a command that hangs everywhere moves the leadership at most
+ * once to each other voter. Calls that are slow everywhere end at different entries, and can move it again
+ * and again.
+ */
 function withBetterStateMachine({ apply, followers }: Situation): Followers {
   if (apply === undefined) return [];
   return apply.ahead

@@ -207,7 +207,6 @@ export class LoadChecker {
   }
 }
 
-/** Whether the moment `ms` after the beginning of an overload counts. */
 /**
  * How much a success at `ms` counts. One batch can be a tenth of all successes, so the count is averaged over
  * all shifts of the judged time by up to `shiftMsMax`, and does not depend on where a batch happens to end.
@@ -217,6 +216,7 @@ function weightOf(ms: number): number {
   return Math.max(0, Math.min(1, (insideMs + shiftMsMax) / (2 * shiftMsMax)));
 }
 
+/** Whether the moment `ms` after the beginning of an overload counts. */
 function isJudged(ms: number): boolean {
   return ms >= callTimeoutMs && ms < overloadMs;
 }
