@@ -1,6 +1,11 @@
 import type { Mutant } from "./mutant.ts";
 
 const reads = "packages/core/src/reads.ts";
+const seenRequests = "packages/runtime/src/calls/seen-requests.ts";
+const ofRepeatedFrames = {
+  level: "unit",
+  tests: ["packages/runtime/test/repeated-frames.test.ts"],
+} as const;
 const proposals = "packages/runtime/src/calls/proposals.ts";
 const proposal = "packages/runtime/src/calls/proposal.ts";
 const applyQueue = "packages/runtime/src/state/apply-queue.ts";
@@ -196,12 +201,41 @@ export const writeMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: "packages/runtime/src/calls/forwarding.ts",
-        find: "    if (recent.ids.has(requestId)) return false;\n",
-        replace: "    if (recent.ids.has(requestId)) return true;\n",
+        file: seenRequests,
+        find: "if (this.#recent.has(id) || ",
+        replace: "if (",
       },
     ],
     why: "A forwarded command that the network delivers twice is proposed twice.",
+  },
+  {
+    id: "L12-old-frame-executed",
+    property: "LIN",
+    ...ofRepeatedFrames,
+    patches: [
+      { file: seenRequests, find: " || this.#rangeNear(id, 0) !== undefined", replace: "" },
+    ],
+    why: "A request that is too old to recognise is taken for a new one.",
+  },
+  {
+    id: "L12-earlier-run-of-sender-forgotten",
+    property: "LIN",
+    ...ofRepeatedFrames,
+    patches: [{ file: seenRequests, find: "> rangeCountMax)", replace: "> 1)" }],
+    why: "A request is carried out again once its sender has restarted and made many others.",
+  },
+  {
+    id: "L12-request-to-earlier-run-executed",
+    property: "LIN",
+    ...ofRepeatedFrames,
+    patches: [
+      {
+        file: "packages/runtime/src/calls/forwarding.ts",
+        find: "term > this.#startTerm",
+        replace: "term >= this.#startTerm",
+      },
+    ],
+    why: "A leader that has restarted carries out a request that it took in its last term before.",
   },
   {
     id: "L12-unknown-outcome-retried",

@@ -1,5 +1,6 @@
 import { type Message, type NodeId, none, type Term } from "@quorate/core";
 import type { Clock, Network, Peer } from "@quorate/runtime";
+import type { LoopbackFrame } from "@quorate/runtime/testing";
 import {
   decodeBatch,
   decodeFrame,
@@ -31,6 +32,13 @@ export class Links {
   readonly peers: Map<NodeId, readonly Peer[]> = new Map();
   readonly removed: Map<NodeId, readonly NodeId[]> = new Map();
 
+  readonly #arrivals = new Map<NodeId, (from: NodeId, frame: Frame) => void>();
+
+  /** Delivers a copy of a frame to the latest run of its receiver, as a network does that repeats it. */
+  repeat({ from, to, frame }: LoopbackFrame): void {
+    this.#arrivals.get(to)?.(from, { type: frame.type, payload: frame.payload.slice() });
+  }
+
   /** Sets `loses`, so that all traffic from and to these nodes is lost. */
   silence(...ids: readonly NodeId[]): void {
     this.loses = ({ from, to }) => ids.includes(from) || ids.includes(to);
@@ -49,6 +57,7 @@ export class Links {
         if (delayMs === undefined) arrive(from, frame);
         else clock.setTimer(delayMs, () => arrive(from, frame));
       };
+      this.#arrivals.set(id, onFrame);
       return network.open({ ...receiver, onFrame }, incarnation);
     };
     return {

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { none, RaftError, type Term } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
 import { checkTimeout, wholeTimeout } from "./forward.ts";
 import { malformed } from "./protobuf.ts";
@@ -23,6 +23,8 @@ export interface Call {
    * `forwardTimeoutMsMax`. It is rounded up when it is encoded.
    */
   readonly timeoutMs: number;
+  /** The term in which the sender takes the receiver for the leader, if it says so. @internal */
+  readonly term?: Term | undefined;
 }
 
 /** What became of a call. */
@@ -40,10 +42,11 @@ export interface CallDone {
  * The payload of a `call` frame, as chunks; a large payload is not copied, and must not change.
  * Throws `invalid_argument` if the timeout or the method is out of range.
  */
-export function encodeCall({ requestId, method, payload, timeoutMs }: Call): Uint8Array[] {
+export function encodeCall(call: Call): Uint8Array[] {
+  const { requestId, method, payload, timeoutMs, term } = call;
   const wholeMs = wholeTimeout(timeoutMs);
   if (!isMethod(method)) throw new RaftError("invalid_argument", `no method has number ${method}`);
-  return encodeRecord([requestId, payload, wholeMs, method]);
+  return encodeRecord([requestId, payload, wholeMs, method, term]);
 }
 
 function isMethod(method: number): boolean {
@@ -55,11 +58,13 @@ function isMethod(method: number): boolean {
  * Throws `malformed` if they are invalid.
  */
 export function decodeCall(frame: Uint8Array): Call {
-  const fields = decodeRecord(frame, ["number", "bytes", "number", "number"]);
-  const [requestId = 0, payload = new Uint8Array(0), timeoutMs = 0, method = 0] = fields;
+  const fields = decodeRecord(frame, ["number", "bytes", "number", "number", "number"]);
+  const [requestId = 0, payload = new Uint8Array(0), timeoutMs = 0, method = 0, term = none] =
+    fields;
   checkTimeout(timeoutMs);
   if (!isMethod(method)) throw malformed(`no method has number ${method}`);
-  return { requestId, method, payload, timeoutMs };
+  const call = { requestId, method, payload, timeoutMs };
+  return term === none ? call : { term, ...call };
 }
 
 /** The payload of a `call-result` frame, as chunks. A long message is cut to `errorMessageBytesMax`. */

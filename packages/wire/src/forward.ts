@@ -1,4 +1,4 @@
-import { type LogIndex, none, RaftError } from "@quorate/core";
+import { type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
 import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
 import { encodeRecord } from "./record.ts";
@@ -13,6 +13,8 @@ export interface Forward {
    * `forwardTimeoutMsMax`. It is rounded up when it is encoded.
    */
   readonly timeoutMs: number;
+  /** The term in which the sender takes the receiver for the leader, if it says so. @internal */
+  readonly term?: Term | undefined;
 }
 
 /** What became of a forwarded command. */
@@ -33,7 +35,8 @@ export interface ForwardApplied {
  * Throws `invalid_argument` if the timeout is out of range.
  */
 export function encodeForward(forward: Forward): Uint8Array[] {
-  return encodeRecord([forward.requestId, forward.command, wholeTimeout(forward.timeoutMs)]);
+  const { requestId, command, timeoutMs, term } = forward;
+  return encodeRecord([requestId, command, wholeTimeout(timeoutMs), term]);
 }
 
 /**
@@ -45,6 +48,7 @@ export function decodeForward(payload: Uint8Array): Forward {
   let requestId = 0;
   let command = viewOf(payload, 0, 0);
   let timeoutMs = 0;
+  let term: Term = none;
   while (reader.more) {
     const tag = reader.tag();
     switch (tag) {
@@ -57,12 +61,17 @@ export function decodeForward(payload: Uint8Array): Forward {
       case 0x18:
         timeoutMs = reader.number();
         break;
+      case 0x20:
+        term = reader.number();
+        break;
       default:
-        reader.skipUnknown(tag, 3);
+        reader.skipUnknown(tag, 4);
     }
   }
   checkTimeout(timeoutMs);
-  return { requestId, command, timeoutMs };
+  return term === none
+    ? { requestId, command, timeoutMs }
+    : { requestId, command, timeoutMs, term };
 }
 
 /** The payload of a `forward-result` frame, as chunks. A long message is cut to `errorMessageBytesMax`. */

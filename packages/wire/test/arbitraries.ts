@@ -238,10 +238,14 @@ export const refusals: fc.Arbitrary<Refusal> = fc.record(
   { requiredKeys: ["code", "message"] },
 );
 
+/** The term of a request, which earlier versions leave out. */
+const requestTerms = fc.option(fc.integer({ min: 1 }), { nil: undefined });
+
 export const forwards: fc.Arbitrary<Forward> = fc.record({
   requestId: numbers,
   command: payloads,
   timeoutMs: fc.integer({ min: 1, max: 0x7fff_ffff }),
+  term: requestTerms,
 });
 
 const errorCodes = fc.constantFrom("not_leader", "busy", "leadership_lost");
@@ -259,6 +263,7 @@ export const forwardResults: fc.Arbitrary<ForwardResult> = fc.oneof(
 );
 
 export const calls: fc.Arbitrary<Call> = fc.record({
+  term: requestTerms,
   requestId: numbers,
   method: fc.integer({ min: 1, max: 0xffff }),
   payload: payloads,

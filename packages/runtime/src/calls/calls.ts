@@ -135,9 +135,12 @@ export class Calls {
   /** A `call` frame arrived from `peer`. A duplicate is ignored. */
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
-    if (!this.#deps.forwarding.isNew(peer, requestId)) return;
+    const { forwarding } = this.#deps;
+    if (!forwarding.isNew(peer, "call", requestId)) return;
     // If the answer is lost, the peer's deadline settles the call.
     const reply: CallReply = (result) => this.#deps.send(peer, encodeReply(requestId, result));
+    const refusal = forwarding.refusalOfTerm(frame.term);
+    if (refusal !== undefined) return reply(refusal);
     const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);
   }
@@ -298,7 +301,7 @@ export class Calls {
   }
 
   #forward(call: Call): void {
-    const { leader } = this.#deps.node;
+    const { leader, term } = this.#deps.node;
     const leftMs = call.deadlineAt - this.#deps.clock.now();
     if (leader === none || leftMs <= 0) {
       this.#wait(call);
@@ -308,7 +311,7 @@ export class Calls {
     const { method, resumePayload: payload = call.payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
-    if (!this.#send(leader, { requestId, method, payload, timeoutMs })) {
+    if (!this.#send(leader, { requestId, method, payload, timeoutMs, term })) {
       this.#wait(call);
       return;
     }

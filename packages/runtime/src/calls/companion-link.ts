@@ -64,7 +64,7 @@ export class CompanionLink<Query, Answer> {
   /** A call arrived from `peer`. Returns whether it is one of these questions. A duplicate is ignored. */
   onCall(peer: NodeId, { requestId, method, payload }: Call): boolean {
     if (method !== this.#method) return false;
-    if (!this.#deps.forwarding.isNew(peer, requestId)) return true;
+    if (!this.#deps.forwarding.isNew(peer, "call", requestId)) return true;
     this.#answer(payload, (result) => this.#deps.send(peer, encodeReply(requestId, result)));
     return true;
   }

@@ -1,7 +1,8 @@
 import { RaftError } from "@quorate/core";
 import { decodeForward, decodeForwardResult, decodeFrame, type Frame } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { Forwarding, recentRequestCountMax } from "./forwarding.ts";
+import { Forwarding } from "./forwarding.ts";
+import { recentRequestCountMax } from "./seen-requests.ts";
 import type { Network } from "../api/ports.ts";
 import { SeededRandom } from "../testing.ts";
 
@@ -53,23 +54,24 @@ test("Forwarding.answer tells a result, or an error with its code, text and lead
   ]);
 });
 
-test("Forwarding.isNew knows the newest requests of each peer, and a bounded number", () => {
+test("Forwarding.isNew takes a command that any number of calls have overtaken, once", () => {
   const forwarding = new Forwarding(newNetwork(true).network, new SeededRandom(1));
-  expect(forwarding.isNew(1, 1)).toBe(true);
-  expect(forwarding.isNew(1, 1)).toBe(false);
-  expect(forwarding.isNew(2, 1)).toBe(true);
-  for (let id = 2; id <= recentRequestCountMax; id++) forwarding.isNew(1, id);
-  expect(forwarding.isNew(1, 1)).toBe(false);
-  expect(forwarding.isNew(1, recentRequestCountMax + 1)).toBe(true);
-  expect(forwarding.isNew(1, 2)).toBe(false);
-  expect(forwarding.isNew(1, 1)).toBe(true);
+  forwarding.isNew(1, "call", 1);
+  for (let id = 3; id < 2 * recentRequestCountMax; id++) forwarding.isNew(1, "call", id);
+  expect(forwarding.isNew(1, "forward", 2)).toBe(true);
+  expect(forwarding.isNew(1, "forward", 2)).toBe(false);
 });
 
-test("Forwarding.forget knows nothing of a peer's requests any more", () => {
+test("Forwarding keeps the requests of each peer apart, until it is told to forget them", () => {
   const forwarding = new Forwarding(newNetwork(true).network, new SeededRandom(1));
-  forwarding.isNew(1, 1);
-  forwarding.isNew(2, 1);
+  const areNew = () => [1, 2].map((peer) => forwarding.isNew(peer, "forward", 1));
+  expect(areNew()).toEqual([true, true]);
   forwarding.forget(1);
-  expect(forwarding.isNew(1, 1)).toBe(true);
-  expect(forwarding.isNew(2, 1)).toBe(false);
+  expect(areNew()).toEqual([true, false]);
+});
+
+test("Forwarding.refusalOfTerm refuses only the terms of earlier runs", () => {
+  const forwarding = new Forwarding(newNetwork(true).network, new SeededRandom(1), 5);
+  const codes = [undefined, 4, 5, 6].map((term) => forwarding.refusalOfTerm(term)?.code);
+  expect(codes).toEqual([undefined, "not_leader", "not_leader", undefined]);
 });

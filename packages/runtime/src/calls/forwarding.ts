@@ -1,24 +1,12 @@
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import { encodeForward, encodeForwardResult, encodeFrame } from "@quorate/wire";
 import type { Network, Random } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
+import { LazyMap } from "../time/lazy-collections.ts";
+import { SeenRequests } from "./seen-requests.ts";
 
 /** Identifies a request to another replica, uniquely within one run of a replica. At least 1. */
 export type RequestId = number;
-
-/**
- * How many request ids to remember for each peer, to drop frames that the network delivers twice. TCP never
- * does that; a network that does must deliver the duplicate within this many other requests.
- */
-export const recentRequestCountMax = 8192;
-
-/** The latest request ids of one peer. */
-interface RecentRequests {
-  readonly ids: Set<RequestId>;
-  /** The same ids by age. To find its oldest member, a `Set` walks past all that were deleted. */
-  readonly ring: RequestId[];
-  count: number;
-}
 
 /**
  * Forwards commands to the leader, and returns answers to nodes that forwarded theirs here.
@@ -30,10 +18,17 @@ interface RecentRequests {
 export class Forwarding {
   readonly #network: Network;
   #lastRequestId: RequestId;
-  readonly #recent = new Map<NodeId, RecentRequests>();
+  readonly #startTerm: Term;
+  /** Calls overtake commands that wait for a link, and must not make those commands look old. */
+  readonly #seen = {
+    forward: new LazyMap<NodeId, SeenRequests>(),
+    call: new LazyMap<NodeId, SeenRequests>(),
+  };
 
-  constructor(network: Network, random: Random) {
+  /** `startTerm` is the term that this replica has found on its disk. */
+  constructor(network: Network, random: Random, startTerm: Term = none) {
     this.#network = network;
+    this.#startTerm = startTerm;
     // Ids start anywhere in [0, 2^52), so that an answer to an earlier run matches nothing.
     this.#lastRequestId = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
   }
@@ -43,29 +38,37 @@ export class Forwarding {
     return ++this.#lastRequestId;
   }
 
-  /** Forwards `command` to `leader`. Returns its id, or `none` if it was certainly not sent. */
-  send(leader: NodeId, command: Uint8Array, timeoutMs: number): RequestId {
+  /** Forwards `command` to the `leader` of `term`. Returns its id, or `none` if it was certainly not sent. */
+  send(leader: NodeId, command: Uint8Array, timeoutMs: number, term?: Term): RequestId {
     const requestId = this.newRequestId();
-    const payload = encodeForward({ requestId, command, timeoutMs });
+    const payload = encodeForward({ requestId, command, timeoutMs, term });
     return this.#network.send(leader, encodeFrame("forward", payload)) ? requestId : none;
   }
 
-  /** Whether this request of `peer` is seen for the first time. */
-  isNew(peer: NodeId, requestId: RequestId): boolean {
-    const recent: RecentRequests = this.#recent.get(peer) ?? { ids: new Set(), ring: [], count: 0 };
-    if (recent.count === 0) this.#recent.set(peer, recent);
-    if (recent.ids.has(requestId)) return false;
-    const place = recent.count++ % recentRequestCountMax;
-    const oldest = recent.ring[place];
-    if (oldest !== undefined) recent.ids.delete(oldest);
-    recent.ring[place] = requestId;
-    recent.ids.add(requestId);
-    return true;
+  /**
+   * Whether this request of `peer` is certainly seen for the first time. Any other must get no answer: a
+   * refusal would make the peer send a request again of which an earlier copy may have taken effect.
+   */
+  isNew(peer: NodeId, type: "forward" | "call", requestId: RequestId): boolean {
+    let seen = this.#seen[type].get(peer);
+    if (seen === undefined) this.#seen[type].set(peer, (seen = new SeenRequests()));
+    return seen.add(requestId);
+  }
+
+  /**
+   * Returns the refusal of a request for the leader of `term`, if that leader was an earlier run of this
+   * replica, which may have taken the request already. The refusal cannot mislead the sender, which gave up
+   * all its requests to that run when it lost the connection.
+   */
+  refusalOfTerm(term: Term | undefined): RaftError | undefined {
+    if (term === undefined || term > this.#startTerm) return undefined;
+    return new RaftError("not_leader", `the leader of term ${term} has restarted`);
   }
 
   /** Forgets the requests of `peer`, which is no longer a member and will be ignored from now on. */
   forget(peer: NodeId): void {
-    this.#recent.delete(peer);
+    this.#seen.forward.delete(peer);
+    this.#seen.call.delete(peer);
   }
 
   /**

@@ -59,7 +59,8 @@ export class CallParts {
       runs,
       admission,
       onBufferDone: disk.buffers?.adopt.bind(disk.buffers),
-      forward: (leader, command, timeoutMs) => forwarding.send(leader, command, timeoutMs),
+      forward: (leader, command, timeoutMs) =>
+        forwarding.send(leader, command, timeoutMs, node.term),
       wake,
       resume,
       ...hooks,

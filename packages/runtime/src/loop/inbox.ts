@@ -22,6 +22,7 @@ import {
   readBatch,
 } from "@quorate/wire";
 import { methods } from "../calls/calls.ts";
+import type { Reply } from "../calls/proposal.ts";
 import { isBacklogFull } from "../admission/follower-backlog.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import type { Rooms } from "./rooms.ts";
@@ -243,14 +244,17 @@ export class Inbox {
     peers.calls.onCall(from, call);
   }
 
-  #onForward(from: NodeId, { requestId, command, timeoutMs }: Forward): void {
+  #onForward(from: NodeId, { requestId, command, timeoutMs, term }: Forward): void {
     const { forwarding } = this.#rooms.peers.deps;
     const { proposals } = this.#rooms.calls;
-    if (!forwarding.isNew(from, requestId)) return;
-    proposals.submitRemote(from, command, timeoutMs, (result) => {
+    if (!forwarding.isNew(from, "forward", requestId)) return;
+    const reply: Reply = (result) => {
       if (this.#base.loop.maySend()) forwarding.answer(from, requestId, result);
       if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
-    });
+    };
+    const refusal = forwarding.refusalOfTerm(term);
+    if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
+    else reply(refusal);
   }
 
   /**
