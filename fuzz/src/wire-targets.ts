@@ -12,6 +12,7 @@ import {
   decodePieceReceipt,
   framePiece,
   framePieceReceipt,
+  unwrapPiece,
   limit,
   listOf,
 } from "@quorate/wire";
@@ -64,6 +65,11 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
   decodePieceReceipt: target(decodePieceReceipt, payloads["piece-receipt"], {
     encode: (receipt) => framePieceReceipt(receipt).slice(1),
   }),
+  unwrapPiece: target(unwrapPiece, [
+    wire.decodeFrame(framePiece(7, 2, [Uint8Array.of(1, 2)], "raft-frames")).payload,
+    wire.decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 1 }, "raft-frames"))
+      .payload,
+  ]),
   decodeRefusal: target(wire.decodeRefusal, payloads.refusal, { encode: wire.encodeRefusal }),
   decodeForward: target(wire.decodeForward, payloads.forward, { encode: wire.encodeForward }),
   decodeForwardResult: target(wire.decodeForwardResult, payloads["forward-result"], {

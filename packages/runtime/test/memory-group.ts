@@ -116,7 +116,9 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
     const clock = new ProcessClock(this.clock);
     const buffers = new OverwritingBuffers();
     buffers.detaches = serial % 2 === 0;
-    const network = dispatchedBy(clock, holdingChunks(buffers, this.hub.network(id)));
+    // The network stands for the one over TCP, whose pieces have frames of their own.
+    const likeTcp = { carriesPieces: () => true, ...this.hub.network(id) };
+    const network = dispatchedBy(clock, holdingChunks(buffers, likeTcp));
     const random = new SeededRandom(1000 * (this.#options.seed ?? 0) + serial);
     const disks = this.#disks.get(id) ?? new MemoryDisks();
     this.#clocks.set(id, clock);

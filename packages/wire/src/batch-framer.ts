@@ -1,8 +1,9 @@
 import { type AppendEntries, at, type Message, type NodeId } from "@quorate/core";
-import { piecesAnnouncement, writeBatch } from "./batch.ts";
+import { announcementOf, writeBatch } from "./batch.ts";
 import { FrameMemory } from "./chunk-writer.ts";
 import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
 import { receiverOffset } from "./message.ts";
+import type { PieceForm } from "./piece.ts";
 import { varintBytes, viewOf, writeVarint } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
@@ -31,11 +32,11 @@ export class BatchFramer {
   #latest: Made | undefined;
 
   /**
-   * Entries that `runs` has are not encoded again. With `takesPieces`, each frame announces that.
+   * Entries that `runs` has are not encoded again. Each frame announces `pieceForm`, if there is one.
    * @internal
    */
-  constructor(runs?: Runs, takesPieces = false) {
-    this.#prefix = takesPieces ? piecesAnnouncement : [];
+  constructor(runs?: Runs, pieceForm?: PieceForm) {
+    this.#prefix = pieceForm === undefined ? [] : announcementOf(pieceForm);
     this.#runs = runs;
   }
 

@@ -2,6 +2,7 @@ import { at, type Message } from "@quorate/core";
 import { ChunkWriter, type FrameMemory, referenceBytesMin } from "./chunk-writer.ts";
 import { frameHeaderBytes } from "./frame.ts";
 import { type MessagePlan, planMessage, readMessage, writeMessage } from "./message.ts";
+import type { PieceForm } from "./piece.ts";
 import { prefixedBytes, ProtoReader, withItem } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
@@ -10,11 +11,20 @@ const tagMessages = 0x0a;
 const batchFieldMax = 1;
 
 /** The field `takes_pieces`, with which a payload may begin. */
-export const piecesAnnouncement: readonly number[] = [0x10, 0x01];
+const tagTakesPieces = 0x10;
+const announcementBytes = 2;
 
-/** Whether the sender of a `raft` frame with this payload takes frames in pieces. */
-export function announcesPieces(payload: Uint8Array): boolean {
-  return payload[0] === piecesAnnouncement[0] && payload[1] === piecesAnnouncement[1];
+/** The forms of pieces, in the order of their numbers in that field, which begin at 1. */
+const pieceForms: readonly PieceForm[] = ["own-frames", "raft-frames"];
+
+/** The bytes with which a payload announces that its sender takes pieces in `form`. */
+export function announcementOf(form: PieceForm): readonly number[] {
+  return [tagTakesPieces, pieceForms.indexOf(form) + 1];
+}
+
+/** The form in which the sender of a `raft` frame with this payload takes pieces, if it takes any. */
+export function announcedPieceForm(payload: Uint8Array): PieceForm | undefined {
+  return payload[0] === tagTakesPieces ? pieceForms[(payload[1] ?? 0) - 1] : undefined;
 }
 
 /** The number of MsgApp, which follows the first tag of its message. */
@@ -25,7 +35,7 @@ export function mayHaveAppends(frame: readonly Uint8Array[]): boolean {
   if (frame.length !== 1) return true;
   const bytes = at(frame, 0);
   let offset = frameHeaderBytes;
-  if (bytes[offset] !== tagMessages) offset += piecesAnnouncement.length;
+  if (bytes[offset] !== tagMessages) offset += announcementBytes;
   while (offset < bytes.length) {
     // The length of a message without entries takes one byte.
     const length = bytes[offset + 1] ?? 0;

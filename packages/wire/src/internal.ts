@@ -13,7 +13,7 @@ export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cDifferenceAfter } from "./crc32c.ts";
 export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./chunk-writer.ts";
-export { announcesPieces, mayHaveAppends, readBatch } from "./batch.ts";
+export { announcedPieceForm, mayHaveAppends, readBatch } from "./batch.ts";
 export { ChunkQueue } from "./chunk-queue.ts";
 export {
   decodePiece,
@@ -21,8 +21,10 @@ export {
   framePiece,
   framePieceReceipt,
   type Piece,
+  type PieceForm,
   type PieceReceipt,
   splitFrameBytesMax,
+  unwrapPiece,
 } from "./piece.ts";
 export { isOwnBuffer, ownBufferBytesMin } from "./own-buffers.ts";
 export { Runs, RunWriter } from "./runs.ts";

@@ -67,6 +67,7 @@ import {
   type SnapshotReceipt,
   type StateDigest,
   type Welcome,
+  unwrapPiece,
 } from "@quorate/wire";
 import { joined, withoutEncoded } from "./arbitraries.ts";
 
@@ -290,6 +291,13 @@ const examples: Record<string, Example> = {
         number: 2,
         data: Uint8Array.of(0x51, 0x46),
       }),
+  },
+  "piece-in-batch": {
+    encoded: () => decodeFrame(framePiece(7, 1, [], "raft-frames")).payload,
+    check: (bytes) => {
+      expect(unwrapPiece(bytes)).toEqual(decodeFrame(framePiece(7, 1, [])));
+      expect(decodeBatch(bytes)).toEqual([]);
+    },
   },
   "piece-receipt": {
     encoded: () => decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 2 })).payload,

@@ -192,6 +192,11 @@ export class TcpNetwork implements Network {
     this.#isHost = true;
   }
 
+  /** @internal */
+  carriesPieces(): boolean {
+    return true;
+  }
+
   setPeers(peers: readonly Peer[]): void {
     this.#book.setPeers(peers);
     this.#review();

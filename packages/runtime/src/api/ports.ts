@@ -154,6 +154,13 @@ export interface Network {
    * @internal
    */
   setHost?(): void;
+  /**
+   * Whether the network carries frames of the types `piece` and `piece-receipt`. A user's network may know
+   * only older types, so pieces otherwise travel inside `raft` frames.
+   *
+   * @internal
+   */
+  carriesPieces?(): boolean;
   /** Stops delivering, and frees everything once what was sent has left, or would take too long to leave. */
   close(): Promise<void>;
 }

@@ -6,6 +6,7 @@ import {
   encodeForward,
   encodeFrame,
   frameTypeOf,
+  type PieceForm,
   type PieceReceipt,
   splitFrameBytesMax,
 } from "@quorate/wire";
@@ -41,6 +42,7 @@ interface Waiting {
  * if it is small beside the window. The frames that `Overtaking` allows leave at once.
  */
 export class PacedLink {
+  readonly form: PieceForm;
   readonly #deps: PieceWriterDeps;
   readonly #overtaking = new Overtaking();
   #writer: PieceWriter;
@@ -53,10 +55,11 @@ export class PacedLink {
   #isRefused = false;
   #timer: Timer | undefined;
   #silentSpans = 0;
-  /** A network may pass on the announcement, but only the types of frames that it knows. */
+  /** A network may pass on the announcement, and yet drop every frame that holds no message. */
   #receipts: "untried" | "arrive" | "never" = "untried";
 
   constructor(deps: PieceWriterDeps) {
+    this.form = deps.form;
     this.#deps = deps;
     this.#writer = new PieceWriter(deps);
   }

@@ -9,6 +9,7 @@ import {
   type Frame,
   framePiece,
   type FrameType,
+  type PieceForm,
 } from "@quorate/wire";
 import { expect, test, vi } from "vitest";
 import type { Network, Receiver } from "../api/ports.ts";
@@ -26,7 +27,8 @@ const emptyAppend: Message = {
   entries: [],
   ...head,
 };
-const raftFrame = (...messages: Message[]) => new BatchFramer(undefined, true).frame(messages);
+const raftFrame = (...messages: Message[]) =>
+  new BatchFramer(undefined, "own-frames").frame(messages);
 const block = new Uint8Array(400_000).map((_, position) => position % 251);
 const frameOf = (bytes: number, type: FrameType = "snapshot-offer") =>
   encodeFrame(type, [block.subarray(0, bytes)]);
@@ -42,11 +44,14 @@ class Pair {
   readonly receivers = new Map<number, Receiver>();
   /** The delay of each copy of a frame; undefined if the network refuses it. */
   fate: (frame: Frame) => number[] | undefined = () => [1];
-  readonly sender = this.start(1);
+  readonly sender: PacedNetwork;
+  readonly #carriesPieces: boolean;
 
-  constructor() {
+  constructor(announced: PieceForm = "own-frames", carriesPieces = true) {
+    this.#carriesPieces = carriesPieces;
+    this.sender = this.start(1);
     this.start(2);
-    this.hear(raftFrame(heartbeat));
+    this.hear(new BatchFramer(undefined, announced).frame([heartbeat]));
   }
 
   get sizes(): number[] {
@@ -68,6 +73,7 @@ class Pair {
         return true;
       },
       answers: async () => false,
+      carriesPieces: () => this.#carriesPieces,
       setPeers: nothing,
       setRemoved: nothing,
       close: async () => {},
@@ -295,4 +301,32 @@ test("a network that has never carried a piece is given whole frames from then o
   pair.sender.send(2, frameOf(300_000));
   pair.run(5);
   expect(pair.sizes).toEqual([400_000, 300_000]);
+});
+
+test.for([
+  ["own-frames", true, "piece"],
+  ["own-frames", false, "snapshot-offer"],
+  ["raft-frames", true, "raft"],
+  ["raft-frames", false, "raft"],
+] as const)(
+  "a peer that asks for %s, where carriesPieces is %s, is sent %s frames",
+  ([announced, carriesPieces, type]) => {
+    const pair = new Pair(announced, carriesPieces);
+    const types = new Set<FrameType>();
+    pair.fate = (frame) => {
+      types.add(frame.type);
+      return [1];
+    };
+    pair.sender.send(2, frameOf(400_000));
+    pair.run(100);
+    expect([...types]).toEqual(type === "piece" ? [type, "piece-receipt"] : [type]);
+    expect(crc32c(at(pair.arrived, 0).payload)).toBe(crc32c(block));
+  },
+);
+
+test("a raft frame whose piece is cut short is left for the replica to refuse", () => {
+  const pair = new Pair("raft-frames", false);
+  const { payload } = decodeFrame(framePiece(9, 1, [block.subarray(0, 50)], "raft-frames"));
+  pair.receivers.get(2)?.onFrame(1, { type: "raft", payload: payload.subarray(0, 30) });
+  expect(pair.sizes).toEqual([30]);
 });

@@ -1,10 +1,12 @@
 import { expected, type NodeId, type Ticks } from "@quorate/core";
 import {
-  announcesPieces,
+  announcedPieceForm,
   decodePiece,
   decodePieceReceipt,
   type Frame,
   framePieceReceipt,
+  type PieceForm,
+  unwrapPiece,
 } from "@quorate/wire";
 import type { BufferPort } from "../api/buffers.ts";
 import type { Clock, Network, Peer, Random, Receiver } from "../api/ports.ts";
@@ -26,6 +28,11 @@ const spanMsMax = 100;
 /** The streams of so many nodes that are not peers are kept. */
 const guestCountMax = 4;
 
+/** The form in which a replica on `network` asks its peers to send their pieces. */
+export function pieceFormOf(network: Network): PieceForm {
+  return network.carriesPieces?.() === true ? "own-frames" : "raft-frames";
+}
+
 /**
  * A network on which heartbeats, votes and reads do not wait behind much data. It keeps data back until the
  * peer has confirmed what went before, so the queues of the network around which it is wrapped stay short.
@@ -34,6 +41,7 @@ const guestCountMax = 4;
 export class PacedNetwork extends WrappedNetwork {
   readonly #network: Network;
   readonly #options: PacingOptions;
+  readonly #carriesPieces: boolean;
   readonly #connected = new Set<NodeId>();
   /** The links to the connected nodes that take pieces. */
   readonly #links = new Map<NodeId, PacedLink>();
@@ -45,6 +53,7 @@ export class PacedNetwork extends WrappedNetwork {
     super(network);
     this.#network = network;
     this.#options = options;
+    this.#carriesPieces = this.carriesPieces();
   }
 
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void> {
@@ -52,11 +61,12 @@ export class PacedNetwork extends WrappedNetwork {
       ...passingOn(receiver),
       onFrame: (from, frame) => {
         this.#links.get(from)?.onHeard(frame.payload.length);
-        if (frame.type === "piece" || frame.type === "piece-receipt") {
-          for (const whole of this.#take(from, frame)) receiver.onFrame(from, whole);
+        const completed = this.#take(from, frame);
+        if (completed !== undefined) {
+          for (const whole of completed) receiver.onFrame(from, whole);
           return;
         }
-        if (frame.type === "raft") this.#setPaced(from, announcesPieces(frame.payload));
+        if (frame.type === "raft") this.#setPaced(from, announcedPieceForm(frame.payload));
         receiver.onFrame(from, frame);
       },
       onConnected: (peer, log) => {
@@ -97,7 +107,7 @@ export class PacedNetwork extends WrappedNetwork {
 
   override close(): Promise<void> {
     this.#connected.clear();
-    for (const peer of this.#links.keys()) this.#setPaced(peer, false);
+    for (const peer of this.#links.keys()) this.#setPaced(peer, undefined);
     this.#readers.clear();
     return super.close();
   }
@@ -122,28 +132,40 @@ export class PacedNetwork extends WrappedNetwork {
     this.#links.delete(peer);
   }
 
-  #setPaced(peer: NodeId, isPaced: boolean): void {
+  #setPaced(peer: NodeId, announced: PieceForm | undefined): void {
     const link = this.#links.get(peer);
-    if (isPaced === (link !== undefined)) return;
+    // A peer that asks for frames of their own may take no others, and this network may not carry those.
+    const form = announced === "own-frames" && !this.#carriesPieces ? undefined : announced;
+    if (form === link?.form) return;
     this.#links.delete(peer);
     link?.release();
-    if (isPaced && this.#connected.has(peer)) this.#links.set(peer, this.#newLink(peer));
+    if (form === undefined || !this.#connected.has(peer)) return;
+    this.#links.set(peer, this.#newLink(peer, form));
   }
 
-  #newLink(peer: NodeId): PacedLink {
+  #newLink(peer: NodeId, form: PieceForm): PacedLink {
     const { clock, random, tickMs, electionTimeoutTicks } = this.#options;
     return new PacedLink({
       clock,
       random,
+      form,
       spanMs: Math.min(spanMsMax, (tickMs * electionTimeoutTicks) / 10),
       send: (chunks, onSent) => this.#network.send(peer, chunks, onSent),
     });
   }
 
-  /** Takes a piece or a receipt, and returns the frames to deliver. The receiver refuses a malformed one. */
-  #take(from: NodeId, frame: Frame): readonly Frame[] {
+  /**
+   * Takes a piece or a receipt, and returns the frames to deliver. The receiver refuses a malformed one.
+   * Returns undefined for any other frame.
+   */
+  #take(from: NodeId, arrived: Frame): readonly Frame[] | undefined {
+    let frame: Frame | undefined = arrived;
     try {
-      if (frame.type === "piece") return this.#onPiece(from, frame.payload);
+      if (arrived.type === "raft") frame = unwrapPiece(arrived.payload);
+      if (frame?.type === "piece") {
+        return this.#onPiece(from, frame.payload, frame === arrived ? "own-frames" : "raft-frames");
+      }
+      if (frame?.type !== "piece-receipt") return undefined;
       const receipt = decodePieceReceipt(frame.payload);
       // A network may deliver the receipt before the `send` of its piece has returned.
       this.#options.clock.defer(() => this.#links.get(from)?.onReceipt(receipt));
@@ -151,16 +173,17 @@ export class PacedNetwork extends WrappedNetwork {
     } catch (error) {
       expected(error);
       this.#readers.delete(from);
-      return [frame];
+      return [frame ?? arrived];
     }
   }
 
-  #onPiece(from: NodeId, payload: Uint8Array): readonly Frame[] {
+  #onPiece(from: NodeId, payload: Uint8Array, form: PieceForm): readonly Frame[] {
     const piece = decodePiece(payload);
     const { streamId, number } = piece;
     const reader = this.#readerOf(from, streamId);
     const frames = reader.add(piece);
-    this.#network.send(from, framePieceReceipt({ streamId, number, received: reader.received }));
+    const receipt = { streamId, number, received: reader.received };
+    this.#network.send(from, framePieceReceipt(receipt, form));
     return frames;
   }
 

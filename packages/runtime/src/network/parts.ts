@@ -5,6 +5,7 @@ import type { ReplicaBase } from "../base/resources.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
 import { Outbox } from "./outbox.ts";
+import { pieceFormOf } from "./paced.ts";
 import { ProbeFilter } from "./probe-filter.ts";
 import { withShortProbes } from "./short-probes.ts";
 
@@ -27,7 +28,7 @@ export class NetworkParts {
 
   constructor({ options, node, runs }: ReplicaBase<CoreOf<"network">>, hooks: NetworkHooks) {
     const { clock, network, electionTimeoutTicks, instance, liveness } = options;
-    const framer = new BatchFramer(runs, liveness === undefined);
+    const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
     const onUnreachable = (peer: NodeId): void => node.reportUnreachable(peer);
     this.outbox = new Outbox(network, onUnreachable, hooks.onSent, hooks.isFutile, framer);
     this.contacts = new Contacts(clock);

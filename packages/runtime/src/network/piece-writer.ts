@@ -1,4 +1,4 @@
-import { bytesOf, framePiece, type PieceReceipt } from "@quorate/wire";
+import { bytesOf, framePiece, type PieceForm, type PieceReceipt } from "@quorate/wire";
 import type { Clock, Random } from "../api/ports.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { SendWindow } from "./window.ts";
@@ -9,6 +9,7 @@ export interface PieceWriterDeps {
   readonly random: Random;
   /** See `WindowLimits.spanMs`. */
   readonly spanMs: number;
+  readonly form: PieceForm;
   /** Gives a frame to the network, as `Network.send` does. */
   send(chunks: readonly Uint8Array[], onSent?: () => void): boolean;
 }
@@ -113,7 +114,7 @@ export class PieceWriter {
     if (this.#sentCount === 0 && data.length > 0 && !this.write([])) return false;
     this.#streamId ||= 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
     const number = this.#sentCount + 1;
-    const frame = framePiece(this.#streamId, number, data);
+    const frame = framePiece(this.#streamId, number, data, this.#deps.form);
     const onConfirmed = borrow?.();
     if (!this.#deps.send(frame, borrow?.())) return false;
     const atMs = clock.now();

@@ -31,6 +31,10 @@ export abstract class WrappedNetwork implements Network {
     return this.#network.isNarrow?.(peer) ?? false;
   }
 
+  carriesPieces(): boolean {
+    return this.#network.carriesPieces?.() ?? false;
+  }
+
   setPeers(peers: readonly Peer[]): void {
     this.#network.setPeers(peers);
   }

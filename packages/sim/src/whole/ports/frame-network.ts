@@ -84,6 +84,7 @@ export class FrameNetwork {
           : this.#answers(life, computer, timeoutMs);
       },
       isNarrow: (peer) => port?.blackHoles.isNarrow(peer) ?? false,
+      carriesPieces: () => true,
       setPeers: (peers) => {
         book.setPeers(peers);
         if (port !== undefined && isOpen()) this.#review(port);
