@@ -17,16 +17,24 @@ interface Relay {
   target: string;
   /** Stops listening, and ends all connections. */
   stop(): void;
+  /** Ends all connections. Like the listener of a killed process, it then resets one more, and stops. */
+  die(): void;
 }
 
 async function startRelay(): Promise<Relay> {
   const sockets = new Set<net.Socket>();
+  let isDying = false;
   const keep = (socket: net.Socket): net.Socket => {
     sockets.add(socket);
     return socket.on("error", () => socket.destroy());
   };
   const server = net.createServer((from) => {
     keep(from);
+    if (isDying) {
+      server.close();
+      from.resetAndDestroy();
+      return;
+    }
     if (relay.target === "") {
       from.destroy();
       return;
@@ -46,7 +54,11 @@ async function startRelay(): Promise<Relay> {
     for (const socket of sockets) socket.destroy();
   };
   onTestFinished(stop);
-  const relay: Relay = { address: `127.0.0.1:${bound.port}`, target: "", stop };
+  const die = (): void => {
+    isDying = true;
+    for (const socket of sockets) socket.destroy();
+  };
+  const relay: Relay = { address: `127.0.0.1:${bound.port}`, target: "", stop, die };
   return relay;
 }
 
@@ -95,6 +107,19 @@ test("a peer is not known to be gone while something else answers for it", async
   await two.network.close();
   await until("it is hung up on again and again", () => one.failures.length > 2);
   expect(one.gone).toEqual([]);
+});
+
+test("a peer whose dying listener resets a connection is reported without any wait", async () => {
+  await withStoppedClock(async (advance) => {
+    const relay = await startRelay();
+    const [one, two] = await throughRelay(relay);
+    // The connections have lasted. From now on, no timer fires.
+    advance(50);
+    relay.die();
+    await until("the reset is followed by a refusal", () => one.failures.length === 2);
+    await two.network.close();
+    await until("it is gone", () => one.gone.length > 0);
+  });
 });
 
 test("a peer seems to run while its port accepts connections, even if nothing answers", async () => {

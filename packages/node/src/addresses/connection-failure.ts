@@ -19,6 +19,11 @@ export function wasRefused(error: Error): boolean {
   return causesOf(error).some((cause) => systemCode(cause) === "ECONNREFUSED");
 }
 
+/** Whether the other side has reset a connection. */
+export function wasReset(error: Error): boolean {
+  return causesOf(error).some((cause) => ["ECONNRESET", "EPIPE"].includes(systemCode(cause)));
+}
+
 function causesOf(error: Error): readonly unknown[] {
   return "errors" in error && Array.isArray(error.errors) ? error.errors : [error];
 }

@@ -3,7 +3,7 @@ import { type NodeId, RaftError } from "@quorate/core";
 import { backoffMs, LinkProbe, pieceBytesMax } from "@quorate/runtime";
 import { decodeRefusal, decodeWelcome, type Frame, FrameReader } from "@quorate/wire";
 import { type Address, formatAddress, sameAddress } from "../addresses/address.ts";
-import { connectionFailure, wasRefused } from "../addresses/connection-failure.ts";
+import { connectionFailure, wasRefused, wasReset } from "../addresses/connection-failure.ts";
 import { dial } from "./dial.ts";
 import {
   checkWelcome,
@@ -64,6 +64,9 @@ type Plan =
       readonly isEnding: boolean;
     };
 
+/** How a connection has ended: nobody listens there, the other side has hung up, or in any other way. */
+type Ending = "refused" | "hung-up" | "other";
+
 /**
  * This node's connection to one peer. It carries only this node's frames, and is restored whenever it is
  * lost. The other side repeats its welcome as long as it is alive, and says how much has arrived. Without
@@ -93,6 +96,8 @@ export class OutgoingLink {
   #plan: Plan = { kind: "reconnect" };
   /** Failed attempts and short-lived connections since the last one that lasted. */
   #failureCount = 0;
+  /** Whether no attempt to connect has ended since a connection was lost. */
+  #isJustLost = false;
 
   constructor(peer: NodeId, settings: LinkSettings, events: LinkEvents) {
     const { identity, limits, tls, lookup, pulse, calmCount, isSpare } = settings;
@@ -252,7 +257,7 @@ export class OutgoingLink {
     const reader = new FrameReader({ frameBytesMax: handshakeFrameBytesMax });
     this.#state = { kind: "greeting", address, socket, deadline };
     let reason: string | undefined;
-    let isRefused = false;
+    let ending: Ending = "hung-up";
     let helloAtMs = 0;
     socket.once(tls === undefined ? "connect" : "secureConnect", () => {
       helloAtMs = performance.now();
@@ -266,16 +271,17 @@ export class OutgoingLink {
       } catch (error) {
         if (!(error instanceof RaftError)) throw error;
         reason = error.message;
+        ending = "other";
         socket.destroy();
       }
     });
     socket.on("error", (error: Error) => {
       const failure = tls?.failureOf(error, "called node");
       reason = failure?.message ?? connectionFailure(error);
-      isRefused = wasRefused(error);
+      ending = endingOf(error);
       if (failure !== undefined && this.#state.kind === "greeting") this.#refused(failure);
     });
-    socket.on("close", () => this.#onClose(socket, reason, isRefused));
+    socket.on("close", () => this.#onClose(socket, reason, ending));
   }
 
   #onFrame(socket: net.Socket, frame: Frame, helloAtMs: number): void {
@@ -330,16 +336,20 @@ export class OutgoingLink {
 
   /**
    * Decides what to do after a connection has ended; `reason` is undefined if it was closed in an orderly
-   * way, and `isRefused` says whether it was never made because nobody listens there.
+   * way.
    */
-  #onClose(socket: net.Socket, reason: string | undefined, isRefused: boolean): void {
+  #onClose(socket: net.Socket, reason: string | undefined, ending: Ending): void {
     const state = this.#state;
     if ((state.kind !== "greeting" && state.kind !== "open") || state.socket !== socket) return;
     const plan = this.#plan;
     const lasted =
       state.kind === "open" && performance.now() - state.sinceMs >= this.#limits.reconnectMsMax;
-    this.#failureCount = lasted ? 1 : this.#failureCount + 1;
-    if (state.kind === "greeting" && plan.kind !== "move") this.#missCount++;
+    // The kernel closes the sockets of a killed process one by one. Until it comes to the listener, that
+    // still accepts connections, which are then reset. Only the next attempt is refused.
+    const mayBeDying = state.kind === "greeting" && this.#isJustLost && ending === "hung-up";
+    this.#isJustLost = state.kind === "open";
+    if (!mayBeDying) this.#failureCount = lasted ? 1 : this.#failureCount + 1;
+    if (state.kind === "greeting" && plan.kind !== "move" && !mayBeDying) this.#missCount++;
     this.#release();
     if (plan.kind === "retire") {
       clearTimeout(plan.timer);
@@ -354,12 +364,13 @@ export class OutgoingLink {
     const why = reason ?? "the peer closed the connection";
     if (state.kind === "open") this.#events.onDisconnected(why);
     else if (plan.kind !== "move") {
-      this.#events.onConnectFailed(why, isRefused && sameAddress(state.address, this.#reachedAt));
+      const isDeserted = ending === "refused" && sameAddress(state.address, this.#reachedAt);
+      this.#events.onConnectFailed(why, isDeserted);
     }
     // A listener may have closed this link, or given it other addresses.
     if (this.#state.kind !== "waiting" || this.#state.timer !== undefined) return;
     // A connection that lasted is restored at once, so that the end of a process is noticed at once.
-    if (plan.kind === "move" || lasted) this.hurry();
+    if (plan.kind === "move" || lasted || mayBeDying) this.hurry();
     else this.#connectLater();
   }
 
@@ -385,4 +396,9 @@ export class OutgoingLink {
     this.#events.onRefused({ direction: "outgoing", peer: this.#peer, address, error });
     return error;
   }
+}
+
+function endingOf(error: Error): Ending {
+  if (wasRefused(error)) return "refused";
+  return wasReset(error) ? "hung-up" : "other";
 }
