@@ -1,6 +1,6 @@
 // Whole hosts in one process, on a clock that moves only while a test waits.
 import { assert, type Entry, joinChunks, type NodeId } from "@quorate/core";
-import type { StateMachine } from "@quorate/runtime";
+import type { Network, StateMachine } from "@quorate/runtime";
 import { decodeData, encodeData } from "@quorate/typed";
 import {
   foundingOrJoining,
@@ -44,7 +44,10 @@ export class Words implements StateMachine<undefined, string[]> {
 export const words = { stateMachine: (): Words => new Words() };
 
 /** Hosts with the ids from 1, and an election timeout of 1,000 ms. Hosts beyond the first ones join. */
-export class Cluster extends MemoryGroup<Host, [settings?: Partial<HostSettings>]> {
+export class Cluster extends MemoryGroup<
+  Host,
+  [settings?: Partial<HostSettings> & { network?: Network }]
+> {
   /** What `onError` was told, after the id of the host. */
   readonly errors: string[] = [];
   readonly #founders: readonly NodeId[];

@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { OlderNetworks } from "../../runtime/test/older-networks.ts";
 import { partsOf } from "../src/open/host.ts";
 import { Cluster, found, Words, words } from "./cluster.ts";
 
@@ -26,6 +27,19 @@ test("calls on all hosts create shards once, with even leaders and no election t
   await cluster.onAll((each) => each.close());
   expect([cluster.errors, cluster.clock.timerCount]).toEqual([[], 0]);
   await expect(host.replica("b", words)).rejects.toMatchObject({ code: "closed" });
+});
+
+longTest("hosts work on networks that know only the frames of 0.6.0", async () => {
+  const cluster = await Cluster.start(3);
+  const older = new OlderNetworks(cluster, "ends the connection");
+  for (const id of cluster.ids) await cluster.start(id, { network: older.network(id) });
+  const host = cluster.node(1);
+  // So many long names at once make the catalog send pieces.
+  const names = Array.from({ length: 100 }, (_, place) => `${place}`.padEnd(255, "."));
+  await cluster.done(Promise.all(names.map((name) => host.replica(name, words))));
+  const group = await cluster.onAll((each) => each.replica("large", words));
+  await cluster.done(group.propose("x".repeat(300_000)));
+  expect([older.refusedTypes, cluster.errors]).toEqual([[], []]);
 });
 
 test("what cannot be a group is refused before anything is created", async () => {

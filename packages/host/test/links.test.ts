@@ -210,3 +210,25 @@ test("closing the links ends what is pending, and leaves no timer", async () => 
   expect(await asked).toMatchObject(world.ids.map(() => ({ reason: { outcome: "unknown" } })));
   expect(world.clock.timerCount).toBe(0);
 });
+
+longTest("a copy that has dropped appends on a narrow link goes on within a second", async () => {
+  const world = await Linked.of(3);
+  await world.found(1, 1, { unappliedBytesMax: 200_000, segmentBytes: 2 ** 22 });
+  const [leader, slow] = [world.copy(1, 1), world.copy(1, 2)];
+  let freeAt = 0;
+  world.delaysOf = (from, to, size) => {
+    if (from !== 1 || to !== 2) return [0];
+    const now = world.clock.now();
+    freeAt = Math.max(freeAt, now) + size / 1000;
+    return [freeAt - now];
+  };
+  slow.journal.holdsApplies = true;
+  for (let count = 0; count < 50; count++)
+    await world.done(leader.replica.propose("x".repeat(100_000)));
+  await world.run(1500);
+  const { index } = slow.replica.status().last;
+  slow.journal.holdsApplies = false;
+  slow.journal.release();
+  await world.within(1000, () => slow.replica.status().last.index > index);
+  await world.until(() => slow.journal.commands.length === 51);
+});

@@ -94,6 +94,11 @@ export class CopyNetwork implements Network, Liveness {
     return end?.peer === peer ? end.queuedBytes : 0;
   }
 
+  dropAppends(peer: NodeId): void {
+    const end = this.#ends.get(hostOf(peer));
+    if (end?.peer === peer) end.dropAppends();
+  }
+
   isNarrow(peer: NodeId): boolean {
     return this.#deps.isNarrow(hostOf(peer));
   }

@@ -89,6 +89,11 @@ export class End {
     return this.session.send(isUrgent ? this.#urgent : this.#ordered, parcel);
   }
 
+  /** See `Network.dropAppends`. */
+  dropAppends(): void {
+    this.session.withdrawAll(this.#ordered, "raft");
+  }
+
   /** Resolves once no frame waits, apart from those of snapshots. */
   async drained(): Promise<void> {
     for (const flow of [this.#ordered, this.#urgent]) {

@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import type { SendWindow } from "@quorate/runtime";
+import type { FrameType } from "@quorate/wire";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
 import { payloadBytesMax, pieceBytes, split } from "./pieces.ts";
 
@@ -76,6 +77,18 @@ export class FairQueue {
     if (place < 0) return;
     flow.parcels.splice(flow.next + place, 1);
     this.#count(flow, -sizeOf(parcel));
+    if (flow.bytes === 0) this.#retire(flow);
+  }
+
+  /** Drops the frames of `type` that still wait whole in `flow`. */
+  withdrawAll(flow: Flow, type: FrameType): void {
+    const kept: Parcel[] = [];
+    for (const parcel of flow.parcels.slice(flow.next)) {
+      if (parcel.type !== type || parcel.piece !== undefined) kept.push(parcel);
+      else this.#count(flow, -sizeOf(parcel));
+    }
+    flow.parcels = kept;
+    flow.next = 0;
     if (flow.bytes === 0) this.#retire(flow);
   }
 

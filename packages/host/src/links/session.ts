@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { Clock, Network, SendWindow } from "@quorate/runtime";
-import type { Frame, FrameMemory } from "@quorate/wire";
+import type { Frame, FrameMemory, FrameType } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import {
   type Bundle,
@@ -98,6 +98,11 @@ export class Session {
   /** Drops `parcel`, which has expired, if it has not left yet. */
   withdraw(flow: Flow, parcel: Parcel): void {
     this.#queue.withdraw(flow, parcel);
+  }
+
+  /** Drops the frames of `type` in `flow` that have not begun to leave. */
+  withdrawAll(flow: Flow, type: FrameType): void {
+    this.#queue.withdrawAll(flow, type);
   }
 
   /** Drops what waits in `flow`. */

@@ -161,6 +161,12 @@ export interface Network {
    * @internal
    */
   carriesPieces?(): boolean;
+  /**
+   * Drops the `raft` frames that wait in line for `peer` and have not begun to leave.
+   *
+   * @internal
+   */
+  dropAppends?(peer: NodeId): void;
   /** Stops delivering, and frees everything once what was sent has left, or would take too long to leave. */
   close(): Promise<void>;
 }

@@ -1,4 +1,5 @@
 import {
+  type AppendEntriesRejection,
   at,
   isMember,
   type Message,
@@ -161,11 +162,18 @@ export class Inbox {
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
     if (members.isFutile(message)) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
-    if (!isAppend || !this.#isBehind()) this.#step(message);
+    if (message.kind === "append-entries-rejection") this.#stepRejection(message);
+    else if (!isAppend || !this.#isBehind()) this.#step(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);
     calls.reads.onMessage(message);
     this.#schedule?.onMessage?.(message);
+  }
+
+  #stepRejection(rejection: AppendEntriesRejection): void {
+    const wasProbing = this.#base.node.isProbing(rejection.from);
+    this.#step(rejection);
+    this.#rooms.network.onRejection(rejection, wasProbing);
   }
 
   /** Whether so much waits for the disk or the state machine that appends must be dropped. */

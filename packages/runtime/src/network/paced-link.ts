@@ -98,13 +98,8 @@ export class PacedLink {
     this.#writer.setYields(frameTypeOf(chunks) === "forward");
     const borrow = onSent && afterAllUsers(onSent);
     const sinceMs = this.#deps.clock.now();
-    this.#last = { chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined };
-    this.#waitingBytes += bytes;
-    if (last !== undefined) {
-      last.next = this.#last;
-      return true;
-    }
-    this.#first = this.#last;
+    this.#append({ chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined });
+    if (last !== undefined) return true;
     this.#flush();
     if (!this.#isRefused || this.#rest !== undefined) return true;
     this.#clear();
@@ -137,11 +132,32 @@ export class PacedLink {
     }
   }
 
+  /** See `Network.dropAppends`. */
+  dropAppends(): void {
+    const first = this.#first;
+    this.#clear();
+    for (let one = first, next: Waiting | undefined; one !== undefined; one = next) {
+      next = one.next;
+      one.next = undefined;
+      const isBegun = one === first && this.#rest !== undefined;
+      if (isBegun || frameTypeOf(one.chunks) !== "raft") this.#append(one);
+      else one.onLeft?.();
+    }
+    this.#watch();
+  }
+
   /** Forgets all frames, and stops the timer. */
   drop(): void {
     this.#clear();
     this.#beginStream();
     this.#watch();
+  }
+
+  #append(frame: Waiting): void {
+    if (this.#last === undefined) this.#first = frame;
+    else this.#last.next = frame;
+    this.#last = frame;
+    this.#waitingBytes += frame.bytes;
   }
 
   #clear(): void {

@@ -330,3 +330,22 @@ test("a raft frame whose piece is cut short is left for the replica to refuse", 
   pair.receivers.get(2)?.onFrame(1, { type: "raft", payload: payload.subarray(0, 30) });
   expect(pair.sizes).toEqual([30]);
 });
+
+test("dropAppends keeps the append that has begun to leave, and frames of other types", () => {
+  const pair = new Pair();
+  const frames = [
+    [300_000, "raft"],
+    [200_000, "raft"],
+    [1, "forward"],
+    [100_000, "raft"],
+  ] as const;
+  for (const [bytes, type] of frames) pair.sender.send(2, frameOf(bytes, type));
+  pair.sender.dropAppends(2);
+  pair.sender.send(2, frameOf(2));
+  pair.run(100);
+  expect([pair.sizes, pair.sender.queuedBytes(2), pair.clock.timerCount]).toEqual([
+    [300_000, 1, 2],
+    0,
+    0,
+  ]);
+});

@@ -100,6 +100,10 @@ export class PacedNetwork extends WrappedNetwork {
     return super.queuedBytes(peer) + (this.#links.get(peer)?.waitingBytes ?? 0);
   }
 
+  override dropAppends(peer: NodeId): void {
+    this.#links.get(peer)?.dropAppends();
+  }
+
   override setPeers(peers: readonly Peer[]): void {
     this.#peers = peers;
     super.setPeers(peers);

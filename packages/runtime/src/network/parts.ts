@@ -1,6 +1,7 @@
-import type { Message, NodeId, Ticks } from "@quorate/core";
+import type { AppendEntriesRejection, Message, NodeId, Ticks } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
 import type { CoreOf } from "../api/core.ts";
+import type { Network } from "../api/ports.ts";
 import type { ReplicaBase } from "../base/resources.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
@@ -22,6 +23,7 @@ export class NetworkParts {
   readonly outbox: Outbox;
   readonly contacts: Contacts;
   readonly #node: CoreOf<"network">;
+  readonly #network: Network;
   readonly #probes: ProbeFilter;
   /** Present only in a group that forms itself. */
   readonly #heartbeats: HeartbeatFilter | undefined;
@@ -33,14 +35,23 @@ export class NetworkParts {
     this.outbox = new Outbox(network, onUnreachable, hooks.onSent, hooks.isFutile, framer);
     this.contacts = new Contacts(clock);
     this.#node = node;
-    this.#probes = new ProbeFilter(node, network, electionTimeoutTicks);
+    this.#network = network;
+    this.#probes = new ProbeFilter(node, electionTimeoutTicks);
     this.#heartbeats = instance && new HeartbeatFilter(node, electionTimeoutTicks);
   }
 
   /** Returns `messages` without needless heartbeats and repeated probes, and with long probes cut short. */
   needed(messages: readonly Message[]): readonly Message[] {
     const selected = this.#heartbeats?.select(messages) ?? messages;
-    return withShortProbes(this.#probes.select(selected), this.#node);
+    return this.#probes.select(withShortProbes(selected, this.#node));
+  }
+
+  /** The core has taken `rejection`. `wasProbing` says whether it was already probing that follower. */
+  onRejection(rejection: AppendEntriesRejection, wasProbing: boolean): void {
+    const { from } = rejection;
+    // The follower would reject all appends that still wait for it, and the probe would wait behind them.
+    if (!wasProbing && this.#node.isProbing(from)) this.#network.dropAppends?.(from);
+    this.#probes.onRejection(rejection);
   }
 
   /** `isCalm` says that all members are well, and that no change of them waits. */

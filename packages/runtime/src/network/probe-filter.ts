@@ -1,13 +1,16 @@
-import type {
-  AppendEntries,
-  LogIndex,
-  Message,
-  NodeId,
-  RaftNode,
-  Term,
-  Ticks,
+import {
+  type AppendEntries,
+  type AppendEntriesRejection,
+  at,
+  type EntryId,
+  idOf,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type RaftNode,
+  type Term,
+  type Ticks,
 } from "@quorate/core";
-import type { Network } from "../api/ports.ts";
 import { messageBytes } from "./outbox.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -16,46 +19,54 @@ import { LazyMap } from "../time/lazy-collections.ts";
 interface Probe {
   readonly term: Term;
   readonly prevIndex: LogIndex;
-  readonly sentAt: Ticks;
-  /** When frames were last seen to wait for that follower. */
-  queuedAt: Ticks;
+  /** Its last entry. */
+  readonly end: EntryId;
+  /** When its first copy was sent. */
+  readonly firstSentAt: Ticks;
+  /** When the follower was last asked whether it has the probe. */
+  askedAt: Ticks | undefined;
+  /** From when on it may be repeated. Undefined as long as it may be on its way. */
+  dueAt: Ticks | undefined;
 }
 
-/** After so many election timeouts a probe is repeated anyway, since other frames may be what waits. */
-const timeoutCountMax = 30;
-
 /**
- * Leaves out the repetitions of a large probe that is still on its way. The core takes a probe for lost as
- * soon as the follower answers a heartbeat, but heartbeats overtake it, and so a narrow link would fill with
- * its copies. To the protocol, a probe that is left out was lost.
+ * Repeats a large probe only once it is known to be lost. The core takes a probe for lost as soon as the
+ * follower answers a heartbeat, but heartbeats overtake it, and so a narrow link would fill with its copies.
+ *
+ * An empty append is sent in place of each copy. It continues the probe and cannot overtake it, so the
+ * follower rejects it only if the probe was lost or dropped. To the protocol, a probe that is left out was
+ * lost, and the empty append is one that any leader may send.
  */
 export class ProbeFilter {
   readonly #node: Pick<RaftNode, "isProbing">;
-  readonly #network: Pick<Network, "queuedBytes">;
-  readonly #timeoutTicks: Ticks;
+  readonly #pauseTicksMax: Ticks;
   readonly #probes = new LazyMap<NodeId, Probe>();
   #now: Ticks = 0;
 
-  constructor(
-    node: Pick<RaftNode, "isProbing">,
-    network: Pick<Network, "queuedBytes">,
-    electionTimeoutTicks: Ticks,
-  ) {
+  constructor(node: Pick<RaftNode, "isProbing">, electionTimeoutTicks: Ticks) {
     this.#node = node;
-    this.#network = network;
-    this.#timeoutTicks = electionTimeoutTicks;
+    this.#pauseTicksMax = electionTimeoutTicks / 2;
   }
 
   /** Returns `messages` without the probes that need not be sent. */
   select(messages: readonly Message[]): readonly Message[] {
     if (!this.#concernsProbes(messages) || !messages.some(isLargeAppend)) return messages;
-    return messages.filter((message) => {
+    return messages.flatMap<Message>((message) => {
       if (this.#node.isProbing(message.to)) {
-        return !isLargeAppend(message) || this.#admit(message);
+        return isLargeAppend(message) ? (this.#inPlaceOf(message) ?? []) : message;
       }
       this.forget(message.to);
-      return true;
+      return message;
     });
+  }
+
+  /** Notes a rejection, which may show that the follower lacks its probe. */
+  onRejection({ from, term, prevIndex }: AppendEntriesRejection): void {
+    const probe = this.#probes.get(from);
+    if (probe?.term !== term || probe.end.index !== prevIndex) return;
+    // A follower that keeps dropping its probe is behind with its work, and is given ever longer pauses.
+    // The rejections of further empty appends arrive meanwhile, so they do not count for the next copy.
+    probe.dueAt ??= this.#now + Math.min(this.#now - probe.firstSentAt, this.#pauseTicksMax);
   }
 
   /** `count` ticks have passed. */
@@ -74,17 +85,33 @@ export class ProbeFilter {
     return this.#probes.size > 0;
   }
 
-  #admit({ to, term, prev }: AppendEntries): boolean {
+  /** Returns what to send for the probe `append`: the probe itself, an empty append, or nothing. */
+  #inPlaceOf(append: AppendEntries): AppendEntries | undefined {
     const now = this.#now;
-    const last = this.#probes.get(to);
-    if (last?.term === term && last.prevIndex === prev.index) {
-      if ((this.#network.queuedBytes?.(to) ?? 0) > 0) last.queuedAt = now;
-      // After the queue, the probe has yet to cross the link and reach the follower's disk.
-      const isOnItsWay = now - last.queuedAt < this.#timeoutTicks;
-      if (isOnItsWay && now - last.sentAt < timeoutCountMax * this.#timeoutTicks) return false;
+    const last = this.#probes.get(append.to);
+    if (last?.term !== append.term || last.prevIndex !== append.prev.index) {
+      return this.#sent(append, now);
     }
-    this.#probes.set(to, { term, prevIndex: prev.index, sentAt: now, queuedAt: -Infinity });
-    return true;
+    if (last.dueAt !== undefined) {
+      return now < last.dueAt ? undefined : this.#sent(append, last.firstSentAt);
+    }
+    // Reads can cause thousands of heartbeats in a tick.
+    if (last.askedAt === now) return undefined;
+    last.askedAt = now;
+    return { ...append, prev: last.end, entries: [] };
+  }
+
+  #sent(append: AppendEntries, firstSentAt: Ticks): AppendEntries {
+    const { to, term, prev, entries } = append;
+    this.#probes.set(to, {
+      term,
+      prevIndex: prev.index,
+      end: idOf(at(entries, entries.length - 1)),
+      firstSentAt,
+      askedAt: undefined,
+      dueAt: undefined,
+    });
+    return append;
   }
 }
 

@@ -35,6 +35,10 @@ export abstract class WrappedNetwork implements Network {
     return this.#network.carriesPieces?.() ?? false;
   }
 
+  dropAppends(peer: NodeId): void {
+    this.#network.dropAppends?.(peer);
+  }
+
   setPeers(peers: readonly Peer[]): void {
     this.#network.setPeers(peers);
   }
