@@ -12,7 +12,7 @@ import {
   decodePieceReceipt,
   framePiece,
   framePieceReceipt,
-  unwrapPiece,
+  decodeWrappedPiece,
   limit,
   listOf,
 } from "@quorate/wire";
@@ -65,7 +65,7 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
   decodePieceReceipt: target(decodePieceReceipt, payloads["piece-receipt"], {
     encode: (receipt) => framePieceReceipt(receipt).slice(1),
   }),
-  unwrapPiece: target(unwrapPiece, [
+  decodeWrappedPiece: target(decodeWrappedPiece, [
     wire.decodeFrame(framePiece(7, 2, [Uint8Array.of(1, 2)], "raft-frames")).payload,
     wire.decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 1 }, "raft-frames"))
       .payload,

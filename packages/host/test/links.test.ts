@@ -223,8 +223,9 @@ longTest("a copy that has dropped appends on a narrow link goes on within a seco
     return [freeAt - now];
   };
   slow.journal.holdsApplies = true;
-  for (let count = 0; count < 50; count++)
+  for (let count = 0; count < 50; count++) {
     await world.done(leader.replica.propose("x".repeat(100_000)));
+  }
   await world.run(1500);
   const { index } = slow.replica.status().last;
   slow.journal.holdsApplies = false;

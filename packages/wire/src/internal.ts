@@ -24,7 +24,7 @@ export {
   type PieceForm,
   type PieceReceipt,
   splitFrameBytesMax,
-  unwrapPiece,
+  decodeWrappedPiece,
 } from "./piece.ts";
 export { isOwnBuffer, ownBufferBytesMin } from "./own-buffers.ts";
 export { Runs, RunWriter } from "./runs.ts";

@@ -74,7 +74,7 @@ export function decodePieceReceipt(payload: Uint8Array): PieceReceipt {
  * Returns the piece or receipt that the `raft` frame with `payload` carries, as a frame of its own type, or
  * undefined if it carries neither. The result is a view of the payload. Throws `malformed`.
  */
-export function unwrapPiece(payload: Uint8Array): Frame | undefined {
+export function decodeWrappedPiece(payload: Uint8Array): Frame | undefined {
   const tag = payload[0];
   if (tag !== batchTags.piece && tag !== batchTags["piece-receipt"]) return undefined;
   const reader = new ProtoReader(payload);

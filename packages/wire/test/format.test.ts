@@ -67,7 +67,7 @@ import {
   type SnapshotReceipt,
   type StateDigest,
   type Welcome,
-  unwrapPiece,
+  decodeWrappedPiece,
 } from "@quorate/wire";
 import { joined, withoutEncoded } from "./arbitraries.ts";
 
@@ -295,7 +295,7 @@ const examples: Record<string, Example> = {
   "piece-in-batch": {
     encoded: () => decodeFrame(framePiece(7, 1, [], "raft-frames")).payload,
     check: (bytes) => {
-      expect(unwrapPiece(bytes)).toEqual(decodeFrame(framePiece(7, 1, [])));
+      expect(decodeWrappedPiece(bytes)).toEqual(decodeFrame(framePiece(7, 1, [])));
       expect(decodeBatch(bytes)).toEqual([]);
     },
   },

@@ -6,7 +6,7 @@ import {
   type Frame,
   framePieceReceipt,
   type PieceForm,
-  unwrapPiece,
+  decodeWrappedPiece,
 } from "@quorate/wire";
 import type { BufferPort } from "../api/buffers.ts";
 import type { Clock, Network, Peer, Random, Receiver } from "../api/ports.ts";
@@ -165,7 +165,7 @@ export class PacedNetwork extends WrappedNetwork {
   #take(from: NodeId, arrived: Frame): readonly Frame[] | undefined {
     let frame: Frame | undefined = arrived;
     try {
-      if (arrived.type === "raft") frame = unwrapPiece(arrived.payload);
+      if (arrived.type === "raft") frame = decodeWrappedPiece(arrived.payload);
       if (frame?.type === "piece") {
         return this.#onPiece(from, frame.payload, frame === arrived ? "own-frames" : "raft-frames");
       }
