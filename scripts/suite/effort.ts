@@ -3,7 +3,8 @@ import { test, type TestAPI, type TestFunction, type TestOptions, TestRunner } f
 // How much a test does. `npm run test:all` sets `LONG=1`. `THOROUGH=1` goes beyond that, and has no limit of
 // time.
 const isThorough = process.env["THOROUGH"] === "1";
-const isLong = isThorough || process.env["LONG"] === "1";
+/** Whether this run has the long tests. */
+export const isLong: boolean = isThorough || process.env["LONG"] === "1";
 
 /**
  * The size of something: in `npm test`, in `npm run test:all`, and with `THOROUGH=1`. Throws unless the test

@@ -43,12 +43,8 @@ export function fixedDelayMsOf(speeds: Speeds): number {
 }
 
 /** How many commands a burst has, or how many callers wait for their answers. */
-export function callCountOf(plan: OverloadPlan, { load, factor, at }: LoadEpisode): number {
-  // Callers at the leader get their answers sooner and call again, so they get more than their share of a
-  // link.
-  const isUneven = load === "waiting-callers" && at === "all" && plan.linkBytesPerSecond > 0;
-  const share = isUneven ? Math.min(factor, 0.6) : factor;
-  return Math.max(1, Math.floor(share * calmCapacityOf(plan) * spareSecondsOf(plan)));
+export function callCountOf(plan: OverloadPlan, { factor }: LoadEpisode): number {
+  return Math.max(1, Math.floor(factor * calmCapacityOf(plan) * spareSecondsOf(plan)));
 }
 
 /** The size of a large command. One that is forwarded crosses two links, one after the other. */

@@ -10,9 +10,6 @@ import { type MachineEpisode, machineFaults } from "./plan.ts";
 import { graceMsOf, ProgressChecker } from "./progress-checker.ts";
 import type { Testbed } from "./testbed.ts";
 
-/** For how long calls are judged while a fault lasts. */
-const watchMs = 16_000;
-
 /** How long the clients need to fill so much of the log that it is compacted. */
 const compactionMs = 12_000;
 
@@ -136,7 +133,7 @@ async function watch(
   testbed.tell("progress is checked from now on");
   const first = clients.calls.length;
   clients.setWriters(episode.writers ?? 0, voters);
-  await driver.run(watchMs);
+  await driver.run(episode.watchMs ?? 16_000);
   clients.setWriters(0, voters);
   const calls = clients.calls.slice(first);
   await driver.untilEnded(calls);

@@ -66,6 +66,8 @@ export interface MachineEpisode {
   readonly isLeaderPreferred?: boolean | undefined;
   /** Whether the victims are killed and started again in the end. Otherwise their calls return. */
   readonly restarts?: boolean | undefined;
+  /** For how long calls are judged while the fault lasts. @default 16_000 */
+  readonly watchMs?: number | undefined;
 }
 
 /** A group, and what happens to its state machines. */
@@ -113,6 +115,7 @@ export function machinesFormat(): PlanFormat<MachinesPlan> {
           disturbance: optional(oneOf(...disturbanceNames)),
           isLeaderPreferred: optional(flag),
           restarts: optional(flag),
+          watchMs: optional(whole),
         }),
       ),
     }),

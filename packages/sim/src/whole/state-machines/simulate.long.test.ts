@@ -89,3 +89,14 @@ test.for(Array.from({ length: sized(3, 3, 100) }, (_, place) => place + 1))(
 test("a leader whose call outlasts its patience may hand over to a voter that has got further", async () => {
   await expect(stateMachinesSimulation().simulate(480_081_206_763)).resolves.toHaveProperty("hash");
 });
+
+test("state machines whose calls all take 8 s keep their leader for minutes", async () => {
+  const episode = {
+    fault: "apply-awaits-per-call",
+    on: "all",
+    ms: 8000,
+    watchMs: 180_000,
+  } as const;
+  const { coverage } = await runMachines({ ...machinesFormat().calmPlan, episodes: [episode] });
+  expect(coverage.get(episode.fault)).toBeGreaterThan(0);
+});
