@@ -57,6 +57,9 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
  * If another program is running with the same data directory, this process is taken for a script,
  * and becomes a client of that instance.
  *
+ * If the member in this process fails for good, the process exits with status 1 after 15 seconds,
+ * unless the program closes the store by then, or listens to the events of its replica.
+ *
  * All calls return the same store until that store is closed, even if the process has loaded this
  * library more than once. Rejects as `openStore` does: with `invalid_options` if none of the
  * variables is set, and with `locked` if other processes still use the data directory after 30

@@ -15,6 +15,7 @@ import {
 } from "@quorate/node";
 import type { Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember, StoreStatus } from "@quorate/store";
+import { exitAtFailure, exitPolicyOf } from "./failure-exit.ts";
 import { MemberListener } from "./scripts/listener.ts";
 import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
@@ -61,6 +62,9 @@ const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
  * With `discover`, the process is one of any number of instances that form a group by themselves.
  * The promise then resolves once this instance has joined the group and caught up. Its member runs
  * on a thread of its own: see the option `thread`.
+ *
+ * If a store with `cluster` or `discover` fails for good, the process exits with status 1 after 15
+ * seconds, unless the program closes the store by then, or listens with `store.replica.subscribe`.
  *
  * @example
  * ```ts
@@ -110,19 +114,22 @@ export async function openMemberStore(
 
 async function openOver(
   options: AnyStoreOptions,
-  prefersThread: boolean,
+  isOfService: boolean,
 ): Promise<{ store: OpenedStore; running: ApplicationMember }> {
   const warn = warnThrough(options.onError);
   const clock =
     "inMemory" in options && options.inMemory === true ? new UnfakedClock() : new GuestClock();
   const platform = storePlatform({ clock, warn });
   const ports = { platform, warn, applicationId };
-  const run = wantsThread(options, prefersThread) ? runOnThread : runHere;
+  const run = wantsThread(options, isOfService) ? runOnThread : runHere;
+  const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
   const running = await run(options, ports);
   const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;
   const processes =
     ownDirectory === undefined ? undefined : () => memberProcesses(replica, ownDirectory);
   const store = await storeOverMember({ platform, processes }, running);
+  // A script reaches its store through a client, which outlasts the member that stands in.
+  if (options.isStandIn !== true) exitAtFailure(running, exitPolicy);
   show(member, { replica, overview, warn, stopped, currentDirectory });
   const parts = { raw: member, replica, status: () => storeStatusOf(member) };
   return { store: Object.assign(store, parts), running };

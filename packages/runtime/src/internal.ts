@@ -68,7 +68,7 @@ export {
   type ToldEvent,
   withHandover,
 } from "./observe/event-words.ts";
-export { Events } from "./base/events.ts";
+export { Events, isPassive, passive } from "./base/events.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { Replica } from "@quorate/runtime";
+import { passive, type Replica } from "@quorate/runtime";
 
 /** What each call asks about the replica. It is kept at hand, since a whole status takes long to make. */
 export class CachedStatus {
@@ -34,8 +34,10 @@ export class CachedStatus {
       this.isLearner = confState.learners.includes(id);
     };
     look();
-    this.close = replica.subscribe(({ kind }) => {
-      if (kind !== "message-refused") look();
-    });
+    this.close = replica.subscribe(
+      passive(({ kind }) => {
+        if (kind !== "message-refused") look();
+      }),
+    );
   }
 }

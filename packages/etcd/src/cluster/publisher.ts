@@ -1,6 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { NodeClock } from "@quorate/node";
-import { Scope } from "@quorate/runtime";
+import { passive, Scope } from "@quorate/runtime";
 import type { EtcdNode } from "../api/node.ts";
 import type { EtcdMemberOptions } from "../api/options.ts";
 import {
@@ -33,11 +33,13 @@ export class MemberPublisher {
   constructor(node: Pick<EtcdNode, "store" | "replica" | "cachedStatus">, memberList: MemberList) {
     this.#node = node;
     this.#memberList = memberList;
-    this.#unsubscribe = node.replica.subscribe(({ kind }) => {
-      if (kind !== "members-changed" && kind !== "leader-changed") return;
-      void this.#sweep();
-      if (this.#published?.id !== node.replica.id) void this.#published?.again();
-    });
+    this.#unsubscribe = node.replica.subscribe(
+      passive(({ kind }) => {
+        if (kind !== "members-changed" && kind !== "leader-changed") return;
+        void this.#sweep();
+        if (this.#published?.id !== node.replica.id) void this.#published?.again();
+      }),
+    );
   }
 
   /** Tries until the group knows this member, which serves at `urls`. False if it was closed before that. */

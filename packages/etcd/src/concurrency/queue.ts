@@ -1,4 +1,5 @@
 import { ignoreError, RaftError } from "@quorate/core";
+import { passive } from "@quorate/runtime";
 import {
   type Bytes,
   type ByteString,
@@ -238,7 +239,7 @@ export class Queue {
     const review = (): void => {
       if (signal.aborted && cachedStatus.leader === 0) giveUp.abort();
     };
-    const unsubscribe = replica.subscribe(review);
+    const unsubscribe = replica.subscribe(passive(review));
     signal.addEventListener("abort", review);
     try {
       review();

@@ -22,6 +22,7 @@ const alwaysUsed: readonly VariableName[] = [
   "KEY",
   "BACKUP_PATH_STYLE",
   "DIRECT_WRITES",
+  "EXITS_AT_FAILURE",
   "MEMORY_BYTES",
   "THREAD",
 ];

@@ -18,6 +18,7 @@ const settings = [
   "DIRECT_WRITES",
   "DISCOVER",
   "ENDPOINTS",
+  "EXITS_AT_FAILURE",
   "EXPECT",
   "FORMAT_MAX",
   "HOST",

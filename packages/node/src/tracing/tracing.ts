@@ -7,6 +7,7 @@ import {
   type Disk,
   type MembersView,
   type MemberWish,
+  passive,
   type ReadOptions,
   type Replica,
   type ReplicaEvent,
@@ -76,7 +77,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     this.#tracer = tracer;
     this.members = this.#traced(replica.members);
     this.#term = replica.status().term;
-    replica.subscribe((event) => this.#onEvent(event));
+    replica.subscribe(passive((event) => this.#onEvent(event)));
   }
 
   /** An instance that joins anew gets another. */

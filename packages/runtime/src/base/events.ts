@@ -7,6 +7,22 @@ import { guarded } from "../time/guarded.ts";
 /** The minimum time between two `message-refused` events about the same peer, in milliseconds. */
 const refusalMs = 1000;
 
+/** All copies of the library in a process know this mark. */
+const passiveMark = Symbol.for("quorate.passiveListener");
+
+/**
+ * Marks a listener of the library's own. An application that listens to the replica of its store is taken to
+ * handle a failure, which such a listener does not.
+ */
+export function passive(listener: (event: ReplicaEvent) => void): (event: ReplicaEvent) => void {
+  return Object.assign(listener, { [passiveMark]: true });
+}
+
+/** Whether `listener` comes from `passive`. */
+export function isPassive(listener: (event: ReplicaEvent) => void): boolean {
+  return passiveMark in listener;
+}
+
 /** Reports what happens to a replica to its subscribers. */
 export class Events {
   readonly #clock: Clock;

@@ -4,6 +4,7 @@ import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
 import {
   bottlenecks,
+  passive,
   type Replica,
   type ReplicaObserver,
   type ReplicaStatus,
@@ -100,7 +101,7 @@ export class NodeMetrics {
     this.#store = store;
     this.#replica = replica;
     const isMember = (id: NodeId): boolean => membersOf(replica.status().confState).includes(id);
-    replica.subscribe((event) => this.#events.count(event, isMember));
+    replica.subscribe(passive((event) => this.#events.count(event, isMember)));
   }
 
   /** Counts a connection that `createHttpServer` closed: call this from its `onRefusedClient`. */

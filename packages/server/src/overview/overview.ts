@@ -6,6 +6,7 @@ import {
   type CompanionHost,
   type LibraryCompanion,
   loadObserver,
+  passive,
   type ReplicaObserver,
   type ReplicaStatus,
   withHandover,
@@ -112,12 +113,14 @@ export class GroupOverview {
       report: (question) => this.#report(question),
     });
     this.#started = { deps, poller };
-    replica.subscribe((event) => {
-      if (!this.#journal.note(replica.id, withHandover(event, replica), words)) return;
-      // After these, the process may not live to see another round.
-      if (event.kind === "failed" || event.kind === "removed") poller.show();
-      else poller.hurry();
-    });
+    replica.subscribe(
+      passive((event) => {
+        if (!this.#journal.note(replica.id, withHandover(event, replica), words)) return;
+        // After these, the process may not live to see another round.
+        if (event.kind === "failed" || event.kind === "removed") poller.show();
+        else poller.hurry();
+      }),
+    );
   }
 
   #report(question: ReportQuestion): MemberReport {
