@@ -24,6 +24,7 @@ export type Section =
   | "the-store-refuses-writes-because-memory-is-full"
   | "the-disk-is-full"
   | "the-disk-is-slow"
+  | "the-thread-pool-is-full"
   | "backups-fail"
   | "a-certificate-is-about-to-expire"
   | "large-packets-get-lost"

@@ -31,6 +31,7 @@ export {
 export { isEviction, leaveAtSignals } from "./thread/signals.ts";
 export { type ClaimedDirectory, claimDirectory } from "./disk/claim.ts";
 export { leaveAtExit } from "./thread/exit.ts";
+export { leaveThreadPool } from "./thread/file-threads.ts";
 export { linkToParent } from "./thread/inside.ts";
 export { LinkedThread } from "./thread/linked-thread.ts";
 export { discovers, startReplica } from "./forming/start-replica.ts";

@@ -47,7 +47,8 @@ test("an attempt that fails says what it was waiting for", async () => {
   resolveLate(700, "127.0.0.1");
   const [port] = await freePorts(1);
   expect((await failuresAt(`n2.example:${port}`, 100))[0]).toBe(
-    "no address for n2.example within 100 ms; check the name servers of this machine",
+    "no address for n2.example within 100 ms; check the name servers of this machine, " +
+      "and whether other work fills the thread pool of Node.js",
   );
 });
 

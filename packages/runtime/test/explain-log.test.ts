@@ -139,6 +139,14 @@ test("a leader whose own disk is stuck is named like the others", async () => {
   expect(finding(explain(moving), "disk_stuck").message).toContain("The others commit without it.");
   const alone = { ...moving, confState: confStateOf([leader.id]) };
   expect(finding(explain(alone), "disk_stuck").message).toContain("Nothing can be committed.");
+  // If the write only waits for the thread pool, nothing blames this node's disk.
+  const starved = explain({ ...status, strain: { ...status.strain, poolWaitMs: 5000 } });
+  expect(starved.map(({ code }) => code).slice(0, 2)).toEqual([
+    "thread_pool_full",
+    "commit_stalled",
+  ]);
+  expect(finding(starved, "commit_stalled").remedy).toContain("UV_THREADPOOL_SIZE");
+  expect(JSON.stringify(starved)).not.toMatch(new RegExp(`its disk is|disk of node ${leader.id}`));
   await cluster.close();
 });
 

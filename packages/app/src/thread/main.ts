@@ -1,7 +1,7 @@
 // The program of the store's thread. The bundle holds it as a text: see program.ts.
 import { ignoreError } from "@quorate/core";
 import { MemberServer, type MemberStart, type RunningMember } from "@quorate/coordinate";
-import { GuestClock, linkToParent, storePlatform } from "@quorate/node";
+import { GuestClock, leaveThreadPool, linkToParent, storePlatform } from "@quorate/node";
 import type { ReplicaObserver, Timer } from "@quorate/runtime";
 import { runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
@@ -36,6 +36,7 @@ async function start(
     onError: warn,
     signal,
   };
+  leaveThreadPool(clock, "dataDir" in given);
   // The application's thread releases the directory, once it has ended its leases and this thread.
   const claimed =
     claimedPath === undefined ? undefined : { path: claimedPath, release: async () => {} };

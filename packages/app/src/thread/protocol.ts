@@ -42,6 +42,7 @@ export const crossings: Readonly<Record<string, Crossing>> = {
   onMended: "told",
   onFunctionError: "replaced",
   buffers: "replaced",
+  poolWaitMs: "replaced",
   backup: "target",
   onError: "replaced",
   signal: "replaced",

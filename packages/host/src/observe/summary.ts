@@ -6,6 +6,7 @@ import { aboutHosts, groupsNamed, placeNamed } from "./words.ts";
 
 /** What is about the process or its links, whichever group has noticed. */
 const ofProcess: ReadonlySet<FindingCode> = new Set([
+  "thread_pool_full",
   "loop_late",
   "certificate_expires",
   "packets_lost",

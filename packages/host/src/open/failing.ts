@@ -23,7 +23,7 @@ export function noteFailing(
   name: string | undefined,
   warnings: HostWarnings,
 ): void {
-  if (replica.mayBeStrained !== true) return;
+  if (name !== undefined && replica.mayBeStrained !== true) return;
   const status = replica.status();
   for (const finding of explain(status)) {
     if (finding.code === "member_slow") {
@@ -32,7 +32,7 @@ export function noteFailing(
         warningOf(finding, "unavailable", `In ${placeNamed(name)}: `),
       );
     }
-    const errorCode = warningCodeOf(finding, status);
+    const errorCode = warningCodeOf(finding, status, name);
     if (errorCode === undefined) continue;
     const { code, subject = "" } = finding;
     warnings.note(`${code} ${subject} ${name === undefined}`, name, (groups) =>
@@ -50,12 +50,15 @@ function warningOf({ code, message, remedy }: Finding, errorCode: ErrorCode, pla
 function warningCodeOf(
   { code, subject }: Finding,
   { strain, overload }: ReplicaStatus,
+  name: string | undefined,
 ): ErrorCode | undefined {
   const { applyStalledMs, runningCall } = strain;
   if (code === "snapshot_failing") return "snapshot_failed";
   if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =
     code === "apply_blocks" ||
+    // All groups share the pool, so the catalog speaks for them.
+    (code === "thread_pool_full" && name === undefined) ||
     (code === "apply_stalled" &&
       applyStalledMs >= (runningCall === "restore" ? restoreMs : patienceMs)) ||
     // A move has its warning once it is overdue.

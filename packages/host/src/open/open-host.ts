@@ -108,6 +108,7 @@ function catalogOptionsOf(options: OpenHostOptions) {
     random,
     signal,
     handOverWhenSlow: options.limits?.handOverWhenSlow !== false,
+    poolWaitMs: options.limits?.poolWaitMs,
     leadsAlone: true,
     leadsFirst: id === Math.min(...voters),
     flightRecorderBytes: 0,

@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { type FileHandle, link, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { asError, ignoreError, messageOf, punctuated, RaftError } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
-import { NodeDisk } from "../disk/disk.ts";
+import { syncDirectory } from "../disk/disk.ts";
+import { called, callsFor, type FileCalls } from "../disk/file-calls.ts";
 import { systemCode } from "../system/system-code.ts";
 import { MountCalls } from "../thread/mount-watch.ts";
 import { withoutMiddles } from "./piles.ts";
@@ -47,7 +47,7 @@ const remedies: Readonly<Record<string, string>> = {
  */
 export class DirectoryTarget implements BackupTarget {
   readonly #directory: string;
-  /** A network file system that hangs must hold only one of the threads that the log needs as well. */
+  /** A network file system that hangs must hold only one thread, since the log may need the others. */
   readonly #calls = new SerialQueue();
   readonly #mount = new MountCalls();
   #waitingCount = 0;
@@ -61,12 +61,17 @@ export class DirectoryTarget implements BackupTarget {
   async list(): Promise<{ name: string; bytes: number }[]> {
     const files: { name: string; bytes: number }[] = [];
     const changedAt = new Map<string, number>();
-    const names = await this.#call(() => readdir(this.#directory));
+    const entries = await this.#call((calls) =>
+      called(calls, "readdir", [this.#directory, { withFileTypes: true }]),
+    );
+    const names = entries.map(({ name }) => name);
     const lasting = withoutMiddles(names.filter((name) => /\.(json|snap|abandoned)$/.test(name)));
     const temporary = names.filter((name) => temporaryPattern.test(name));
     for (const name of [...lasting, ...temporary.slice(0, temporaryCountMax)]) {
       const path = join(this.#directory, name);
-      const found = await this.#call(() => stat(path).catch(unless("ENOENT")));
+      const found = await this.#call((calls) =>
+        called(calls, "stat", [path]).catch(unless("ENOENT")),
+      );
       if (found === undefined || !found.isFile()) continue;
       changedAt.set(name, found.mtimeMs);
       if (!name.endsWith(".tmp")) files.push({ name, bytes: found.size });
@@ -85,25 +90,33 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   read(name: string, offset: number, length: number): Promise<Uint8Array> {
-    return this.#call(async () => {
-      const file = await open(join(this.#directory, name), "r");
+    return this.#call(async (calls) => {
+      const fd = await called(calls, "open", [join(this.#directory, name), "r", 0]);
       try {
         const bytes = new Uint8Array(length);
         for (let filled = 0; filled < length;) {
-          const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
-          if (bytesRead === 0) throw new Error(`${name} has become shorter`);
-          filled += bytesRead;
+          const count = await called(calls, "read", [
+            fd,
+            bytes,
+            filled,
+            length - filled,
+            offset + filled,
+          ]);
+          if (count === 0) throw new Error(`${name} has become shorter`);
+          filled += count;
         }
         return bytes;
       } finally {
-        await file.close();
+        await called(calls, "close", [fd]);
       }
     });
   }
 
   async create(name: string, chunks: AsyncIterable<Uint8Array>, bytes: number): Promise<boolean> {
     const temporaryName = `.${name}.${randomBytes(8).toString("hex")}.tmp`;
-    const file = await this.#call(() => open(join(this.#directory, temporaryName), "wx", 0o640));
+    const file = await this.#call((calls) =>
+      createFile(calls, join(this.#directory, temporaryName)),
+    );
     let isNew: boolean;
     try {
       await this.#fill(file, chunks);
@@ -111,19 +124,21 @@ export class DirectoryTarget implements BackupTarget {
     } finally {
       await this.remove(temporaryName).catch(ignoreError);
     }
-    if (isNew) await this.#call(() => this.#syncNames());
+    if (isNew) await this.#call((calls) => this.#syncNames(calls));
     return isNew;
   }
 
   remove(name: string): Promise<void> {
-    return this.#call(() => unlink(join(this.#directory, name)).catch(unless("ENOENT")));
+    return this.#call((calls) =>
+      called(calls, "unlink", [join(this.#directory, name)]).catch(unless("ENOENT")),
+    );
   }
 
   /** Gives the complete file `temporary` the name `name` as well, unless that is taken. */
   async #publish(temporary: string, name: string, bytes: number): Promise<boolean> {
     const [from, to] = [join(this.#directory, temporary), join(this.#directory, name)];
     try {
-      await this.#call(() => link(from, to));
+      await this.#call((calls) => called(calls, "link", [from, to]));
       return (this.#hasLinks = true);
     } catch (error) {
       if (causeOf(error) === "EEXIST") return false;
@@ -131,7 +146,7 @@ export class DirectoryTarget implements BackupTarget {
     }
     // `copyFile` would change the mode, which such a mount may refuse. The copy can be seen before it is
     // whole, in which case its checksums show that it is damaged.
-    const file = await this.#call(() => open(to, "wx", 0o640).catch(unless("EEXIST")));
+    const file = await this.#call((calls) => createFile(calls, to).catch(unless("EEXIST")));
     if (file === undefined) return false;
     await this.#fill(file, this.#piecesOf(temporary, bytes)).catch(async (error: unknown) => {
       // On a mounted bucket, the name may have gone to another instance, whose claim must stay.
@@ -148,30 +163,31 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   /** Some mounts cannot sync a directory, and leave its names to their server. */
-  async #syncNames(): Promise<void> {
-    await new NodeDisk(this.#directory).syncDirectory().catch((error: unknown) => {
+  async #syncNames(calls: FileCalls): Promise<void> {
+    await syncDirectory(this.#directory, false, calls).catch((error: unknown) => {
       if (!["EINVAL", "ENOTSUP", "ENOSYS"].includes(causeOf(error))) throw error;
     });
   }
 
   /** Writes `chunks` durably, and closes the file whatever happens. */
-  async #fill(file: FileHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #fill(file: NewFile, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const { calls, fd } = file;
     let unsyncedBytes = 0;
     try {
       for await (const chunk of chunks) {
-        await this.#call(() => file.writeFile(chunk));
+        await this.#call(() => append(file, chunk));
         unsyncedBytes += chunk.length;
         if (unsyncedBytes < syncBytes || !this.#hasLinks) continue;
-        await this.#call(() => file.datasync());
+        await this.#call(() => called(calls, "fdatasync", [fd]));
         unsyncedBytes = 0;
       }
-      await this.#call(() => file.sync());
+      await this.#call(() => called(calls, "fsync", [fd]));
     } finally {
-      await this.#calls.take(() => this.#mount.track(file.close()));
+      await this.#calls.take(() => this.#mount.track(called(calls, "close", [fd])));
     }
   }
 
-  async #call<Result>(work: () => Promise<Result>): Promise<Result> {
+  async #call<Result>(work: (calls: FileCalls) => Promise<Result>): Promise<Result> {
     if (this.#waitingCount >= waitingCountMax) {
       throw new RaftError(
         "busy",
@@ -180,7 +196,7 @@ export class DirectoryTarget implements BackupTarget {
     }
     this.#waitingCount += 1;
     try {
-      return await this.#calls.take(() => this.#mount.track(work()));
+      return await this.#calls.take(() => this.#mount.track(work(callsFor("backup"))));
     } catch (cause) {
       const remedy = remedies[systemCode(cause)];
       const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
@@ -190,6 +206,24 @@ export class DirectoryTarget implements BackupTarget {
     } finally {
       this.#waitingCount -= 1;
     }
+  }
+}
+
+/** A file that is being written, and where it was opened. */
+interface NewFile {
+  readonly calls: FileCalls;
+  readonly fd: number;
+}
+
+async function createFile(calls: FileCalls, path: string): Promise<NewFile> {
+  return { calls, fd: await called(calls, "open", [path, "wx", 0o640]) };
+}
+
+async function append({ calls, fd }: NewFile, bytes: Uint8Array): Promise<void> {
+  for (let done = 0; done < bytes.length;) {
+    const count = await called(calls, "writev", [fd, [bytes.subarray(done)], null]);
+    if (count === 0) throw new Error("nothing was written");
+    done += count;
   }
 }
 

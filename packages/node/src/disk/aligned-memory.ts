@@ -1,7 +1,7 @@
-import fs from "node:fs";
 import { ignoreError } from "@quorate/core";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import type { FileCalls } from "./file-calls.ts";
 
 /** The unit of direct writes: a page of the cache, which a write through the cache rewrites whole as well. */
 export const blockBytes = 4096;
@@ -18,6 +18,7 @@ const allocationBytes = 16;
 
 /** An open file that takes direct reads, and has at least one block. */
 interface Probe {
+  readonly calls: FileCalls;
   readonly fd: number;
   readonly path: string;
 }
@@ -95,7 +96,9 @@ async function restock({ bytes, free }: Shelf, probe: Probe): Promise<boolean> {
  * the system takes one.
  */
 async function allocate(bytes: number, probe: Probe): Promise<Buffer | undefined> {
-  const memory = Buffer.allocUnsafeSlow(bytes + blockBytes);
+  const memory = probe.calls.needsSharedMemory
+    ? Buffer.from(new SharedArrayBuffer(bytes + blockBytes))
+    : Buffer.allocUnsafeSlow(bytes + blockBytes);
   // Downwards: large allocations tend to begin just after the start of a page, so the first try is a page.
   for (let start = blockBytes - allocationBytes; start >= 0; start -= allocationBytes) {
     if (await readsTo(probe, memory, start)) return memory.subarray(start, start + bytes);
@@ -104,9 +107,9 @@ async function allocate(bytes: number, probe: Probe): Promise<Buffer | undefined
 }
 
 /** Whether the first block of the file can be read to `start` of `memory`. */
-function readsTo({ fd, path }: Probe, memory: Buffer, start: number): Promise<boolean> {
+function readsTo({ calls, fd, path }: Probe, memory: Buffer, start: number): Promise<boolean> {
   return new Promise((done, fail) => {
-    fs.read(fd, memory, start, blockBytes, 0, (error, count) => {
+    calls.call("read", [fd, memory, start, blockBytes, 0], (error, count) => {
       if (!error || systemCode(error) === "EINVAL") done(!error && count === blockBytes);
       else fail(storageError(`read ${path}`, error));
     });

@@ -3,6 +3,7 @@ import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memory.ts";
+import { callsFor, type FileCalls } from "./file-calls.ts";
 
 /** How much memory is filled in order to fill any length of a file. */
 export const fillPieceBytes: number = 256 * 1024;
@@ -15,13 +16,16 @@ export function takesDirectWrites(directory: string): Promise<boolean> {
   return new Promise((done) => {
     if (process.platform !== "linux" || !(fs.constants.O_DIRECT > 0)) return done(false);
     if (booleanOf(environmentVariable("QUORATE_DIRECT_WRITES")) === false) return done(false);
-    fs.statfs(directory, (error, stats) => done(!error && fileSystems.has(stats.type)));
+    callsFor("data").call("statfs", [directory], (error, stats) =>
+      done(!error && fileSystems.has(stats.type)),
+    );
   });
 }
 
 /** What a direct writer needs of its file. */
 export interface DirectDeps {
   readonly path: string;
+  readonly calls: FileCalls;
   size(): Promise<number>;
   readCached(offset: number, length: number): Promise<Uint8Array>;
   /** Writes durably through the cache. */
@@ -29,7 +33,9 @@ export interface DirectDeps {
 }
 
 /** Shared by all files of the process: a host has a thousand logs, of which few write much at a time. */
-const aligned = new AlignedMemory();
+const privateMemory = new AlignedMemory();
+/** The same for the files of other threads. */
+const sharedMemory = new AlignedMemory();
 
 /**
  * Fills a file, and writes over its fill from start to end, past the page cache: that takes half the
@@ -44,6 +50,7 @@ export class DirectWriter {
   /** The file, opened with `O_DIRECT` and `O_DSYNC`. */
   readonly fd: number;
   readonly #deps: DirectDeps;
+  readonly #aligned: AlignedMemory;
   /** Undefined until it is needed. */
   #own: Buffer | undefined;
   #isRefused = false;
@@ -60,7 +67,8 @@ export class DirectWriter {
   constructor(fd: number, deps: DirectDeps) {
     this.fd = fd;
     this.#deps = deps;
-    aligned.join();
+    this.#aligned = deps.calls.needsSharedMemory ? sharedMemory : privateMemory;
+    this.#aligned.join();
   }
 
   /** The file is changed in another way. That may be from lent memory, so nobody else gets it. */
@@ -75,9 +83,9 @@ export class DirectWriter {
   release(): void {
     // This comes first: what is lent stays the caller's, who may write it again through another descriptor.
     this.#refuse();
-    if (this.#own !== undefined) aligned.giveBack(this.#own);
+    if (this.#own !== undefined) this.#aligned.giveBack(this.#own);
     this.#own = undefined;
-    aligned.leave();
+    this.#aligned.leave();
   }
 
   /** Memory from which `write` takes `length` bytes for `offset` without a copy, if there is any. */
@@ -88,7 +96,7 @@ export class DirectWriter {
     }
     const headBytes = offset % blockBytes;
     if (headBytes + length > shortBytes) {
-      return this.#lend(offset, length, aligned.take(headBytes + length));
+      return this.#lend(offset, length, this.#aligned.take(headBytes + length));
     }
     if (offset + length - this.#start > shortBytes) {
       own.copyWithin(0, offset - headBytes - this.#start, offset - this.#start);
@@ -111,14 +119,18 @@ export class DirectWriter {
       const start = this.#long === undefined ? offset - headBytes - this.#start : 0;
       const length = Math.ceil((headBytes + bytes.length) / blockBytes) * blockBytes;
       memory.fill(fill, start + headBytes + bytes.length, start + length);
-      fs.write(this.fd, memory, start, length, offset - headBytes, (error, count) => {
-        if (this.#hasFailed(error)) return fail(storageError(`write ${this.#deps.path}`, error));
-        if (error || count !== length) return done(this.#deps.writeCached(offset, [bytes]));
-        this.#end = offset + bytes.length;
-        this.#lent = undefined;
-        if (this.#long !== undefined) this.#giveBack(this.#long, offset - headBytes, length);
-        done();
-      });
+      this.#deps.calls.call(
+        "write",
+        [this.fd, memory, start, length, offset - headBytes],
+        (error, count) => {
+          if (this.#hasFailed(error)) return fail(storageError(`write ${this.#deps.path}`, error));
+          if (error || count !== length) return done(this.#deps.writeCached(offset, [bytes]));
+          this.#end = offset + bytes.length;
+          this.#lent = undefined;
+          if (this.#long !== undefined) this.#giveBack(this.#long, offset - headBytes, length);
+          done();
+        },
+      );
     });
   }
 
@@ -133,8 +145,8 @@ export class DirectWriter {
     if (memory === undefined) return false;
     const pieces = repeated(memory.fill(fill), length);
     return await new Promise((done, fail) => {
-      fs.writev(this.fd, pieces, offset, (error, count) => {
-        aligned.giveBack(memory);
+      this.#deps.calls.call("writev", [this.fd, pieces, offset], (error, count) => {
+        this.#aligned.giveBack(memory);
         if (this.#hasFailed(error)) fail(storageError(`write ${this.#deps.path}`, error));
         else done(!error && count === length);
       });
@@ -162,7 +174,7 @@ export class DirectWriter {
     if (this.#own !== undefined) long.copy(this.#own, 0, length - blockBytes, length);
     this.#start = offset + length - blockBytes;
     this.#long = undefined;
-    aligned.giveBack(long);
+    this.#aligned.giveBack(long);
   }
 
   /** Like `write`, for bytes that are not in their place, or too many for one piece. */
@@ -207,7 +219,8 @@ export class DirectWriter {
   /** A piece of at least `bytes`; undefined if this file takes no direct writes. */
   async #get(bytes: number): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
-    const piece = await aligned.get(bytes, { fd: this.fd, path: this.#deps.path });
+    const { calls, path } = this.#deps;
+    const piece = await this.#aligned.get(bytes, { calls, fd: this.fd, path });
     if (piece === undefined) this.#refuse();
     return piece;
   }

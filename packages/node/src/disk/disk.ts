@@ -2,13 +2,22 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
-import { isPlainName } from "@quorate/wal";
+import { isPlainName, parseFileName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
 import { storageError, syncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
 import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
+import {
+  called,
+  callsFor,
+  callsForLog,
+  type FileCalls,
+  poolCalls,
+  poolWatch,
+} from "./file-calls.ts";
+import { SegmentFile } from "./segment-file.ts";
 
 /**
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
@@ -52,29 +61,33 @@ export class NodeDisk implements Disk {
   }
 
   async list(): Promise<readonly string[]> {
-    const found = await called<fs.Dirent[]>(
-      (done) => fs.readdir(this.#directory, { withFileTypes: true }, done),
+    const found = await called(
+      callsFor("data"),
+      "readdir",
+      [this.#directory, { withFileTypes: true }],
       (error) => storageError(`list ${this.#directory}`, error),
     );
     return found.filter((file) => file.isFile() && isPlainName(file.name)).map((file) => file.name);
   }
 
   async create(name: string): Promise<DiskFile> {
-    return this.#open(this.#path(name), "wx+", "create");
+    return this.#open(name, "wx+", "create");
   }
 
   async open(name: string): Promise<DiskFile> {
-    return this.#open(this.#path(name), "r+", "open");
+    return this.#open(name, "r+", "open");
   }
 
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#path(from), this.#path(to)];
-    return changeName(`rename ${source} to ${target}`, (done) => fs.rename(source, target, done));
+    return changeName(`rename ${source} to ${target}`, () =>
+      called(callsFor("data"), "rename", [source, target]),
+    );
   }
 
   async remove(name: string): Promise<void> {
     const path = this.#path(name);
-    return changeName(`remove ${path}`, (done) => fs.unlink(path, done));
+    return changeName(`remove ${path}`, () => called(callsFor("data"), "unlink", [path]));
   }
 
   syncDirectory(): Promise<void> {
@@ -84,40 +97,49 @@ export class NodeDisk implements Disk {
   isOutOfFiles(): Promise<boolean> {
     return new Promise((done) => {
       // Some file systems have no limit, and say that there are 0 in total.
-      fs.statfs(this.#directory, (error, stats) => {
-        done(error === null && stats.files > 0 && stats.ffree === 0);
+      callsFor("data").call("statfs", [this.#directory], (error, stats) => {
+        done(!error && stats.files > 0 && stats.ffree === 0);
       });
     });
   }
 
   freeBytes(): Promise<number> {
     return new Promise((done) => {
-      fs.statfs(this.#directory, (error, stats) => {
-        if (hasFailed(error) || !(stats.blocks * stats.bsize > 0)) done(Infinity);
+      callsFor("data").call("statfs", [this.#directory], (error, stats) => {
+        if (error || !(stats.blocks * stats.bsize > 0)) done(Infinity);
         // Whoever still writes when nothing is available may use the blocks that are kept for root.
         else done((stats.bavail > 0 ? stats.bavail : stats.bfree) * stats.bsize);
       });
     });
   }
 
+  async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
+    const path = this.#path(name);
+    const file = await this.#openOn(callsFor("data"), path, flags, verb);
+    const logCalls = parseFileName(name)?.kind === "wal" ? await callsForLog() : undefined;
+    // If this fails, as for want of descriptors, the first handle takes the appends too.
+    const appending =
+      logCalls && (await this.#openOn(logCalls, path, "r+", verb).catch(ignoreError));
+    return appending === undefined ? file : new SegmentFile(file, appending);
+  }
+
   /** Like `openFile`, for a file that batches are appended to. */
-  async #open(path: string, flags: string, verb: string): Promise<DiskFile> {
+  async #openOn(calls: FileCalls, path: string, flags: string, verb: string): Promise<NodeFile> {
     const isDirect = await (this.#takesDirectWrites ??= takesDirectWrites(this.#directory));
-    const fd = await openDescriptor(path, flags, verb);
+    const fd = await openDescriptor(calls, path, flags, verb);
     try {
       if (isDeno()) return new NodeFile(path, fd, { writer: await openDenoWriter(path, verb) });
       // On other platforms, the flag is unknown, or reaches only the disk's own cache.
-      if (process.platform !== "linux") return new NodeFile(path, fd);
+      if (process.platform !== "linux") return new NodeFile(path, fd, { calls });
       const { O_WRONLY, O_RDWR, O_DSYNC, O_DIRECT } = fs.constants;
       const directFd = isDirect
-        ? await openDescriptor(path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(ignoreError)
+        ? await openDescriptor(calls, path, O_RDWR | O_DSYNC | O_DIRECT, verb).catch(ignoreError)
         : undefined;
-      if (directFd !== undefined) return new NodeFile(path, fd, { directFd });
-      return new NodeFile(path, fd, {
-        syncedFd: await openDescriptor(path, O_WRONLY | O_DSYNC, verb),
-      });
+      if (directFd !== undefined) return new NodeFile(path, fd, { calls, directFd });
+      const syncedFd = await openDescriptor(calls, path, O_WRONLY | O_DSYNC, verb);
+      return new NodeFile(path, fd, { calls, syncedFd });
     } catch (error) {
-      fs.closeSync(fd);
+      await called(calls, "close", [fd]).catch(ignoreError);
       throw error;
     }
   }
@@ -128,33 +150,10 @@ export class NodeDisk implements Disk {
   }
 }
 
-/** What a function of `node:fs` passes to its callback first: for no error, Deno passes `undefined`. */
-type FsError = NodeJS.ErrnoException | null | undefined;
-
-function hasFailed(error: FsError): error is NodeJS.ErrnoException {
-  return error !== null && error !== undefined;
-}
-
-/** The result that `call` passes to its callback. Rejects with what `explain` makes of an error. */
-function called<T = void>(
-  call: (callback: (error: FsError, result: T) => void) => void,
-  explain: (error: NodeJS.ErrnoException) => Error,
-): Promise<T> {
-  return new Promise((done, fail) => {
-    call((error, result) => {
-      if (hasFailed(error)) fail(explain(error));
-      else done(result);
-    });
-  });
-}
-
 /** Renames or removes a file by `call`. `doing` is for `storageError`. */
-async function changeName(
-  doing: string,
-  call: (callback: (error: FsError) => void) => void,
-): Promise<void> {
+async function changeName(doing: string, call: () => Promise<void>): Promise<void> {
   try {
-    await despiteReaders(() => called(call, (error) => error));
+    await despiteReaders(call);
   } catch (error) {
     throw storageError(doing, error);
   }
@@ -163,8 +162,10 @@ async function changeName(
 /** Up to this many bytes, joining many chunks is cheaper than handing each one to the kernel. */
 const joinBytesMax = 65_536;
 
-/** A second handle of a file, for writes. There is at most one. */
-interface WritingHandle {
+/** Where a file was opened, and its second handle, for writes. There is at most one such handle. */
+interface Handles {
+  /** @default poolCalls */
+  readonly calls?: FileCalls;
   /** Each write is durable when it completes. */
   readonly syncedFd?: number;
   /** A descriptor whose writes are durable when they complete, and bypass the page cache. */
@@ -176,14 +177,20 @@ interface WritingHandle {
 export class NodeFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
-  /** See `WritingHandle`. */
+  readonly #calls: FileCalls;
+  /** See `Handles`. */
   readonly #syncedFd: number | undefined;
   readonly #direct: DirectWriter | undefined;
   /** If there is one, it makes all writes. */
   readonly #writer: DenoWriter | undefined;
   #open = true;
 
-  constructor(path: string, fd: number, { syncedFd, directFd, writer }: WritingHandle = {}) {
+  constructor(
+    path: string,
+    fd: number,
+    { calls = poolCalls, syncedFd, directFd, writer }: Handles = {},
+  ) {
+    this.#calls = calls;
     this.#writer = writer;
     this.#path = path;
     this.#fd = fd;
@@ -191,6 +198,7 @@ export class NodeFile implements DiskFile {
     if (directFd === undefined) return;
     this.#direct = new DirectWriter(directFd, {
       path,
+      calls,
       size: () => this.size(),
       readCached: (offset, length) => this.read(offset, length),
       writeCached: (offset, chunks) => this.writeSynced(offset, chunks),
@@ -199,9 +207,8 @@ export class NodeFile implements DiskFile {
 
   async size(): Promise<number> {
     const fd = this.#descriptor();
-    const { size } = await called<fs.Stats>(
-      (done) => fs.fstat(fd, done),
-      (error) => storageError(`measure ${this.#path}`, error),
+    const { size } = await called(this.#calls, "fstat", [fd], (error) =>
+      storageError(`measure ${this.#path}`, error),
     );
     return size;
   }
@@ -232,6 +239,12 @@ export class NodeFile implements DiskFile {
    * long as a separate write and sync, each of which waits for a thread.
    */
   writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void> {
+    const onEnded = this.#calls === poolCalls ? poolWatch.beforeWrite() : undefined;
+    const writing = this.#writeSynced(offset, chunks, fill);
+    return onEnded === undefined ? writing : writing.finally(onEnded);
+  }
+
+  #writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void> {
     const bytes = chunks.length === 1 && this.#open ? chunks[0] : undefined;
     if (this.#direct !== undefined && bytes !== undefined && fill !== undefined) {
       return this.#direct.write(offset, bytes, fill);
@@ -268,24 +281,21 @@ export class NodeFile implements DiskFile {
       };
       if (this.#writer !== undefined) return this.#writer.writev(chunks, offset, onWritten);
       const isJoined = chunks.length > 1 && bytes <= joinBytesMax;
-      fs.writev(fd, isJoined ? [Buffer.concat(chunks, bytes)] : chunks, offset, onWritten);
+      const joined = isJoined ? [Buffer.concat(chunks, bytes)] : chunks;
+      this.#calls.call("writev", [fd, joined, offset], onWritten);
     });
   }
 
   async sync(): Promise<void> {
     const fd = this.#descriptor();
-    return called(
-      (done) => fs.fdatasync(fd, done),
-      (error) => syncError(this.#path, error),
-    );
+    return called(this.#calls, "fdatasync", [fd], (error) => syncError(this.#path, error));
   }
 
   async truncate(size: number): Promise<void> {
     const fd = this.#descriptor();
     this.#direct?.forget();
-    return called(
-      (done) => fs.ftruncate(fd, size, done),
-      (error) => storageError(`truncate ${this.#path}`, error),
+    return called(this.#calls, "ftruncate", [fd, size], (error) =>
+      storageError(`truncate ${this.#path}`, error),
     );
   }
 
@@ -298,17 +308,15 @@ export class NodeFile implements DiskFile {
   }
 
   #close(fd: number): Promise<void> {
-    return called(
-      (done) => fs.close(fd, done),
-      (error) => storageError(`close ${this.#path}`, error),
+    return called(this.#calls, "close", [fd], (error) =>
+      storageError(`close ${this.#path}`, error),
     );
   }
 
   #readSome(into: Uint8Array, start: number, position: number): Promise<number> {
     const fd = this.#descriptor();
-    return called<number>(
-      (done) => fs.read(fd, into, start, into.length - start, position, done),
-      (error) => storageError(`read ${this.#path}`, error),
+    return called(this.#calls, "read", [fd, into, start, into.length - start, position], (error) =>
+      storageError(`read ${this.#path}`, error),
     );
   }
 
@@ -336,7 +344,8 @@ export function dropBytes(chunks: readonly Uint8Array[], count: number): Uint8Ar
 
 /** Like `open` of `node:fs`. Fails with `disk_full` or `storage_failed`: "cannot `verb` `path`". */
 export async function openFile(path: string, flags: string, verb: string): Promise<DiskFile> {
-  return new NodeFile(path, await openDescriptor(path, flags, verb));
+  const calls = callsFor("data");
+  return new NodeFile(path, await openDescriptor(calls, path, flags, verb), { calls });
 }
 
 function openDenoWriter(path: string, verb: string): Promise<DenoWriter> {
@@ -345,10 +354,14 @@ function openDenoWriter(path: string, verb: string): Promise<DenoWriter> {
   });
 }
 
-function openDescriptor(path: string, flags: string | number, verb: string): Promise<number> {
-  return called<number>(
-    (done) => fs.open(path, flags, 0o644, done),
-    (error) => storageError(`${verb} ${path}`, error),
+function openDescriptor(
+  calls: FileCalls,
+  path: string,
+  flags: string | number,
+  verb: string,
+): Promise<number> {
+  return called(calls, "open", [path, flags, 0o644], (error) =>
+    storageError(`${verb} ${path}`, error),
   );
 }
 
@@ -360,10 +373,7 @@ async function mkdir(path: string): Promise<string | undefined> {
   const parent = dirname(path);
   const above = parent === path || (await isDirectory(parent)) ? undefined : await mkdir(parent);
   try {
-    await called(
-      (done) => fs.mkdir(path, done),
-      (error) => error,
-    );
+    await fs.promises.mkdir(path);
     return above ?? path;
   } catch (error) {
     if (await isDirectory(path)) return above;
@@ -373,25 +383,29 @@ async function mkdir(path: string): Promise<string | undefined> {
 
 function isDirectory(path: string): Promise<boolean> {
   return new Promise((done) => {
-    fs.stat(path, (error, found) => done(!hasFailed(error) && found.isDirectory()));
+    fs.stat(path, (error, found) => done(!error && found.isDirectory()));
   });
 }
 
 /** Makes the names in `path` durable. If `lenient`, skips a directory that it is not allowed to read. */
-function syncDirectory(path: string, lenient: boolean): Promise<void> {
+export function syncDirectory(
+  path: string,
+  lenient: boolean,
+  calls: FileCalls = callsFor("data"),
+): Promise<void> {
   // Windows refuses to sync a directory that is open for reading. It makes names durable with the metadata
   // of the volume.
   if (process.platform === "win32") return Promise.resolve();
   return new Promise((done, fail) => {
-    fs.open(path, "r", (openError, fd) => {
-      if (hasFailed(openError)) {
+    calls.call("open", [path, "r", 0], (openError, fd) => {
+      if (openError) {
         if (lenient && systemCode(openError) === "EACCES") done();
         else fail(syncError(path, openError));
         return;
       }
-      fs.fsync(fd, (error) => {
-        fs.close(fd, () => {
-          if (hasFailed(error)) fail(syncError(path, error));
+      calls.call("fsync", [fd], (error) => {
+        calls.call("close", [fd], () => {
+          if (error) fail(syncError(path, error));
           else done();
         });
       });

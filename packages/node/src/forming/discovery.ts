@@ -232,7 +232,9 @@ function oneAtATime<Result>(
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         timers.delete(timer);
-        reject(new Error(`no answer within ${findMs / 1000} s`));
+        const causes =
+          "because a name server is slow, or other work fills the thread pool of Node.js";
+        reject(new Error(`no answer within ${findMs / 1000} s, ${causes}`));
       }, findMs);
       timers.add(timer);
       void result.then(resolve, reject).finally(() => {

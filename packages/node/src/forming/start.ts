@@ -13,6 +13,7 @@ import type { Proxies } from "../backup/proxies.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import { NodeDisk } from "../disk/disk.ts";
+import { poolWaitMs } from "../disk/file-calls.ts";
 import { checkNotOfHost } from "../disk/host-directory.ts";
 import { recordFailure } from "../disk/flight-files.ts";
 import { refusal } from "../disk/new-directory.ts";
@@ -282,6 +283,7 @@ function newInstance<Query, Answer>(
     expectsReplacements: discovery?.isDynamic,
     stateMachine,
     disk: home.disk,
+    poolWaitMs,
     buffers: nodeBuffers(),
     clock: new NodeClock(),
     random: new NodeRandom(),

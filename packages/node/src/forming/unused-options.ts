@@ -72,6 +72,7 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
   onMissing: true,
   onMended: true,
   onFunctionError: true,
+  poolWaitMs: true,
   tickMs: true,
   callTimeoutMs: true,
   memberTimeoutMs: true,

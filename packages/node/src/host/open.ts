@@ -24,6 +24,7 @@ import {
 import { GuestClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { openFileCountMax } from "../system/machine.ts";
+import { poolWaitMs } from "../disk/file-calls.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { guardedListener, sectionOfWarning, warnThrough } from "../system/warnings.ts";
@@ -107,6 +108,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
       isMemoryFull: shared(isMemoryFull, clock),
       ...limits,
       onFunctionError: warn,
+      poolWaitMs,
     },
     onError: (error) => warn(aboutGroups(error)),
     network,

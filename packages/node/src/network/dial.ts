@@ -22,7 +22,10 @@ export function dial(
   const socket =
     tls?.connect(address, lookup) ?? net.connect({ ...address, ...socketOptions, lookup });
   let missing = net.isIP(address.host) === 0 ? `address for ${address.host}` : "connection";
-  let advice = missing === "connection" ? "" : "; check the name servers of this machine";
+  let advice =
+    missing === "connection"
+      ? ""
+      : "; check the name servers of this machine, and whether other work fills the thread pool of Node.js";
   const deadline = setTimeout(() => {
     socket.destroy(new Error(`no ${missing} within ${Math.round(timeoutMs)} ms${advice}`));
   }, timeoutMs);

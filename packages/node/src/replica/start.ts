@@ -23,6 +23,7 @@ import {
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import type { DirectoryLock } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
+import { poolWaitMs } from "../disk/file-calls.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
 import { nodeBuffers } from "../network/buffers.ts";
 import { TcpNetwork } from "../network/tcp.ts";
@@ -160,7 +161,7 @@ export async function openInDirectory<Query, Answer>(
   const lock =
     typeof dataDir === "string" ? await claimDirectory(dataDir, options.signal) : dataDir;
   try {
-    const replica = await openOnDisk(new NodeDisk(lock.path), options);
+    const replica = await openOnDisk(new NodeDisk(lock.path), { ...options, poolWaitMs });
     const path = typeof dataDir === "string" ? dataDir : lock.path;
     return new LockedReplica(replica, lock, recordFailure(replica, path, onFlightRecord));
   } catch (error) {

@@ -61,6 +61,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   states_differ: { subject: "states", code: "diverged", afterCount: 1 },
   different_groups: { subject: "groups", code: "wrong_identity", afterCount: 2 },
   disk_full: { subject: "disk", code: "disk_full", afterCount: 1 },
+  thread_pool_full: { subject: "thread pool", code: "unavailable", afterCount: 3 },
   disk_stuck: { subject: "disk", code: "unavailable", afterCount: 5 },
   memory_low: { subject: "memory", code: "busy", afterCount: 2 },
   certificate_expires: { subject: "certificate", code: "unauthenticated", afterCount: 1 },

@@ -25,6 +25,7 @@ export const findingCodes = [
   "two_leaders",
   // What keeps the disk, the process or its connections from working, or will.
   "disk_full",
+  "thread_pool_full",
   "disk_stuck",
   "disk_slow",
   "memory_low",

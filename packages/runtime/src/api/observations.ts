@@ -156,6 +156,11 @@ export interface Strain {
    * its leadership if it leads.
    */
   readonly diskIsStuck: boolean;
+  /**
+   * How long a write waits for the thread pool, if other work of the process fills that.
+   * @internal
+   */
+  readonly poolWaitMs?: number | undefined;
   /** How long the disk has been full. */
   readonly diskFullMs: number;
   /** The longest delay of the event loop in about the last ten seconds. */

@@ -125,6 +125,7 @@ const strain: Field<"strain"> = objectOf({
   readStalledMs: figure,
   writingMs: figure,
   diskIsStuck: flag,
+  poolWaitMs: optional(figure),
   diskFullMs: figure,
   loopLateMs: figure,
 });

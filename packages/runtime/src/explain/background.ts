@@ -69,6 +69,7 @@ const ofProposals: Record<
 /** The findings under which every proposal may fail, so that a task's failure is no news. */
 const standstills: ReadonlySet<FindingCode> = new Set([
   "disk_full",
+  "thread_pool_full",
   "disk_stuck",
   "no_majority",
   "leader_silent",
@@ -98,7 +99,8 @@ function isExplained(
     return status.leader === none || codes.some((code) => standstills.has(code));
   }
   if (failureCount === 0) {
-    return codes.includes(reason.startsWith("`pin`") ? "apply_stalled" : "disk_stuck");
+    if (reason.startsWith("`pin`")) return codes.includes("apply_stalled");
+    return codes.includes("disk_stuck") || codes.includes("thread_pool_full");
   }
   if (peer === undefined) return reason.startsWith("disk_full") && codes.includes("disk_full");
   // A busy receiver is restoring an earlier snapshot, and says so itself if that takes too long.

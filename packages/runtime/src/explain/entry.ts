@@ -1,6 +1,7 @@
 import { committedIndex, type LogIndex, type NodeId, none, quorum, votersOf } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainLeader } from "./leader.ts";
+import { poolRemedy } from "./thread-pool.ts";
 import {
   contactOf,
   counted,
@@ -104,8 +105,14 @@ function holdUp(status: ReplicaStatus, voter: NodeId, target: LogIndex): string 
 
 function ownDisk({ state, strain }: ReplicaStatus): string {
   if (state === "full") return "its disk is full";
+  if (strain.poolWaitMs !== undefined) return "waiting for the thread pool, which is full";
   if (strain.diskIsStuck) return `its disk is stuck: a write has lasted ${span(strain.writingMs)}`;
   return "still being written to its disk";
+}
+
+function ownRemedy({ id, state, strain }: ReplicaStatus): string {
+  const isPool = state !== "full" && strain.poolWaitMs !== undefined;
+  return isPool ? poolRemedy : `Check the disk of node ${id}.`;
 }
 
 function remedyFor(status: ReplicaStatus, ids: readonly NodeId[], self: NodeId): string {
@@ -120,8 +127,9 @@ function remedyFor(status: ReplicaStatus, ids: readonly NodeId[], self: NodeId):
   if (silent.length > 0) {
     steps.push(`Check ${nodes(silent)} for a pause, an overload or a slow disk.`);
   }
-  const own = ids.includes(self) && (status.state === "full" || status.strain.diskIsStuck);
-  if (own) steps.push(`Check the disk of node ${self}.`);
+  const { diskIsStuck, poolWaitMs } = status.strain;
+  const isHeldUp = status.state === "full" || diskIsStuck || poolWaitMs !== undefined;
+  if (ids.includes(self) && isHeldUp) steps.push(ownRemedy(status));
   const rest = ids.filter(
     (id) => id !== self && (contactOf(status, id)?.stalledMs ?? 0) > status.electionTimeoutMs,
   );
@@ -151,7 +159,7 @@ export function notApplied(status: ReplicaStatus, index: LogIndex): Finding {
   }
   if (persistedIndex <= appliedIndex) {
     const message = `${waits}: the entries after that are not durable there, since ${ownDiskReason(status)}.`;
-    return { ...finding, message, remedy: `Check the disk of node ${id}.` };
+    return { ...finding, message, remedy: ownRemedy(status) };
   }
   if (strain.applyStalledMs <= electionTimeoutMs) {
     const message = `${waits}: its state machine is at work.`;
@@ -170,6 +178,7 @@ export function notApplied(status: ReplicaStatus, index: LogIndex): Finding {
 
 function ownDiskReason({ state, strain }: ReplicaStatus): string {
   if (state === "full") return "the disk is full";
+  if (strain.poolWaitMs !== undefined) return "the thread pool is full";
   return strain.diskIsStuck
     ? `the disk is stuck: a write has lasted ${span(strain.writingMs)}`
     : "they are being written";

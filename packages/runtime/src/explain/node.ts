@@ -2,6 +2,7 @@ import { type NodeId, none, punctuated } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { notApplied, notCommitted } from "./entry.ts";
 import { explainStateMachine } from "./state-machine.ts";
+import { explainThreadPool } from "./thread-pool.ts";
 import { contactOf, counted, nodes, spareVoters, span, votersIn } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 
@@ -111,6 +112,8 @@ function disk(status: ReplicaStatus): readonly Finding[] {
   const { id, state, strain, role, electionTimeoutMs } = status;
   const { writingMs, diskIsStuck } = strain;
   if (state === "full") return [diskFull(status)];
+  const pool = explainThreadPool(status);
+  if (pool !== undefined) return [pool];
   if (!diskIsStuck && writingMs <= electionTimeoutMs) return [];
   const lasts = `A write to the disk of node ${id} has lasted ${span(writingMs)}`;
   if (!diskIsStuck) {

@@ -34,7 +34,10 @@ export function explainOverload({
 }: ReplicaStatus): readonly Finding[] {
   const isStalled = Math.max(strain.commitStalledMs, strain.applyStalledMs) > electionTimeoutMs;
   if (overload === undefined || isStalled) return [];
-  const [name, remedy] = wordsFor(overload.bottleneck);
+  const isPool = overload.bottleneck === "disk" && strain.poolWaitMs !== undefined;
+  const [name, remedy] = isPool
+    ? ["the thread pool", "raise UV_THREADPOOL_SIZE"]
+    : wordsFor(overload.bottleneck);
   return [
     {
       code: "overloaded",

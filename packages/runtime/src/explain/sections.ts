@@ -6,6 +6,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
   ["a-member-has-stopped", "replica_failed", "replica_closed", "replica_removed"],
   ["there-are-two-groups", "different_groups", "two_leaders"],
   ["the-disk-is-full", "disk_full"],
+  ["the-thread-pool-is-full", "thread_pool_full"],
   ["the-disk-is-slow", "disk_stuck", "disk_slow"],
   ["the-store-refuses-writes-because-memory-is-full", "memory_low"],
   [

@@ -8,7 +8,12 @@ import { capitalized, named, spareVoters, votersIn } from "./words.ts";
 type Words = readonly [part: string, figure: string, check: string];
 
 const words: Readonly<Record<Bottleneck, Words>> = {
-  disk: ["disk", "a write takes", "Check what else uses that disk and whether it is throttled"],
+  disk: [
+    "disk",
+    "a write takes",
+    "Check what else uses that disk, whether it is throttled, and whether that process reports " +
+      "a full thread pool",
+  ],
   "state-machine": [
     "state machine",
     "a call of apply takes",
@@ -55,9 +60,18 @@ export function explainSlowness(status: ReplicaStatus): readonly Finding[] {
 
 type Description = Pick<Finding, "message" | "remedy" | "peers">;
 
+/** A leader learns only how long the writes of the others take, and not what they wait for. */
+function wordsOf({ id, cause }: SlowMember, status: ReplicaStatus): Words {
+  const isPool = cause === "disk" && id === status.id && status.strain.poolWaitMs !== undefined;
+  if (isPool) {
+    return ["log", "a write waits for the thread pool and takes", "Raise UV_THREADPOOL_SIZE"];
+  }
+  return Object.hasOwn(words, cause) ? words[cause] : unknownCause;
+}
+
 function aboutMember(slow: SlowMember, status: ReplicaStatus): Description {
   const { id, cause, ms, othersMs } = slow;
-  const [part, figure, check] = Object.hasOwn(words, cause) ? words[cause] : unknownCause;
+  const [part, figure, check] = wordsOf(slow, status);
   const name = named([id], status.forming?.instances);
   const onPurpose =
     cause === "network" && status.forming === undefined

@@ -35,6 +35,7 @@ export interface ObserverOptions {
   readonly proposalBytesMax: number;
   readonly unpersistedBytesMax: number;
   readonly unappliedBytesMax: number;
+  readonly poolWaitMs?: (() => number | undefined) | undefined;
   readonly raft: { readonly uncommittedBytesMax?: number };
 }
 
@@ -186,6 +187,7 @@ export class Observer {
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#options.tickMs,
       diskIsStuck: isStuck,
+      poolWaitMs: this.#options.poolWaitMs?.(),
       diskFullMs: this.#full.lastedMs(now),
       loopLateMs: Math.max(this.#late.worstMs, this.#late.beforeMs),
     };

@@ -220,6 +220,15 @@ export interface ReplicaOptions<Query, Answer>
   readonly onFunctionError?: ((error: unknown) => void) | undefined;
 
   /**
+   * Returns how long the writes of `disk` wait for a thread pool that other work fills, in milliseconds, if
+   * they do. That only serves to explain them.
+   *
+   * @default the disk is taken to be the cause of slow writes
+   * @internal
+   */
+  readonly poolWaitMs?: (() => number | undefined) | undefined;
+
+  /**
    * Aborts the start: reading and repairing the log, and restoring the state machine, whose chunks then end
    * in an error. The start rejects with `aborted`, and nothing is left open or half-repaired on the disk:
    * the next start continues from there. Has no effect once the replica has started: see `Replica.close`.
@@ -367,6 +376,7 @@ export function validateWithoutNetwork<Query, Answer>(
     signal: validateSignal(options.signal),
     observer: options.observer,
     onFunctionError: options.onFunctionError,
+    poolWaitMs: options.poolWaitMs,
     companion: options.companion,
     flightRecorderBytes: validateRecorderBytes(options.flightRecorderBytes ?? 4 * mebi),
     ...validateLogOptions(options),

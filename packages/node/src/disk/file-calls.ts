@@ -1,0 +1,123 @@
+// Node.js makes the calls of `node:fs` on a pool of four threads, which all threads of a process share. An
+// application can fill that pool, for example by hashing passwords. So the thread of a store has threads of
+// its own for files: see docs/internals/thread.md.
+import fs from "node:fs";
+import { PoolWatch } from "./pool-watch.ts";
+
+/** What is used of `fs.Stats`. */
+interface FileStats {
+  readonly size: number;
+  readonly mtimeMs: number;
+  isFile(): boolean;
+}
+
+/** The functions of `node:fs` that a member uses. A read or a write may take only some of the bytes. */
+interface FileFunctions {
+  open(path: string, flags: string | number, mode: number): number;
+  close(fd: number): void;
+  read(fd: number, into: Uint8Array, start: number, length: number, position: number): number;
+  write(fd: number, from: Uint8Array, start: number, length: number, position: number): number;
+  writev(fd: number, chunks: readonly Uint8Array[], position: number | null): number;
+  fdatasync(fd: number): void;
+  fsync(fd: number): void;
+  ftruncate(fd: number, size: number): void;
+  fstat(fd: number): FileStats;
+  stat(path: string): FileStats;
+  statfs(path: string): Omit<fs.StatsFs, "frsize">;
+  readdir(path: string, options: { withFileTypes: true }): { name: string; isFile(): boolean }[];
+  link(from: string, to: string): void;
+  rename(from: string, to: string): void;
+  unlink(path: string): void;
+}
+
+/** The name of a function of `node:fs`, its arguments, and its result. */
+export type CallName = keyof FileFunctions;
+/** See `CallName`. */
+export type ArgumentsOf<Name extends CallName> = Parameters<FileFunctions[Name]>;
+/** See `CallName`. */
+export type ResultOf<Name extends CallName> = ReturnType<FileFunctions[Name]>;
+
+/** A callback as `node:fs` calls it. For no error, Deno passes `undefined`. */
+export type FileCallback<Result> = (
+  error: NodeJS.ErrnoException | null | undefined,
+  result: Result,
+) => void;
+
+/** Makes calls of the file system without blocking. A descriptor is valid only where it was opened. */
+export interface FileCalls {
+  /** Whether only shared memory reaches the system as it is. Other memory is copied on the way. */
+  readonly needsSharedMemory: boolean;
+  call<Name extends CallName>(
+    name: Name,
+    args: ArgumentsOf<Name>,
+    done: FileCallback<ResultOf<Name>>,
+  ): void;
+}
+
+/** Makes a call, and rejects with what `explain` makes of its error. */
+export function called<Name extends CallName>(
+  calls: FileCalls,
+  name: Name,
+  args: ArgumentsOf<Name>,
+  explain: (error: NodeJS.ErrnoException) => Error = (error) => error,
+): Promise<ResultOf<Name>> {
+  return new Promise((done, fail) => {
+    calls.call(name, args, (error, result) => (error ? fail(explain(error)) : done(result)));
+  });
+}
+
+/** Measures how long the calls of `poolCalls` wait for a thread. */
+export const poolWatch: PoolWatch = new PoolWatch();
+
+/** The option `poolWaitMs` of a replica that keeps its log in files. */
+export function poolWaitMs(): number | undefined {
+  return poolWatch.waitMs();
+}
+
+/** The calls of `node:fs` itself, which wait for the thread pool. */
+export const poolCalls: FileCalls = {
+  needsSharedMemory: false,
+  call(name, args, done) {
+    const onEnded: typeof done = (error, result) => {
+      poolWatch.callCount -= 1;
+      done(error, result);
+    };
+    Reflect.apply(fs[name], fs, [...args, onEnded]);
+    poolWatch.callCount += 1;
+  },
+};
+
+/** A thread that makes calls of the file system, one at a time. It starts when it is first asked for. */
+export interface FileThread {
+  /** Returns the calls of the thread, unless it is not running yet, or cannot start. */
+  current(): FileCalls | undefined;
+  /** Like `current`, but waits while the thread starts. Never rejects. */
+  started(): Promise<FileCalls | undefined>;
+}
+
+/** The threads of a member. Each kind of work has one, so that no kind waits for a slow call of another. */
+export interface FileThreads {
+  /** For the appends to the log. */
+  readonly log: FileThread;
+  /** For all else in the data directory, such as snapshots and the preparation of segments. */
+  readonly data: FileThread;
+  /** For a backup directory, whose mount may hang. */
+  readonly backup: FileThread;
+}
+
+let ownThreads: FileThreads | undefined;
+
+/** Lets all disks and backup directories of the current thread use `threads`, or else the pool again. */
+export function useFileThreads(threads: FileThreads | undefined): void {
+  ownThreads = threads;
+}
+
+/** Returns the calls for a kind of work: those of its thread if that runs, and otherwise the pool's. */
+export function callsFor(kind: "data" | "backup"): FileCalls {
+  return ownThreads?.[kind].current() ?? poolCalls;
+}
+
+/** Resolves with the calls for appends to a log, if they have a thread of their own. */
+export async function callsForLog(): Promise<FileCalls | undefined> {
+  return ownThreads?.log.started();
+}

@@ -1,0 +1,73 @@
+import type * as fileSystem from "node:fs";
+import type * as threads from "node:worker_threads";
+
+/** What a thread for files is started with. */
+export interface FilePorts {
+  /** Carries one request at a time, and then its reply. The first reply says that the thread runs. */
+  readonly port: threads.MessagePort;
+  /** Set to 1 after each request. A thread wakes from `Atomics.wait` sooner than from its event loop. */
+  readonly signal: Int32Array;
+}
+
+/** The name of a function of `node:fs`, followed by its arguments. */
+type FileRequest = readonly [name: string, ...args: unknown[]];
+
+/** The figures of a file, of a name in a directory or of a file system. */
+export interface FileFacts {
+  readonly isRegular: boolean | undefined;
+}
+
+/** A result, or the fields of an error: a copy of the error itself would lose its code. */
+export type FileReply =
+  | number
+  | undefined
+  | { readonly result: FileFacts | FileFacts[] }
+  | { readonly error: { readonly message: string } };
+
+/** What a function of `node:fs` returns, as far as it matters here. */
+interface Found {
+  isFile?(): boolean;
+}
+
+/** Returns the program of a thread for files. */
+export function fileProgram(): string {
+  return `(${String(serveFiles)})(require("node:fs"), require("node:worker_threads"))`;
+}
+
+/** Makes the calls that arrive, for ever. It is evaluated from its text, so it uses nothing around it. */
+function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileWorker` passes it
+  const { port, signal } = worker.workerData as FilePorts;
+  /** A copy of an object has neither its methods nor, in Bun, the fields of its prototype. */
+  const fieldsOf = (from: object, names: string): object =>
+    Object.fromEntries(
+      names
+        .split(" ")
+        .flatMap((name): [string, unknown][] =>
+          name in from ? [[name, Reflect.get(from, name)]] : [],
+        ),
+    );
+  const factsOf = (found: Found): FileFacts => ({
+    isRegular: found.isFile?.(),
+    ...fieldsOf(found, "name size mtimeMs type bsize blocks bfree bavail files ffree"),
+  });
+  for (let reply: FileReply; ;) {
+    port.postMessage(reply);
+    while (Atomics.exchange(signal, 0, 0) === 0) Atomics.wait(signal, 0, 0);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the request precedes the signal
+    const { message } = worker.receiveMessageOnPort(port) as { message: FileRequest };
+    const [name, ...args] = message;
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileFunctions` lists the names
+    const call = Reflect.get(fs, `${name}Sync`) as (
+      ...given: unknown[]
+    ) => number | undefined | Found | Found[];
+    try {
+      const result = call(...args);
+      if (typeof result !== "object") reply = result;
+      else reply = { result: Array.isArray(result) ? result.map(factsOf) : factsOf(result) };
+    } catch (error) {
+      const fields = fieldsOf(new Object(error), "message code errno syscall path dest");
+      reply = { error: { message: String(error), ...fields } };
+    }
+  }
+}

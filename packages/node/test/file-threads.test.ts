@@ -1,0 +1,152 @@
+import { execFileSync } from "node:child_process";
+import fs from "node:fs";
+import { join } from "node:path";
+import { ManualClock } from "@quorate/runtime/testing";
+import { type Disk, openWal, type Wal } from "@quorate/wal";
+import { diskConformance, MemoryDisk } from "@quorate/wal/testing";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
+import { DirectoryTarget } from "../src/backup/directory.ts";
+import { openNodeDisk } from "../src/disk/disk.ts";
+import { called, type FileCalls, poolCalls, useFileThreads } from "../src/disk/file-calls.ts";
+import { RetriedThread } from "../src/thread/file-threads.ts";
+import { FileWorker } from "../src/thread/file-worker.ts";
+import { temporaryDirectory } from "./processes.ts";
+
+const workers: FileWorker[] = [];
+
+function newWorker(): FileWorker {
+  const worker = new FileWorker();
+  workers.push(worker);
+  return worker;
+}
+
+const thread = (): RetriedThread => new RetriedThread(new ManualClock(), newWorker);
+const threads = { log: thread(), data: thread(), backup: thread() };
+
+async function callsOf(kind: keyof typeof threads): Promise<FileCalls> {
+  return (await threads[kind].started()) ?? expect.unreachable("the thread starts");
+}
+
+beforeAll(async () => {
+  await Promise.all([callsOf("log"), callsOf("data"), callsOf("backup")]);
+  useFileThreads(threads);
+});
+
+afterAll(async () => {
+  useFileThreads(undefined);
+  await Promise.all(workers.map((worker) => worker.stop()));
+});
+
+let directory = "";
+diskConformance(async () => openNodeDisk((directory = await temporaryDirectory())), {
+  test,
+  equal: (actual, expected, claim) => expect({ [claim]: actual }).toEqual({ [claim]: expected }),
+  reopen: () => openNodeDisk(directory),
+});
+
+async function open(disk: Disk, segmentBytes: number): Promise<Wal> {
+  const identity = { nodeId: 1, clusterId: "threads" };
+  return (await openWal(disk, { identity, incarnation: new Uint8Array(16), segmentBytes })).wal;
+}
+
+function append(wal: Wal, length: number): Promise<void> {
+  const index = wal.lastIndex + 1;
+  const data = Buffer.alloc(length, `entry ${index}`);
+  const hardState = { term: 1, vote: 1, commitIndex: 0 };
+  return wal.append({ entries: [{ term: 1, index, kind: "command", data }], hardState });
+}
+
+test.for(["1", "0"])(
+  "a log has the same bytes as in memory, and never uses the pool, with QUORATE_DIRECT_WRITES=%s",
+  async (direct) => {
+    vi.stubEnv("QUORATE_DIRECT_WRITES", direct);
+    const pool = vi.spyOn(poolCalls, "call");
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      pool.mockRestore();
+    });
+    const [path, model] = [await temporaryDirectory(), new MemoryDisk()];
+    for (const disk of [await openNodeDisk(path), model]) {
+      // The longest batch exceeds what is copied to a thread at once.
+      for (const lengths of [[10, 5000, 20_000, 2_500_000], [10]]) {
+        const wal = await open(disk, 256 * 1024);
+        for (const length of lengths) await append(wal, length);
+        await wal.close();
+      }
+    }
+    for (const name of await model.list()) {
+      expect(fs.readFileSync(join(path, name)).equals(model.readFile(name)), name).toBe(true);
+    }
+    expect(pool).not.toHaveBeenCalled();
+  },
+);
+
+test("an append does not wait for a call of another file, or of a backup directory", async () => {
+  needs("a POSIX shell");
+  const path = await temporaryDirectory();
+  const wal = await open(await openNodeDisk(join(path, "data")), 256 * 1024);
+  await append(wal, 10);
+  // To open a pipe takes until somebody opens its other end.
+  const pipe = join(path, "pipe");
+  execFileSync("mkfifo", [pipe]);
+  const hanging = (["data", "backup"] as const).map(async (kind) => {
+    const calls = await callsOf(kind);
+    await called(calls, "close", [await called(calls, "open", [pipe, "r", 0])]);
+  });
+  try {
+    for (const length of [10, 20_000, 10]) await append(wal, length);
+    expect(wal.lastIndex).toBe(4);
+  } finally {
+    const writer = fs.openSync(pipe, "r+");
+    await Promise.all(hanging);
+    fs.closeSync(writer);
+  }
+  await wal.close();
+});
+
+test("a backup directory stores and lists a large file", async () => {
+  const target = new DirectoryTarget(await temporaryDirectory());
+  const content = Buffer.alloc(5_000_001, "content");
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield content;
+  }
+  expect(await target.create("a.snap", chunks(), content.length)).toBe(true);
+  expect(await target.create("a.snap", chunks(), content.length)).toBe(false);
+  expect(await target.list()).toEqual([{ name: "a.snap", bytes: content.length }]);
+  expect(content.equals(await target.read("a.snap", 0, content.length))).toBe(true);
+});
+
+test("an error arrives as the pool would give it", async () => {
+  const path = join(await temporaryDirectory(), "missing");
+  const [own, pooled] = await Promise.all(
+    [await callsOf("data"), poolCalls].map((calls) =>
+      called(calls, "rename", [path, `${path}2`]).catch((error: unknown) => error),
+    ),
+  );
+  expect(own).toMatchObject({ code: "ENOENT", syscall: "rename" });
+  expect(own).toHaveProperty("errno", Reflect.get(new Object(pooled), "errno"));
+  expect(own).toEqual(pooled);
+});
+
+test("a thread that has ended fails its calls, and another takes its place", async () => {
+  const clock = new ManualClock();
+  const retried = new RetriedThread(clock, newWorker);
+  const first = (await retried.started()) ?? expect.unreachable("the thread starts");
+  await workers.at(-1)?.stop();
+  await expect(called(first, "stat", ["."])).rejects.toThrow("the thread for files has ended");
+  clock.advance(10_000);
+  expect([undefined, first]).not.toContain(await retried.started());
+});
+
+test("a thread that cannot start is tried again, but not for every call", async () => {
+  const clock = new ManualClock();
+  const start = vi.fn<() => FileWorker>(newWorker).mockImplementationOnce(() => {
+    throw new Error("EMFILE");
+  });
+  const retried = new RetriedThread(clock, start);
+  expect([await retried.started(), await retried.started()]).toEqual([undefined, undefined]);
+  expect(start).toHaveBeenCalledOnce();
+  clock.advance(10_000);
+  expect(await retried.started()).toBeDefined();
+});
