@@ -51,6 +51,15 @@ test.concurrent.for(cases)(
   },
 );
 
+test.concurrent("two voters elect a leader although each of their syncs takes 2 s", async (context) => {
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
+  await callDuring(group, group.running, untilCallsAreFast);
+  const leader = await group.leader();
+  for (const id of group.running) group.machines.setDisk(id, { syncMs: 2000 });
+  await group.kill(leader);
+  expect(await group.leader()).not.toBe(leader);
+});
+
 test.concurrent("a warning names a follower whose disk is slow, and the leader stays", async (context) => {
   const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
   await makeLeader(group, 1);

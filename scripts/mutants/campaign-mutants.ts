@@ -2,6 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 const election = "packages/core/src/election.ts";
 const dispatch = "packages/core/src/dispatch.ts";
+const backoff = "packages/core/src/backoff.ts";
 const simulated = { level: "core", explored: false } as const;
 
 /** Bugs that prevent a group from electing a leader, or depose one needlessly. */
@@ -171,6 +172,44 @@ export const campaignMutants: readonly Mutant[] = [
     level: "unit",
     tests: ["packages/core/src/election.test.ts"],
     patches: [{ file: election, find: "  if (hasYetToVote(state)) return;\n", replace: "" }],
-    why: "A group whose disks are slower than its election timeout never elects anybody.",
+    why: "A node begins one campaign after another while the first still waits for its disk.",
+  },
+  {
+    id: "E26-own-slow-syncs-ignored",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/core/test/slow-disks.test.ts"],
+    patches: [{ file: backoff, find: "backoff.syncTicks + 1", replace: "0" }],
+    why: "Candidates whose disks are equally slow split the votes of one term after another.",
+  },
+  {
+    id: "E27-late-votes-ignored",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/core/test/slow-disks.test.ts"],
+    patches: [
+      {
+        file: dispatch,
+        find: "  if (castsVote(message)) noteVote(state, message.term);\n",
+        replace: "",
+      },
+    ],
+    why: "A candidate with a fast disk never waits long enough for a voter with a slow one.",
+  },
+  {
+    id: "E28-backoff-outlasts-the-election",
+    property: "AVAIL",
+    level: "unit",
+    tests: ["packages/core/src/backoff.test.ts"],
+    patches: [{ file: backoff, find: "hasCommittedInTerm(state))", replace: "false)" }],
+    why: "After one slow election, every later one is slow, even on disks that are fast again.",
+  },
+  {
+    id: "E29-backoff-ends-before-a-commit",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/core/src/backoff.test.ts"],
+    patches: [{ file: backoff, find: "hasCommittedInTerm(state))", replace: "true)" }],
+    why: "Each leader is deposed by a node that began its campaign with the short timeout.",
   },
 ];

@@ -40,7 +40,7 @@ export const coreRows: readonly Row[] = [
     files: ["complete-options.ts", "strict-options.ts", "outbox.ts", "held-messages.ts"],
   },
   { name: "state", files: ["state.ts"] },
-  { name: "what may be lost", files: ["doubt.ts"] },
+  { name: "what a disk may lose or delay", files: ["doubt.ts", "backoff.ts"] },
   {
     name: "on the state",
     files: ["roles.ts", "status.ts", "copy-state.ts", "fingerprint.ts", "validate-message.ts"],

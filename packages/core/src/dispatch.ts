@@ -1,4 +1,5 @@
 import { unreachable } from "./assert.ts";
+import { noteVote } from "./backoff.ts";
 import { decodeConfChange } from "./conf-codec.ts";
 import {
   answerRefusal,
@@ -50,6 +51,7 @@ export function dispatch(state: RaftState, message: Message): void {
     default:
       break;
   }
+  if (castsVote(message)) noteVote(state, message.term);
   if (message.term >= state.term && isUnwanted(state, message)) return;
   if (message.term > state.term) {
     if (adoptsTerm(message)) becomeFollower(state, message.term, claimedLeader(message));
@@ -67,6 +69,13 @@ type VoteRequest = Extract<Message, { readonly kind: "pre-vote" | "request-vote"
 
 function isVoteRequest(message: InTerm): message is VoteRequest {
   return message.kind === "pre-vote" || message.kind === "request-vote";
+}
+
+/** Whether the message had to wait until its sender's vote was durable. A candidate votes for itself. */
+function castsVote(message: InTerm): boolean {
+  return (
+    message.kind === "request-vote" || (message.kind === "request-vote-response" && message.granted)
+  );
 }
 
 /** Whether to ignore a vote request, out of loyalty to a leader or because a lease still binds this node. */

@@ -1,3 +1,4 @@
+import { noteTimeout } from "./backoff.ts";
 import { doubtedEntry, noteOtherLog } from "./doubt.ts";
 import { type EntryId, idOf, isUpToDate } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -21,6 +22,7 @@ export function tickElection(state: RaftState): void {
   if (hasYetToVote(state)) return;
   state.electionElapsedTicks += 1;
   if (state.electionElapsedTicks < state.electionTimeoutTicks) return;
+  noteTimeout(state);
   // A node that may not campaign gives up its leader all the same. Otherwise it would stay loyal to one
   // that is gone, and others may need its vote: a change that it has not heard of may have made it a voter.
   if (!mayCampaign(state)) becomeFollower(state, state.term, none);
@@ -29,8 +31,8 @@ export function tickElection(state: RaftState): void {
 
 /**
  * Whether this node has voted, but nobody knows yet, since the vote is not durable. A candidate's time to win
- * begins when it asks, and a voter's timeout when it answers: otherwise a group whose disks are slower than
- * its election timeout would start one term after another, and never elect anybody.
+ * begins when it asks, and a voter's timeout when it answers: until then, another campaign would only wait
+ * for the same disk.
  */
 function hasYetToVote(state: RaftState): boolean {
   return state.vote !== none && mustSync(state.persistedHardState, state);

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { noBackoff } from "./backoff.ts";
 import { confStateOf } from "./conf-state.ts";
 import { copyState } from "./copy-state.ts";
 import { newEntry } from "./entry.ts";
@@ -147,6 +148,9 @@ test.each(Object.entries(decisive))("fingerprint tells a different %s", (_, chan
 const temporal: Record<string, Change> = {
   electionElapsedTicks: (state) => (state.electionElapsedTicks += 1),
   electionTimeoutTicks: (state) => (state.electionTimeoutTicks += 1),
+  leastTicks: (state) => (state.backoff = { ...noBackoff, leastTicks: 30 }),
+  syncTicks: (state) => (state.backoff = { ...noBackoff, syncTicks: 1 }),
+  endedTerms: (state) => (state.backoff = { ...noBackoff, endedTerms: { first: 1, last: 1 } }),
   heartbeatElapsedTicks: (state) => (state.heartbeatElapsedTicks += 1),
   random: (state) => state.random.uint32(),
   nextReadId: (state) => (state.nextReadId += 1),

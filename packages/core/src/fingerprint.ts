@@ -297,7 +297,14 @@ function readsText(reads: Ready["reads"]): string {
 function timeText(state: RaftState): string {
   const { electionElapsedTicks, electionTimeoutTicks, heartbeatElapsedTicks } = state;
   const timers = `${electionElapsedTicks}/${electionTimeoutTicks} ${heartbeatElapsedTicks}`;
-  return `${timers} ${promiseText(state)} ${state.random.state} ${state.nextReadId}`;
+  const waits = `${backoffText(state)} ${promiseText(state)}`;
+  return `${timers} ${waits} ${state.random.state} ${state.nextReadId}`;
+}
+
+function backoffText({ backoff }: RaftState): string {
+  if (backoff === undefined) return "";
+  const { leastTicks, syncTicks, endedTerms } = backoff;
+  return `${leastTicks}/${syncTicks}/${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { at, dropFirst, lastOf, sliceOf } from "./assert.ts";
+import { noteSynced } from "./backoff.ts";
 import { countOwnVote } from "./election.ts";
 import type { Entry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -256,7 +257,9 @@ export class Handover {
     for (; done < this.#pending.length; done++) {
       const { number: first, hardState } = at(this.#pending, done);
       if (first > number) break;
-      if (hardState !== undefined) state.persistedHardState = hardState;
+      if (hardState === undefined) continue;
+      if (mustSync(state.persistedHardState, hardState)) noteSynced(state);
+      state.persistedHardState = hardState;
     }
     const rest = this.#pending[done - 1]?.lastNumber ?? number;
     dropFirst(this.#pending, done);

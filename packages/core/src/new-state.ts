@@ -1,3 +1,4 @@
+import { noBackoff } from "./backoff.ts";
 import { completeOptions } from "./complete-options.ts";
 import { confStateAfter } from "./conf-codec.ts";
 import { type ConfState, confStateOf, emptyConfState } from "./conf-state.ts";
@@ -64,6 +65,7 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
     leaderHeardAt: 0,
     electionElapsedTicks: 0,
     electionTimeoutTicks: complete.electionTimeoutTicks,
+    backoff: noBackoff,
     heartbeatElapsedTicks: 0,
     // Far apart for every seed, so that a late answer to an earlier run matches no read of this one.
     nextReadId: random.uint32() * 2 ** 20 + 1,

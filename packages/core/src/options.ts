@@ -10,6 +10,8 @@ export interface RaftOptions {
    * followers seldom time out together (§5.2). Must exceed `heartbeatTicks`; ten times as long is a good
    * start. Larger values mean fewer needless elections, but a longer outage when a leader dies.
    *
+   * While there is no leader, a node waits longer between its campaigns if votes take long to sync.
+   *
    * @default 10
    */
   readonly electionTimeoutTicks?: Ticks;

@@ -1,4 +1,5 @@
 import { assert } from "./assert.ts";
+import { tickBackoff } from "./backoff.ts";
 import type { ConfChange } from "./conf-change.ts";
 import type { ConfState } from "./conf-state.ts";
 import { Continuation } from "./continuation.ts";
@@ -94,6 +95,7 @@ export class RaftNode {
   tick(): void {
     const state = this.#state;
     state.ticks += 1;
+    tickBackoff(state);
     if (state.role.kind === "leader") {
       tickCheckQuorum(state);
       tickTransfer(state);

@@ -1,4 +1,5 @@
 import { assert } from "./assert.ts";
+import { drawElectionTimeout } from "./backoff.ts";
 import { newEntry } from "./entry.ts";
 import { type NodeId, none, type Term, termMax } from "./ids.ts";
 import { newPeer, type Peer, type RaftState, type Role, type StepDownReason } from "./state.ts";
@@ -79,11 +80,10 @@ export function voteFor(state: RaftState, candidate: NodeId): void {
   resetElectionTimer(state);
 }
 
-/** Restarts the election timer, with a new random timeout from [T, 2T) plus this node's delay (§5.2). */
+/** Restarts the election timer, with a new random timeout (§5.2). */
 export function resetElectionTimer(state: RaftState): void {
-  const { electionTimeoutTicks: least, campaignDelayTicks } = state.options;
   state.electionElapsedTicks = 0;
-  state.electionTimeoutTicks = least + state.random.below(least) + campaignDelayTicks;
+  drawElectionTimeout(state);
 }
 
 /**

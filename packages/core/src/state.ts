@@ -142,6 +142,16 @@ export interface Doubt {
   readonly otherLogs: ReadonlyMap<NodeId, EntryId>;
 }
 
+/** How much longer a node without a leader waits between campaigns. It is never changed. @internal */
+export interface Backoff {
+  /** The shortest election timeout that earlier syncs and late votes call for, or 0. */
+  readonly leastTicks: Ticks;
+  /** For how long the present term or vote has waited for the disk, or 0 if both are durable. */
+  readonly syncTicks: Ticks;
+  /** The terms whose elections this node's timer has ended, since a vote last lengthened the timeout. */
+  readonly endedTerms: { readonly first: Term; readonly last: Term } | undefined;
+}
+
 /**
  * The whole state of a node. It changes only through calls on `RaftNode`; only `roles.ts` writes
  * `term`, `vote` and `role`.
@@ -214,6 +224,11 @@ export interface RaftState {
    * is drawn at random for each wait.
    */
   electionTimeoutTicks: Ticks;
+  /**
+   * See `backoff.ts`. Undefined in a node that continues from an image of 0.7.0 or older: its
+   * timeout never grows, so that a flight record replays as it was recorded. @internal
+   */
+  backoff?: Backoff | undefined;
   /** Ticks since this leader last sent heartbeats. */
   heartbeatElapsedTicks: Ticks;
 

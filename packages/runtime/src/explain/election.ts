@@ -54,7 +54,9 @@ function notYetAsked(status: ReplicaStatus): Finding {
     message:
       `${since(status)} Node ${id} will start an election in ${left} unless it hears from a leader ` +
       "first.",
-    remedy: isLong(status) ? "Check whether its process gets enough CPU time." : "",
+    remedy: isLong(status)
+      ? "Check whether the disks are slow, which makes it wait longer, and whether it gets enough CPU time."
+      : "",
   };
 }
 
@@ -64,7 +66,7 @@ function underWay(status: ReplicaStatus, election: ElectionReport): Finding {
     severity: isLong(status) ? "warning" : "info",
     message: `${since(status)} ${attempt(status, election)} asked for votes. ${answersTo(status, election)}`,
     remedy: isLong(status)
-      ? "Check whether its disk is slow: a vote counts only once it is durable."
+      ? "Check whether the disks are slow: a vote counts only once it is durable."
       : "",
   };
 }
@@ -103,7 +105,7 @@ function votesWithheld(status: ReplicaStatus, election: ElectionReport): Finding
       (silent.length === 0
         ? ""
         : ` A voter that is connected but silent still hears from another leader, has promised one not to ` +
-          `vote, is paused, or cannot reach node ${status.id}.`) +
+          `vote, is paused, has a slow disk, or cannot reach node ${status.id}.`) +
       (status.last.index > 0 || status.forming !== undefined ? "" : ` ${joinRemedy([status.id])}`),
     peers: withheld,
   };

@@ -23,8 +23,8 @@ export interface FlightFile {
 
 /** The first bytes of a file: "QFLIGHT" and a line feed. */
 const magic = Uint8Array.of(0x51, 0x46, 0x4c, 0x49, 0x47, 0x48, 0x54, 0x0a);
-/** The version of the format, which follows as one byte. */
-const version = 1;
+/** The version of the format, which follows as one byte. Each version only adds to the one before. */
+const version = 2;
 const headBytes = magic.length + 1;
 
 /**
@@ -100,9 +100,9 @@ function checkHead(bytes: Uint8Array): void {
   if (bytes.length < headBytes || magic.some((byte, offset) => bytes[offset] !== byte)) {
     throw malformed("it does not begin like one");
   }
-  const found = bytes[magic.length];
-  if (found === version) return;
-  throw new RaftError("unsupported_version", `a flight record of version ${String(found)}`);
+  const found = bytes[magic.length] ?? 0;
+  if (found >= 1 && found <= version) return;
+  throw new RaftError("unsupported_version", `a flight record of version ${found}`);
 }
 
 function* readSections(

@@ -9,6 +9,7 @@ import {
   type LogIndex,
   type NodeId,
   type NodeImage,
+  none,
   RaftError,
   type RaftOptions,
   type Snapshot,
@@ -29,8 +30,10 @@ const reasons: readonly (StepDownReason | undefined)[] = [
   "removed",
   "asked",
 ];
-/** Added to the number of the reason if a doubt follows. Images without one are the same in all versions. */
+/** Added to the number of the reason if a doubt follows. */
 const doubtFlag = 16;
+/** Added to the number of the reason if a backoff follows, as it does in every record of version 2. */
+const backoffFlag = 32;
 
 /**
  * Writes all of `image`, starting with the index from which its log is described; only the lengths of
@@ -52,31 +55,55 @@ export function writeImage(stream: FlightWriter, image: NodeImage): void {
   }
   writeOutbox(stream, image);
   for (const value of numbersOf(image)) stream.number(value);
-  writeReasonAndDoubt(stream, image);
+  writeOptionalParts(stream, image);
   writeHardState(stream, image.handedHardState);
   writeHardState(stream, image.persistedHardState);
   writeRole(stream, image.role);
   writeHandover(stream, image.handover);
 }
 
-function writeReasonAndDoubt(stream: FlightWriter, { stepDownReason, doubt }: NodeImage): void {
-  stream.number(reasons.indexOf(stepDownReason) + (doubt === undefined ? 0 : doubtFlag));
-  if (doubt === undefined) return;
-  writeId(stream, doubt.last);
-  stream.number(doubt.otherLogs.size);
-  for (const [id, last] of doubt.otherLogs) {
-    stream.number(id);
-    writeId(stream, last);
+/** The parts that a state may lack. One number says which of them it has. */
+type OptionalParts = Pick<NodeImage, "stepDownReason" | "doubt" | "backoff">;
+
+function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
+  const { stepDownReason, doubt, backoff } = parts;
+  const flags = (doubt === undefined ? 0 : doubtFlag) + (backoff === undefined ? 0 : backoffFlag);
+  stream.number(reasons.indexOf(stepDownReason) + flags);
+  if (doubt !== undefined) {
+    writeId(stream, doubt.last);
+    stream.number(doubt.otherLogs.size);
+    for (const [id, last] of doubt.otherLogs) {
+      stream.number(id);
+      writeId(stream, last);
+    }
+  }
+  if (backoff !== undefined) {
+    stream.number(backoff.leastTicks);
+    stream.number(backoff.syncTicks);
+    stream.number(backoff.endedTerms?.first ?? none);
+    stream.number(backoff.endedTerms?.last ?? none);
   }
 }
 
-function readReasonAndDoubt(stream: FlightReader): Pick<NodeImage, "stepDownReason" | "doubt"> {
+function readOptionalParts(stream: FlightReader): OptionalParts {
   const number = stream.number();
-  const stepDownReason = reasons[number % doubtFlag];
-  if (number < doubtFlag) return { stepDownReason, doubt: undefined };
+  return {
+    stepDownReason: reasons[number % doubtFlag],
+    doubt: number % backoffFlag >= doubtFlag ? readDoubt(stream) : undefined,
+    backoff: number >= backoffFlag ? readBackoff(stream) : undefined,
+  };
+}
+
+function readDoubt(stream: FlightReader): NodeImage["doubt"] {
   const last = readEntryId(stream);
   const otherLogs = new Map(stream.list(() => [stream.number(), readEntryId(stream)] as const));
-  return { stepDownReason, doubt: { last, otherLogs } };
+  return { last, otherLogs };
+}
+
+function readBackoff(stream: FlightReader): NodeImage["backoff"] {
+  const [leastTicks, syncTicks] = [stream.number(), stream.number()];
+  const [first, last] = [stream.number(), stream.number()];
+  return { leastTicks, syncTicks, endedTerms: first === none ? undefined : { first, last } };
 }
 
 /** The numeric fields, in the order in which they are written. */
@@ -139,7 +166,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
   if (numbers.commitIndex > log.base.index + log.entries.length) {
     throw malformed("more is committed than is in the log");
   }
-  const { stepDownReason, doubt } = readReasonAndDoubt(stream);
+  const optionalParts = readOptionalParts(stream);
   const handedHardState = readHardState(stream);
   const persistedHardState = readHardState(stream);
   const role = readRole(stream, options.inflight);
@@ -155,8 +182,7 @@ export function readImage(stream: FlightReader, older: OlderEntries): NodeImage 
     applyingChanges,
     outbox,
     ...numbers,
-    stepDownReason,
-    doubt,
+    ...optionalParts,
     handedHardState,
     persistedHardState,
     role,

@@ -66,10 +66,12 @@ export class Leadership implements SurveyListener {
 
   /**
    * Whether the core must receive no ticks: a node with a stuck disk could not win an election, and would
-   * only disturb the others.
+   * only disturb the others. A candidate has begun its election, and counts ticks to learn how slow its
+   * disk is.
    */
   get isFrozen(): boolean {
-    return this.health.disk.isStuck && this.#deps.node.role !== "leader";
+    const { role } = this.#deps.node;
+    return this.health.disk.isStuck && role !== "leader" && role !== "candidate";
   }
 
   /** Whether this leader is handing over, and the core refuses commands. */

@@ -18,7 +18,11 @@ export function afterHeartbeat(leader: ModelNode): RaftNode {
 
 /** The election timer of a node that does not lead expires. */
 export function afterTimeout(node: ModelNode): RaftNode {
-  const raft = altered(node, (image) => ({ electionElapsedTicks: image.electionTimeoutTicks }));
+  // Without a backoff, the tick cannot lengthen the timeout.
+  const raft = altered(node, (image) => ({
+    electionElapsedTicks: image.electionTimeoutTicks,
+    backoff: undefined,
+  }));
   raft.tick();
   return raft;
 }

@@ -1,0 +1,96 @@
+// Raft elects a leader only if votes arrive well within the election timeout (§5.6), and a vote needs a sync
+// on the candidate and another on the voter. If disks are slower than that, every election is cut short by
+// the next. So a node without a leader waits longer between its campaigns once it has seen that votes take
+// long. Silence shows nothing of the kind, so a partition changes no timer.
+//
+// Only the timer for campaigns grows. The wait for a silent leader, loyalty, leases and the quorum check go
+// by `options.electionTimeoutTicks`.
+import { mustSync } from "./hard-state.ts";
+import { none, type Term, type Ticks } from "./ids.ts";
+import { type Backoff, hasCommittedInTerm, leaderOf, type RaftState } from "./state.ts";
+
+/** The backoff of a node that has seen no slow vote. */
+export const noBackoff: Backoff = { leastTicks: 0, syncTicks: 0, endedTerms: undefined };
+
+/**
+ * For how many syncs an election must have time. A voter may have to finish another write before it
+ * syncs its vote, and the time of a third is left for the network.
+ */
+const syncsPerElection = 3;
+
+/**
+ * By what factor one sync can lengthen the timeout. A disk that has stalled once, for minutes, must not keep
+ * its node from campaigning for minutes more.
+ */
+const syncGrowthMax = 8;
+
+/** Draws the timeout of the election timer from [T, 2T), and adds this node's delay (§5.2). */
+export function drawElectionTimeout(state: RaftState): void {
+  const { electionTimeoutTicks, campaignDelayTicks } = state.options;
+  const least = leaderOf(state) === none ? leastTimeoutOf(state) : electionTimeoutTicks;
+  state.electionTimeoutTicks = least + state.random.below(least) + campaignDelayTicks;
+}
+
+/** One tick. It measures how long a new term or vote waits for the disk, or ends the backoff. */
+export function tickBackoff(state: RaftState): void {
+  const { backoff } = state;
+  if (backoff === undefined) return;
+  if (leaderOf(state) !== none) {
+    // A new leader may be deposed at once, by a candidate whose later term was still being synced. If the
+    // nodes had forgotten by then how slow votes are, the same would happen to the next leader.
+    if (backoff !== noBackoff && hasCommittedInTerm(state)) state.backoff = noBackoff;
+    return;
+  }
+  const before = leastTimeoutOf(state);
+  if (mustSync(state.persistedHardState, state)) {
+    state.backoff = { ...backoff, syncTicks: backoff.syncTicks + 1 };
+  }
+  const least = leastTimeoutOf(state);
+  // A timeout that is too short was drawn while there was a leader.
+  if (least > before || least > state.electionTimeoutTicks) drawElectionTimeout(state);
+}
+
+/** A new term or vote has become durable. The timeout keeps the length that this sync has given it. */
+export function noteSynced(state: RaftState): void {
+  const { backoff } = state;
+  if (backoff === undefined || backoff.syncTicks === 0) return;
+  state.backoff = { ...backoff, leastTicks: leastTimeoutOf(state), syncTicks: 0 };
+}
+
+/** The election timer has fired. If the term has no leader, this node gives up on its election. */
+export function noteTimeout(state: RaftState): void {
+  const { backoff, term } = state;
+  if (backoff === undefined || leaderOf(state) !== none || term === none) return;
+  const endedTerms = { first: backoff.endedTerms?.first ?? term, last: term };
+  state.backoff = { ...backoff, endedTerms };
+}
+
+/** Another node has cast its vote in `term`, for this node or for itself. */
+export function noteVote(state: RaftState, term: Term): void {
+  const { backoff } = state;
+  if (backoff === undefined || leaderOf(state) !== none) return;
+  const least = leastTimeoutOf(state);
+  const needed = timeoutForVote(state, backoff, term);
+  if (needed <= least) return;
+  // The timeout doubles again only after the longer one has proved too short as well.
+  state.backoff = { leastTicks: needed, syncTicks: 0, endedTerms: undefined };
+  drawElectionTimeout(state);
+}
+
+/** The timeout that a vote of `term` calls for if it arrives now, or 0 if it shows nothing. */
+function timeoutForVote(state: RaftState, { endedTerms }: Backoff, term: Term): Ticks {
+  // This node's timer has ended that election, so nobody knows how much longer it should have lasted.
+  if (endedTerms !== undefined && endedTerms.first <= term && term <= endedTerms.last) {
+    return 2 * leastTimeoutOf(state);
+  }
+  // The timer of a candidate shows how long the vote has taken.
+  const isOwnCampaign = term === state.term && state.vote === state.id;
+  return isOwnCampaign ? syncsPerElection * state.electionElapsedTicks : 0;
+}
+
+/** The shortest timeout of a node that has no leader. */
+function leastTimeoutOf({ options, backoff = noBackoff }: RaftState): Ticks {
+  const settled = Math.max(options.electionTimeoutTicks, backoff.leastTicks);
+  const forSync = Math.min(syncsPerElection * backoff.syncTicks, syncGrowthMax * settled);
+  return Math.max(settled, forSync);
+}
