@@ -115,6 +115,11 @@ export interface HealingPlan {
    */
   readonly bridge: boolean;
   readonly delayMax: number;
+  /**
+   * If set, the healed nodes must first elect a new leader while most of their disks take this long for
+   * each write, which is longer than the election timeout. @internal
+   */
+  readonly slowWriteUnits?: number;
 }
 
 /** The nodes for which the world heals. */
@@ -186,10 +191,21 @@ export function drawPlan(seed: number): Plan {
     stepCount: draw.pick(churn ? [4000, 8000] : [2000, 4000]),
     healing: drawHealing(draw, voterCount, options),
   };
-  const operated = drawOperation(plan, electionUnits);
+  const operated = drawSlowElection(drawOperation(plan, electionUnits), electionUnits);
   if (!keepsDefaults(seed)) return operated;
   const seedless = { ...operated, options, isSeedless: true };
   return draw.chance(300) ? withQuickRestarts(seedless, electionUnits) : seedless;
+}
+
+/**
+ * Ends about a quarter of the runs with an election on slow disks. A host that sends nothing while it
+ * writes could not keep a leader on such disks, so all hosts must be pipelined.
+ */
+function drawSlowElection(plan: Plan, electionUnits: number): Plan {
+  const draw = new Draw(plan.seed, 4);
+  if (plan.doors.includes("simple") || !draw.chance(700)) return plan;
+  const slowWriteUnits = draw.pick([2, 2, 5, 12]) * electionUnits;
+  return { ...plan, healing: { ...plan.healing, slowWriteUnits } };
 }
 
 /** Lets nodes restart while answers to their reads are on the way. Other plans seldom bring that about. */

@@ -11,11 +11,19 @@ export interface NodeCondition {
   tickUnits: number;
   /** By which factor the disk is slower than planned. */
   diskSlowness: number;
+  /** The time that each write takes in addition. @internal */
+  writeUnits?: number;
   /** The work that is in the event queue for this run of the node. */
   readonly due: Set<"ready" | "disk" | "apply">;
 }
 
 /** The condition of a node without any faults. */
 export function newCondition(): NodeCondition {
-  return { isPaused: false, tickUnits: unitsPerTick, diskSlowness: 1, due: new Set() };
+  return {
+    isPaused: false,
+    tickUnits: unitsPerTick,
+    diskSlowness: 1,
+    writeUnits: 0,
+    due: new Set(),
+  };
 }

@@ -10,7 +10,7 @@ import {
   type Status,
   type Term,
 } from "@quorate/core";
-import { type Healing, unitsPerTick } from "../plan/plan.ts";
+import { type Healing, type Plan, unitsPerTick } from "../plan/plan.ts";
 import type { SimNode } from "../stage/node.ts";
 import type { World } from "./world.ts";
 
@@ -47,6 +47,8 @@ export class LivenessFailure extends Error {
  * votes in a row.
  */
 const timeoutsMax = 100;
+/** How many slow writes an election may take. Without pre-vote, many more terms end in a split vote. */
+const slowWritesMax = { withPreVote: 40, without: 150 };
 /** The additional time per entry, in units and in message delays: windows may be tiny, and machines slow. */
 const entryUnitsMax = 60;
 const entryTravelsMax = 4;
@@ -77,6 +79,7 @@ export function drawHealing({ plan, draw, ids }: World): Healing {
 export function demandLiveness(world: World, healing: Healing): void {
   world.stage.trace.line(() => `${world.now} heal for [${healing.members.join(" ")}]`);
   world.healFor(healing);
+  demandSlowElection(world, healing);
   const waitUnits = waitUnitsMax(world);
   const deadline = world.now + waitUnits;
   const nodes = membersIn(world, healing, deadline);
@@ -106,10 +109,40 @@ export function demandLiveness(world: World, healing: Healing): void {
   world.jury.ended(members);
 }
 
+/** If the plan says so, restarts the leaders, and demands a new one while most disks are very slow. */
+function demandSlowElection(world: World, { members }: Healing): void {
+  const { slowWriteUnits } = world.plan.healing;
+  if (slowWriteUnits === undefined) return;
+  const { host } = world;
+  world.host = { ...host, writingCountMax: Infinity };
+  for (const id of members) world.fate(id).writeUnits = world.draw.chance(750) ? slowWriteUnits : 0;
+  const nodes = members.map((id) => world.node(id));
+  const leads = ({ status }: SimNode): boolean => status?.role === "leader";
+  for (const { id } of nodes.filter(leads)) {
+    world.crash(id);
+    world.start(id);
+  }
+  const deadline = world.now + slowElectionUnitsMax(world.plan) + world.plan.network.lateDelayMax;
+  while (!nodes.some(leads) && world.now < deadline) world.advance();
+  if (!nodes.some(leads)) {
+    const what = `with writes of ${slowWriteUnits / unitsPerTick} ticks\n${statesOf(nodes)}`;
+    throw new LivenessFailure("no-leader", what);
+  }
+  world.host = host;
+  for (const id of members) world.mendDisk(id);
+}
+
+function slowElectionUnitsMax({ options, healing }: Plan): number {
+  const writeCount = options.preVote === false ? slowWritesMax.without : slowWritesMax.withPreVote;
+  return writeCount * (healing.slowWriteUnits ?? 0);
+}
+
 function waitUnitsMax({ plan, ids, jury }: World): number {
   const { electionTimeoutTicks = 10 } = plan.options;
   const entryCount = Math.max(...ids.map((id) => jury.logOf(id).length));
-  const electionUnits = timeoutsMax * electionTimeoutTicks * unitsPerTick;
+  // The timeouts that slow disks have lengthened stay until a leader has committed an entry.
+  const electionUnits =
+    timeoutsMax * electionTimeoutTicks * unitsPerTick + slowElectionUnitsMax(plan);
   // A message that was sent long ago may still arrive, and start another election.
   const entryUnits = entryUnitsMax + entryTravelsMax * plan.healing.delayMax;
   return electionUnits + entryCount * entryUnits + plan.network.lateDelayMax;

@@ -170,6 +170,7 @@ export class World {
   /** Restores the planned speed of a disk. */
   mendDisk(id: NodeId): void {
     this.fate(id).diskSlowness = 1;
+    this.fate(id).writeUnits = 0;
     this.#hasten(id);
   }
 
@@ -400,11 +401,15 @@ export class World {
   }
 
   #soon(kind: "ready" | "disk" | "apply", { id, incarnation }: SimNode, delayMax: number): void {
-    const { due } = this.fate(id);
+    const { due, writeUnits = 0 } = this.fate(id);
     if (due.has(kind)) return;
     due.add(kind);
     const delay = delayMax > 0 ? this.draw.below(delayMax + 1) : 0;
-    this.#eventQueue.add(delay, { kind, node: id, incarnation });
+    this.#eventQueue.add(delay + (kind === "disk" ? writeUnits : 0), {
+      kind,
+      node: id,
+      incarnation,
+    });
   }
 
   #deliver(message: Message, order: number): void {

@@ -25,6 +25,9 @@ const returnMs = { priority: 120_000, placement: 900_000 };
 /** No call may take this long during a shutdown. It is less than an election timeout. */
 const pauseMsMax = 900;
 
+/** After the time of this many syncs, a group on slow disks must have a new leader and a new commit. */
+const electionSyncsMax = 20;
+
 /** Takes a group through the episodes of a plan. */
 export class SlowEpisodes {
   readonly #plan: SlownessPlan;
@@ -47,7 +50,9 @@ export class SlowEpisodes {
       const change = this.#replicaOn(at(voters, 0)).members.change({ kind: "demote", id });
       await driver.untilDone("a voter is not demoted", change);
     }
-    for (const episode of plan.episodes) await this.#play(episode);
+    for (const episode of plan.episodes) {
+      await (episode.fault === "slow-election" ? this.#elect(episode) : this.#play(episode));
+    }
     await driver.converge();
     // The calls that are already planned end before the history is checked.
     await driver.testbed.pass(driver.clients.everyMs + 1000);
@@ -81,6 +86,28 @@ export class SlowEpisodes {
       await this.#recover(episode, at(victims, 0), checker);
     }
     driver.onStep = undefined;
+  }
+
+  /** The leader is killed while all disks are very slow. Another must be elected, and commit in its term. */
+  async #elect(episode: SlowEpisode): Promise<void> {
+    const driver = this.#driver;
+    const { testbed } = driver;
+    const { ms = 300 } = episode;
+    await driver.converge();
+    this.#faults.begin(episode, testbed.world.born);
+    await driver.run(this.#draw.below(3 * ms));
+    const { id, term } = await driver.until("no-leader", "on slow disks", () => driver.leader);
+    const computer = testbed.world.host(testbed.computerOf(id));
+    testbed.tell(`n${computer.id} is killed while syncs take ${ms} ms`);
+    computer.crash("kill", 1000);
+    const lastIndex = Math.max(...driver.statuses.map(({ last }) => last.index));
+    const hasCommitted = (): boolean =>
+      driver.statuses.some((status) => status.term > term && status.commitIndex > lastIndex);
+    await driver.run(electionSyncsMax * ms, hasCommitted);
+    if (!hasCommitted()) throw driver.failure("no-leader", `syncs take ${ms} ms`);
+    this.#faults.end();
+    computer.start();
+    await driver.converge();
   }
 
   /** One member or link is slow: a sound voter must lead, after one handover at most. */

@@ -74,6 +74,7 @@ export class SlowFaults {
   #speedsOf(fault: SlowFault, ms: number): Partial<Speeds> | undefined {
     const speeds: Partial<Record<SlowFault, Partial<Speeds>>> = {
       "slow-syncs": { syncMs: ms },
+      "slow-election": { syncMs: ms },
       "slow-apply": { applyCallMs: ms },
       distance: { roundTripMs: ms },
       "overloaded-links": { linkBytesPerSecond },

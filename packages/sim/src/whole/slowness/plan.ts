@@ -15,17 +15,21 @@ const groupFaults = ["noise", "overloaded-links", "overloaded-apply"] as const;
 /** The faults of a follower beside which the leader shuts down. */
 const shutdownFaults = ["replay", "hung-apply", "hung-disk", "hung-process"] as const;
 
+/** The faults of all disks, during which the leader is lost. Each sync outlasts the election timeout. */
+const electionFaults = ["slow-election"] as const;
+
 /** The name of a lasting fault. */
 export type SlowFault = (
   | typeof memberFaults
   | typeof linkFaults
   | typeof groupFaults
   | typeof shutdownFaults
+  | typeof electionFaults
 )[number];
 
 /** Returns the names of all faults. */
 export function slowFaults(): readonly SlowFault[] {
-  return [...memberFaults, ...linkFaults, ...groupFaults, ...shutdownFaults];
+  return [...memberFaults, ...linkFaults, ...groupFaults, ...shutdownFaults, ...electionFaults];
 }
 
 /** Whether the leader shuts down during `fault`. */
@@ -126,7 +130,12 @@ export function drawSlownessPlan(seed: number): SlownessPlan {
   // Only the last episode may leave an operator's choice behind, or a group that waits between handovers.
   const first = runs !== "hosts" && draw.chance(200) ? [drawOneSlow(draw, plan)] : [];
   const drawLast = draw.pick([drawOneSlow, drawOneSlow, drawChosen, drawNoGain, drawShutdown]);
-  return { ...plan, episodes: [...first, drawLast(draw, plan)] };
+  return { ...plan, episodes: [...first, drawLast(draw, plan), ...drawSlowElection(draw)] };
+}
+
+function drawSlowElection(draw: Draw): readonly SlowEpisode[] {
+  const ms = draw.pick([1200, 2000, 3000, 6000, 15_000]);
+  return draw.chance(250) ? [{ fault: "slow-election", on: "all", ms }] : [];
 }
 
 function drawOneSlow(draw: Draw, plan: SlownessPlan): SlowEpisode {

@@ -18,6 +18,12 @@ const everywhere: readonly Situation[] = [
     { fault: "hung-process", on: "follower" },
     { voters: 5 },
   ],
+  ["a leader is elected if all syncs take 2 s", { fault: "slow-election", on: "all", ms: 2000 }],
+  [
+    "a leader is elected if all disks count as stuck",
+    { fault: "slow-election", on: "all", ms: 15_000 },
+    { voters: 5 },
+  ],
 ];
 
 const forMs = 600_000;
