@@ -9,6 +9,8 @@ export class HoldingDisk implements Disk {
   openFileCount = 0;
   /** It does not tell, unless a test sets this. */
   declare freeBytes?: () => Promise<number>;
+  /** Each sync of a file waits for this first, if a test sets it. */
+  beforeSync: (() => Promise<void>) | undefined;
   readonly #inner: Disk;
   #held: (() => void)[] = [];
 
@@ -58,6 +60,7 @@ export class HoldingDisk implements Disk {
     const sync = async (): Promise<void> => {
       this.syncCount++;
       if (this.holdsSyncs) await new Promise<void>((resolve) => this.#held.push(resolve));
+      if (this.beforeSync !== undefined) await this.beforeSync();
       await file.sync();
     };
     return {

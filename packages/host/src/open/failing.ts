@@ -2,6 +2,7 @@ import { type ErrorCode, presented, RaftError } from "@quorate/core";
 import {
   explain,
   type Finding,
+  type FindingCode,
   type Replica,
   type ReplicaStatus,
   sectionOfFinding,
@@ -10,13 +11,20 @@ import type { HostWarnings } from "../copies/warnings.ts";
 import { causeOf } from "../observe/summary.ts";
 import { aboutHosts, placeNamed } from "../observe/words.ts";
 
-/** How long a copy may be stalled or overloaded without a warning, and how long it may restore. */
+/** How long a copy may be in trouble without a warning, and how long it may restore. */
 const patienceMs = 10_000;
 const restoreMs = 30_000;
 
+/** The findings of a copy that reaches a majority of its group, and has no leader all the same. */
+const electionCodes: readonly FindingCode[] = [
+  "election_under_way",
+  "votes_withheld",
+  "log_behind",
+];
+
 /**
- * Warns of the state machine, the background work and the slow members that a copy reports. The copy belongs
- * to the group `name`, or else to the catalog.
+ * Warns of the disk, the election, the state machine, the background work and the slow members that a copy
+ * reports. The copy belongs to the group `name`, or else to the catalog.
  */
 export function noteFailing(
   replica: Pick<Replica<never, unknown>, "mayBeStrained" | "status">,
@@ -35,7 +43,10 @@ export function noteFailing(
     const errorCode = warningCodeOf(finding, status, name);
     if (errorCode === undefined) continue;
     const { code, subject = "" } = finding;
-    warnings.note(`${code} ${subject} ${name === undefined}`, name, (groups) =>
+    const cause = electionCodes.includes(code)
+      ? "election"
+      : `${code} ${subject} ${name === undefined}`;
+    warnings.note(cause, name, (groups) =>
       warningOf(finding, errorCode, name === undefined ? "" : `In ${groups}: `),
     );
   }
@@ -52,13 +63,16 @@ function warningCodeOf(
   { strain, overload }: ReplicaStatus,
   name: string | undefined,
 ): ErrorCode | undefined {
-  const { applyStalledMs, runningCall } = strain;
+  const { applyStalledMs, runningCall, leaderlessMs, writingMs } = strain;
   if (code === "snapshot_failing") return "snapshot_failed";
   if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =
     code === "apply_blocks" ||
     // All groups share the pool, so the catalog speaks for them.
     (code === "thread_pool_full" && name === undefined) ||
+    (code === "disk_stuck" && writingMs >= patienceMs) ||
+    // `Watch` warns of a catalog without a leader.
+    (electionCodes.includes(code) && leaderlessMs >= patienceMs && name !== undefined) ||
     (code === "apply_stalled" &&
       applyStalledMs >= (runningCall === "restore" ? restoreMs : patienceMs)) ||
     // A move has its warning once it is overdue.

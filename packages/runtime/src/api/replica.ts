@@ -256,8 +256,8 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   /** Where the store or the host around this replica reports work that has no caller. @internal */
   readonly background?: Background | undefined;
   /**
-   * False if the status has no finding about the state machine or `background`. Much cheaper than the
-   * status. @internal
+   * False if the status has no finding about the state machine, `background`, a stuck disk or a long
+   * election. Much cheaper than the status. @internal
    */
   readonly mayBeStrained?: boolean;
   /**

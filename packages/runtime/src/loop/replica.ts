@@ -98,8 +98,9 @@ export class RunningReplica implements Replica<unknown, unknown> {
   }
 
   get mayBeStrained(): boolean {
-    const { state, calls, leadership } = this.#rooms;
+    const { state, calls, leadership, observer } = this.#rooms;
     if (leadership.own.history.shownSlow !== undefined) return true;
+    if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
     const isSlow = calls.admission.waitingMs > 0 || state.pace.repeatedBlockMs > 0;
     return (
       isSlow ||

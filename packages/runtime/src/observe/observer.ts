@@ -111,6 +111,12 @@ export class Observer {
     return Math.max(0, ...this.#unacknowledged.values());
   }
 
+  /** Whether this node has known no leader for longer than an election usually takes. */
+  get lacksLeader(): boolean {
+    const { tickMs, electionTimeoutTicks } = this.#options;
+    return this.#leaderless.lastedMs(this.#deps.clock.now()) > 3 * tickMs * electionTimeoutTicks;
+  }
+
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
   onTicks(lateMs: number, isFull: boolean): void {
     const now = this.#deps.clock.now();
