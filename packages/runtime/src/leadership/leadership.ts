@@ -66,12 +66,10 @@ export class Leadership implements SurveyListener {
 
   /**
    * Whether the core must receive no ticks: a node with a stuck disk could not win an election, and would
-   * only disturb the others. A candidate has begun its election, and counts ticks to learn how slow its
-   * disk is.
+   * only disturb the others.
    */
   get isFrozen(): boolean {
-    const { role } = this.#deps.node;
-    return this.health.disk.isStuck && role !== "leader" && role !== "candidate";
+    return this.health.disk.isStuck && this.#deps.node.role !== "leader";
   }
 
   /** Whether this leader is handing over, and the core refuses commands. */
