@@ -175,15 +175,15 @@ export const campaignMutants: readonly Mutant[] = [
     why: "A node begins one campaign after another while the first still waits for its disk.",
   },
   {
-    id: "E26-own-slow-syncs-ignored",
+    id: "E25-own-slow-syncs-ignored",
     property: "LIVE",
     level: "unit",
-    tests: ["packages/core/test/slow-disks.test.ts"],
+    tests: ["packages/core/src/backoff.test.ts"],
     patches: [{ file: backoff, find: "backoff.syncTicks + 1", replace: "0" }],
-    why: "Candidates whose disks are equally slow split the votes of one term after another.",
+    why: "A node loses several terms before late votes show what its own disk could have told it.",
   },
   {
-    id: "E27-late-votes-ignored",
+    id: "E25-late-votes-ignored",
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/test/slow-disks.test.ts"],
@@ -197,7 +197,7 @@ export const campaignMutants: readonly Mutant[] = [
     why: "A candidate with a fast disk never waits long enough for a voter with a slow one.",
   },
   {
-    id: "E28-backoff-outlasts-the-election",
+    id: "E25-backoff-outlasts-the-election",
     property: "AVAIL",
     level: "unit",
     tests: ["packages/core/src/backoff.test.ts"],
@@ -205,7 +205,7 @@ export const campaignMutants: readonly Mutant[] = [
     why: "After one slow election, every later one is slow, even on disks that are fast again.",
   },
   {
-    id: "E29-backoff-ends-before-a-commit",
+    id: "E25-backoff-ends-before-a-commit",
     property: "LIVE",
     level: "unit",
     tests: ["packages/core/src/backoff.test.ts"],
