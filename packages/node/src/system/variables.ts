@@ -1,6 +1,6 @@
 // The variables of the environment: their names, how they are read, and which ones are misspelt.
 import { pointerTo, processWide, shortened } from "@quorate/core";
-import { restoreNames } from "./byte-order-mark.ts";
+import { restoreNames } from "./misnamed-variables.ts";
 import { unlessRefused } from "./unless-refused.ts";
 
 /** Every variable that a user can set, without `QUORATE_`. A house rule keeps the list complete. */

@@ -1,6 +1,6 @@
 import { parseEnv } from "node:util";
 import { expect, test } from "vitest";
-import { restoreNames } from "./byte-order-mark.ts";
+import { restoreNames } from "./misnamed-variables.ts";
 
 test.each([
   ["", "/mnt"],
