@@ -27,7 +27,7 @@ export function machineMemoryBytes(): number | undefined {
   return unlessRefused(() => os.totalmem()) || undefined;
 }
 
-/** How many bytes of memory the innermost group of processes (cgroup) may use, if that is limited. */
+/** What Node.js takes for the limit on memory of this process, in bytes. `cgroups.ts` says where it errs. */
 export function containerMemoryBytes(): number | undefined {
   return unlessRefused(() => process.constrainedMemory()) || undefined;
 }

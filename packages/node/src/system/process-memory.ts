@@ -1,7 +1,7 @@
-import { dirname, join } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { entryMemoryBytes, RaftError, shortened } from "@quorate/core";
 import type { CompleteMemoryOptions } from "@quorate/runtime";
+import { cgroupV1MemoryBytes, cgroupV2MemoryLimits } from "./cgroups.ts";
 import { isBun } from "./host.ts";
 import { containerMemoryBytes, contentOf, machineMemoryBytes } from "./machine.ts";
 import { heapSettings, oldGenerationBytes } from "./old-generation.ts";
@@ -108,6 +108,7 @@ export function storeObjectBytesMax(): number {
  */
 export function heapBytesMax(): number {
   if (isBun()) return stateBytesWithin(processBytesMax());
+  // Node.js sizes its heap by its own idea of the limit, even where that is only a reservation.
   const machineBytes = Math.min(
     machineMemoryBytes() ?? Infinity,
     containerMemoryBytes() ?? Infinity,
@@ -123,21 +124,11 @@ export function heapBytesMax(): number {
 export function processBytesMax(read: (path: string) => string = contentOf): number {
   const limits = [
     machineMemoryBytes() ?? Infinity,
-    containerMemoryBytes() ?? Infinity,
-    ...outerGroupLimits(read),
+    cgroupV1MemoryBytes(read) ?? containerMemoryBytes() ?? Infinity,
+    ...cgroupV2MemoryLimits(read),
     ...resourceLimits(read),
   ];
   return Math.min(...limits.filter((bytes) => bytes > 0));
-}
-
-/** The limits of the groups of processes (cgroups, version 2) around the one that this process is in. */
-function outerGroupLimits(read: (path: string) => string): readonly number[] {
-  const [, own = "/"] = /^0::(.*)$/m.exec(read("/proc/self/cgroup")) ?? [];
-  const limits: number[] = [];
-  for (let path = own; path !== "/"; path = dirname(path)) {
-    limits.push(Number.parseInt(read(join("/sys/fs/cgroup", path, "memory.max")), 10));
-  }
-  return limits;
 }
 
 /**
