@@ -1,7 +1,9 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { node24, olderRuntimes, ownRuntime } from "../../../../scripts/platforms/runtimes.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 
 const library = createRequire(import.meta.url).resolve("quorate");
@@ -12,12 +14,17 @@ const calling = (call: string): string[] => [
 ];
 
 /** Runs Node.js with a file of variables as Windows saves it, and resolves with the output. */
-async function run(lines: readonly string[], words: readonly (string | URL)[]): Promise<string> {
+async function run(
+  lines: readonly string[],
+  words: readonly string[],
+  runtime = ownRuntime,
+): Promise<string> {
   const processes = testProcesses();
   const cwd = processes.directory();
   writeFileSync(join(cwd, ".env"), `\uFEFF${lines.join("\r\n")}\r\n`);
   const inherits = (name: string): boolean => !name.startsWith("QUORATE_");
-  await processes.node(["--env-file=.env", ...words], { cwd, inherits }).exited;
+  await processes.start(await runtime.program(), ["--env-file=.env", ...words], { cwd, inherits })
+    .exited;
   return processes.log;
 }
 
@@ -31,6 +38,27 @@ test("the default store backs up to the target that follows a byte order mark", 
   expect(output).toContain("a byte order mark before QUORATE_BACKUP");
 });
 
+test.for(["  # Backups", "   "])(
+  "on Node.js 20, it backs up to the target that follows %j",
+  async (line) => {
+    const target = testProcesses().directory();
+    const output = await run(
+      ["PORT=1", "QUORATE_DISCOVER=local", line, `QUORATE_BACKUP=${target}`],
+      calling("defaultStore()"),
+      olderRuntimes.find(({ name }) => name === "node-20"),
+    );
+    expect(readdirSync(target)).not.toEqual([]);
+    expect(output).toContain("misreads before QUORATE_BACKUP");
+  },
+);
+
+test("on Node.js 24, it warns of a target that has become the value of an empty variable", async () => {
+  const lines = ["PORT=1", "QUORATE_DISCOVER=local", "EMPTY= ", "QUORATE_BACKUP=backups"];
+  expect(await run(lines, calling("defaultStore()"), node24)).toContain(
+    "QUORATE_BACKUP is not set",
+  );
+});
+
 test.each([
   [
     "QUORATE_MEMORY_BYTES=much",
@@ -40,7 +68,7 @@ test.each([
   ["QUORATE_BAKCUP=x", calling("openStore({ dataDir: 'data' })"), "QUORATE_BAKCUP is unknown"],
   [
     "QUORATE_CA=",
-    [new URL("../../../../bin/quorate.js", import.meta.url), "serve"],
+    [fileURLToPath(new URL("../../../../bin/quorate.js", import.meta.url)), "serve"],
     "QUORATE_CA is empty",
   ],
 ])("%s is checked after a byte order mark", async (line, words, complaint) => {

@@ -1,15 +1,21 @@
-// Editors on Windows may begin a file with a byte order mark, which `node --env-file` takes for a part of the
-// first name. So it does with "export" after the mark, and Node.js 20 also with the lines before that name.
-const misnamed = /^\uFEFF(?:.*\n)?[ \t]*(?:export +)?(\w+)$/s;
+// `node --env-file` can misread a file that looks right. It takes a byte order mark, with which editors on
+// Windows begin a file, for a part of the next name. Node.js 20 does the same with a tab, an indented comment, a
+// line of spaces and any other line without "=". In all these cases, "export" becomes a part of the name too.
+const misnamed = /^(?:.*\n)?\s*(?:export\s+)?(\w+)$/s;
+
+// If only spaces follow "=", Node.js 22 and later take the next line for the value.
+const swallowed = /^(?:export +)?(QUORATE_\w+)=\S+$/;
 
 /** The variables that decide how a bucket is reached. The application shares them, so none is changed. */
 const ofBuckets = /^(AWS_|(HTTPS?|NO|NODE_USE_ENV)_PROXY$)/i;
 
+type Variables = Record<string, string | undefined>;
+
 /**
- * Sets each of Quorate's `variables` that a byte order mark has misnamed, unless it is set already, since the
- * environment takes precedence over a file. Returns warnings, of which none shows a value.
+ * Sets each of Quorate's `variables` that Node.js has misnamed, unless it is set already, since the environment
+ * takes precedence over a file. Returns warnings, of which none shows a value.
  */
-export function restoreNames(variables: Record<string, string | undefined>): string[] {
+export function restoreNames(variables: Variables): string[] {
   const warnings: string[] = [];
   for (const given of Object.keys(variables)) {
     const [, name = ""] = misnamed.exec(given) ?? [];
@@ -20,10 +26,28 @@ export function restoreNames(variables: Record<string, string | undefined>): str
     const effect = isRestored
       ? "Quorate has set the variable from that line"
       : "That line has no effect";
-    warnings.push(
-      `a file of variables has a byte order mark before ${name}. ${effect}. ` +
-        "Save the file as UTF-8 without BOM",
-    );
+    const [cause, remedy] = given.includes("\uFEFF")
+      ? ["a byte order mark", "Save the file as UTF-8 without BOM"]
+      : [
+          "spaces or a line that Node.js misreads",
+          "Remove all indentation, and all other lines without = or #",
+        ];
+    warnings.push(`a file of variables has ${cause} before ${name}. ${effect}. ${remedy}`);
   }
   return warnings;
+}
+
+/**
+ * Returns a warning for each of Quorate's variables that is not set, and whose line has become the value of
+ * another. None is restored, since a program may have such a value on purpose. No warning shows a value.
+ */
+export function swallowedVariables(variables: Readonly<Variables>): string[] {
+  return Object.values(variables).flatMap((value = "") => {
+    const [, name] = swallowed.exec(value) ?? [];
+    if (name === undefined || variables[name] !== undefined) return [];
+    return (
+      `${name} is not set, but its line is the value of another variable. ` +
+      "In a file of variables, remove the spaces after the = of the variable before it"
+    );
+  });
 }

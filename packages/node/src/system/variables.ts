@@ -1,6 +1,6 @@
 // The variables of the environment: their names, how they are read, and which ones are misspelt.
 import { pointerTo, processWide, shortened } from "@quorate/core";
-import { restoreNames } from "./misnamed-variables.ts";
+import { restoreNames, swallowedVariables } from "./misnamed-variables.ts";
 import { unlessRefused } from "./unless-refused.ts";
 
 /** Every variable that a user can set, without `QUORATE_`. A house rule keeps the list complete. */
@@ -95,7 +95,7 @@ export function warnOfSetting(warning: string): void {
   );
 }
 
-/** Sets the variables that a byte order mark has misnamed, for all who read them later, and warns of them. */
+/** Sets the variables that Node.js has misnamed, for all who read them later, and warns of them. */
 export function restoreVariables(): void {
   for (const warning of unlessRefused(() => restoreNames(process.env)) ?? []) {
     warnOfSetting(warning);
@@ -108,8 +108,9 @@ export function restoreVariables(): void {
  */
 export function prepareVariables(): void {
   restoreVariables();
-  for (const warning of unlessRefused(() => unknownVariables(process.env)) ?? []) {
-    warnOfSetting(warning);
+  for (const warningsOf of [swallowedVariables, unknownVariables]) {
+    for (const warning of unlessRefused(() => warningsOf(process.env)) ?? [])
+      warnOfSetting(warning);
   }
 }
 
