@@ -1,6 +1,8 @@
 // Node.js applies NODE_USE_ENV_PROXY only to its global agents, and the client for S3 has agents of its own.
 // Only a bucket is reached through a proxy: members and their clients always connect directly.
 import type { Agent, AgentOptions } from "node:http";
+import type { Duplex } from "node:stream";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 
 const schemes = ["http", "https"] as const;
 
@@ -34,10 +36,44 @@ export function currentProxies(): Proxies {
 export function agentsFor(proxies: Proxies, silenceMs: number): Record<string, Agent> {
   const agents: Record<string, Agent> = {};
   for (const scheme of schemes) {
-    // Only this timeout closes the connection to a proxy that never answers.
     const options = { keepAlive: true, timeout: silenceMs, proxyEnv: proxies[scheme] };
     if (options.proxyEnv === undefined) continue;
-    agents[`${scheme}Agent`] = new (process.getBuiltinModule(`node:${scheme}`).Agent)(options);
+    const agent = new (process.getBuiltinModule(`node:${scheme}`).Agent)(options);
+    if (scheme === "https") guardTunnels(agent, silenceMs);
+    agents[`${scheme}Agent`] = agent;
   }
   return agents;
+}
+
+/**
+ * Closes each connection of `agent` whose tunnel fails, or is not ready within `waitMs`. Until then, the
+ * connection belongs to no request, so the client for S3 cannot close it. Node.js leaves it open if the proxy
+ * refuses, without a listener for its errors, and waits for ever for the handshake inside a tunnel.
+ */
+function guardTunnels(agent: Agent, waitMs: number): void {
+  const connect = agent.createConnection.bind(agent);
+  const clock = new UnfakedClock();
+  agent.createConnection = (options, onDone) => {
+    const socket = connect(options, (error, tunnel) => {
+      timer.cancel();
+      if (error) socket?.destroy();
+      onDone?.(error, tunnel);
+    });
+    const timer = clock.setTimer(waitMs, () => {
+      // For a host in NO_PROXY there is no tunnel, and the agent has taken the connection itself.
+      if (!socket || isInPool(agent, socket)) return;
+      socket.destroy(new Error(`the tunnel through the proxy was not ready within ${waitMs} ms`));
+    });
+    timer.keepAlive(false);
+    // Node.js reports each error that matters through the callback or the request.
+    return socket?.on("error", () => {});
+  };
+}
+
+function isInPool({ sockets, freeSockets }: Agent, socket: Duplex): boolean {
+  const pools: (readonly Duplex[] | undefined)[] = [
+    ...Object.values(sockets),
+    ...Object.values(freeSockets),
+  ];
+  return pools.some((pool) => pool?.includes(socket));
 }
