@@ -67,14 +67,23 @@ export function confinedTo(
 
 /** Resolves with a directory whose `node_modules` has `@aws-sdk/client-s3`. */
 export function installedClient(): Promise<string> {
-  return installed(`s3-client-${clientVersion}`, async (folder) => {
-    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
+  return clientOf(clientVersion, []);
+}
+
+/** The same for the oldest client that is supported, with the dependencies that it had at its release. */
+export function oldestClient(): Promise<string> {
+  return clientOf("3.729.0", ["--before", "2025-01-17"]);
+}
+
+function clientOf(version: string, more: readonly string[]): Promise<string> {
+  return installed(`s3-client-${version}`, async (folder) => {
+    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund", ...more];
     await outputOf("npm", [
       "install",
       "--prefix",
       folder,
       ...flags,
-      `@aws-sdk/client-s3@${clientVersion}`,
+      `@aws-sdk/client-s3@${version}`,
     ]);
     return folder;
   });

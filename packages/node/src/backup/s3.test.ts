@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import type { RaftError } from "@quorate/core";
 import { backupFilesIn } from "@quorate/forming";
 import { afterEach, expect, test, vi } from "vitest";
 import type { S3Client } from "./s3-library.ts";
@@ -12,7 +13,7 @@ afterEach(() => void vi.unstubAllEnvs());
 function targetOf(answer: (request: Fields) => object): S3Target {
   function S3(options: Fields): object {
     const send = async (request: Fields): Promise<object> => answer({ ...options, ...request });
-    return { config: {}, listObjectsV2: send };
+    return { config: {}, listObjectsV2: send, putObject: send };
   }
   return new S3Target(
     { bucket: "bucket", prefix: "shop/" },
@@ -77,4 +78,27 @@ test("an error does not show the password of a proxy", async () => {
   const printed = await target.list().catch(inspect);
   expect(printed).toContain("via http://proxy.test:3128");
   expect(printed).not.toContain("hidden");
+});
+
+const conflict = "ConditionalRequestConflict";
+
+test.each([
+  [1, [conflict, conflict, "stored"], true],
+  [1, [conflict, "PreconditionFailed"], false],
+  [1, [conflict, conflict, conflict, conflict, conflict], "storage_failed"],
+  [1, [conflict, "InternalError"], "storage_failed"],
+  [2_000_000, [conflict], "storage_failed"],
+])("a file of %d bytes that S3 answers with %j ends as %s", async (bytes, answers, expected) => {
+  const conditions: unknown[] = [];
+  const target = targetOf(({ IfNoneMatch }) => {
+    const name = answers[conditions.push(IfNoneMatch) - 1];
+    if (name === "stored") return {};
+    throw Object.assign(new Error("refused"), { name });
+  });
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield new Uint8Array(bytes);
+  }
+  const ending = target.create("a", chunks(), bytes).catch(({ code }: RaftError) => code);
+  expect(await ending).toBe(expected);
+  expect(conditions).toEqual(answers.map(() => "*"));
 });

@@ -1,10 +1,12 @@
-import { Readable } from "node:stream";
 import { asError, messageOf, punctuated, RaftError, shown } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
+import { type RetryPolicy, Scope } from "@quorate/runtime";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { PileSearch } from "./piles.ts";
 import { agentsFor, type Proxies } from "./proxies.ts";
 import type { S3Client, S3Library } from "./s3-library.ts";
+import { Transfer } from "./s3-transfer.ts";
 
 /** Where in S3 the files are. `prefix` is empty, or ends with a slash. */
 export interface S3Place {
@@ -14,6 +16,9 @@ export interface S3Place {
 
 type Listed = { name: string; bytes: number }[];
 
+/** Sends a request through `client`, and reads all of the answer. */
+type Request<Answer> = (client: S3Client, transfer: Transfer) => Promise<Answer>;
+
 /** A file up to this many bytes is sent from memory, so that the client can repeat the request. */
 const bufferedBytesMax = 1024 * 1024;
 /** How many pages of a thousand names are listed at most. */
@@ -21,6 +26,17 @@ const pageCountMax = 100;
 /** How long a connection may take, and how long one may be silent, in milliseconds. */
 const connectMs = 5000;
 const silenceMs = 30_000;
+
+/**
+ * S3 answers so if another request has touched the name meanwhile. Nothing was written, and the name may well
+ * be free, since the other request may have failed or deleted. Only a repetition can tell.
+ */
+const conflict = "ConditionalRequestConflict";
+const conflictPolicy: RetryPolicy = {
+  shouldRetry: (error, failureCount) => asError(error).name === conflict && failureCount < 5,
+  firstMs: 25,
+  longestMs: 200,
+};
 
 const credentials = "Give this process valid credentials, as for any other client of S3";
 const ofProxy =
@@ -35,6 +51,7 @@ const remedies: Readonly<Record<string, string>> = {
   InvalidToken: credentials,
   InvalidTokenId: credentials,
   Unauthorized: credentials,
+  [conflict]: "If this lasts, see whether another program writes to this prefix",
   NotImplemented: "Use a service that has conditional writes (If-None-Match)",
 };
 
@@ -71,6 +88,7 @@ export class S3Target implements BackupTarget {
     const { files } = await this.#page({ MaxKeys, StartAfter: this.#place.prefix + name });
     return files.map((file) => file.name);
   });
+  readonly #clock = new UnfakedClock();
   #client: S3Client;
   /** Whether the bucket is named in the path. Undefined until the user or the service has said so. */
   #isPathStyle = chosenPathStyle();
@@ -111,42 +129,38 @@ export class S3Target implements BackupTarget {
   read(name: string, offset: number, length: number): Promise<Uint8Array> {
     return this.#call(async () => {
       const Range = `bytes=${offset}-${offset + length - 1}`;
-      const { Body } = await this.#send((client) =>
-        client.getObject({ Range, ...this.#keyOf(name) }, {}),
-      );
-      return Body.transformToByteArray();
+      return this.#send(async (client, { options }) => {
+        const { Body } = await client.getObject({ Range, ...this.#keyOf(name) }, options);
+        return Body.transformToByteArray();
+      });
     });
   }
 
   create(name: string, chunks: AsyncIterable<Uint8Array>, bytes: number): Promise<boolean> {
     return this.#call(async () => {
-      const Body = bytes <= bufferedBytesMax ? await joined(chunks) : streamOf(chunks);
-      const aborting = new AbortController();
-      // The client does not notice that a body has failed, and would wait for the rest of it.
-      if (Body instanceof Readable) Body.once("error", (error) => aborting.abort(error));
-      const request = { Body, ContentLength: bytes, IfNoneMatch: "*", ...this.#keyOf(name) };
-      const put = (client: S3Client): Promise<unknown> => {
+      const whole = bytes <= bufferedBytesMax ? await joined(chunks) : undefined;
+      const request = { ContentLength: bytes, IfNoneMatch: "*", ...this.#keyOf(name) };
+      const put: Request<unknown> = (client, transfer) => {
+        const Body = whole ?? transfer.streamOf(chunks);
         const checksum = this.#needsChecksums && { ChecksumAlgorithm: "CRC32" };
-        return client.putObject({ ...request, ...checksum }, { abortSignal: aborting.signal });
+        return client.putObject({ Body, ...request, ...checksum }, transfer.options);
       };
       try {
-        await this.#send(put, !(Body instanceof Readable));
+        // A stream can be sent only once. If that fails, the caller saves the backup again.
+        if (whole === undefined) await this.#send(put, false);
+        else await new Scope(this.#clock).retry(() => this.#send(put), conflictPolicy);
         return true;
       } catch (error) {
-        const { name: kind } = asError(error);
-        if (kind === "PreconditionFailed" || kind === "ConditionalRequestConflict") return false;
-        throw aborting.signal.reason ?? error;
-      } finally {
-        if (Body instanceof Readable && !Body.readableEnded) {
-          aborting.abort();
-          Body.destroy();
-        }
+        if (asError(error).name === "PreconditionFailed") return false;
+        throw error;
       }
     });
   }
 
   remove(name: string): Promise<void> {
-    return this.#call(async () => void (await this.#client.deleteObject(this.#keyOf(name), {})));
+    const remove: Request<unknown> = (client, { options }) =>
+      client.deleteObject(this.#keyOf(name), options);
+    return this.#call(async () => void (await this.#sendOnce(remove)));
   }
 
   #newClient(requestHandler: unknown): S3Client {
@@ -170,7 +184,7 @@ export class S3Target implements BackupTarget {
   async #page(from: object): Promise<{ files: Listed; next: string | undefined }> {
     const { bucket: Bucket, prefix: Prefix } = this.#place;
     const request = { Bucket, Prefix, Delimiter: "/", ...from };
-    const page = await this.#send((client) => client.listObjectsV2(request, {}));
+    const page = await this.#send((client, { options }) => client.listObjectsV2(request, options));
     const files = (page.Contents ?? []).map(({ Key = "", Size = 0 }) => ({
       name: Key.slice(Prefix.length),
       bytes: Size,
@@ -179,16 +193,18 @@ export class S3Target implements BackupTarget {
   }
 
   /** Sends a request, and repeats it once if its refusal has shown what to change. */
-  async #send<Answer>(
-    send: (client: S3Client) => Promise<Answer>,
-    mayRepeat = true,
-  ): Promise<Answer> {
+  async #send<Answer>(request: Request<Answer>, mayRepeat = true): Promise<Answer> {
     try {
-      return await send(this.#client);
+      return await this.#sendOnce(request);
     } catch (error) {
       if (!this.#adapt(asError(error)) || !mayRepeat) throw error;
-      return this.#send(send, false);
+      return this.#send(request, false);
     }
+  }
+
+  #sendOnce<Answer>(request: Request<Answer>): Promise<Answer> {
+    const transfer = new Transfer(this.#clock);
+    return transfer.wait(request(this.#client, transfer));
   }
 
   /** Returns whether the next request may fare better than one that has failed with this error. */
@@ -233,10 +249,6 @@ function chosenPathStyle(): boolean | undefined {
   if (!text || booleanOf(text) !== undefined) return booleanOf(text);
   const reason = `QUORATE_BACKUP_PATH_STYLE must be 1, 0, true or false: got ${shown(text)}`;
   throw new RaftError("invalid_options", reason);
-}
-
-function streamOf(chunks: AsyncIterable<Uint8Array>): Readable {
-  return Readable.from(chunks, { objectMode: false });
 }
 
 async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
