@@ -1,5 +1,5 @@
-// Makes every call of a target in S3 to each of some servers, which all fail. It prints the calls that did not
-// fail as they should, and at its end how many connections are still open.
+// Makes every call of a target in S3 to each of some servers, which all fail. It prints the calls that did
+// not fail as they should, and at its end how many connections are still open.
 //
 // Arguments: a file with the servers as JSON, and a file beside the client for S3.
 import { readFileSync } from "node:fs";

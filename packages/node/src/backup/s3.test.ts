@@ -98,7 +98,9 @@ test.each([
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield new Uint8Array(bytes);
   }
-  const ending = target.create("a", chunks(), bytes).catch(({ code }: RaftError) => code);
+  const ending = target
+    .create("a", chunks(), bytes)
+    .catch((error: unknown) => (error as RaftError).code);
   expect(await ending).toBe(expected);
   expect(conditions).toEqual(answers.map(() => "*"));
 });

@@ -9,8 +9,8 @@ import { posix } from "node:path";
 type Read = (path: string) => string;
 
 /**
- * Returns the hard limit of version 1, in bytes, which is huge if none is set. Returns undefined if the memory
- * is not controlled by version 1, or if its files cannot be read.
+ * Returns the hard limit of version 1, in bytes, which is huge if none is set. Returns undefined if the
+ * memory is not controlled by version 1, or if its files cannot be read.
  */
 export function cgroupV1MemoryBytes(read: Read): number | undefined {
   const [, own] =
@@ -30,8 +30,8 @@ export function cgroupV1MemoryBytes(read: Read): number | undefined {
 }
 
 /**
- * Returns the limits of version 2, in bytes, from the group of the process up to the root, which in a container
- * is the container's own group. Above `memory.high`, the kernel slows a process down severely.
+ * Returns the limits of version 2, in bytes, from the group of the process up to the root, which in a
+ * container is the container's own group. Above `memory.high`, the kernel slows a process down severely.
  */
 export function cgroupV2MemoryLimits(read: Read): readonly number[] {
   const [, own] = /^0::(\/.*)$/m.exec(read("/proc/self/cgroup")) ?? [];

@@ -1,6 +1,7 @@
 // `node --env-file` can misread a file that looks right. It takes a byte order mark, with which editors on
-// Windows begin a file, for a part of the next name. Node.js 20 does the same with a tab, an indented comment, a
-// line of spaces and any other line without "=". In all these cases, "export" becomes a part of the name too.
+// Windows begin a file, for a part of the next name. Node.js 20 does the same with a tab, an indented
+// comment, a line of spaces and any other line without "=". In all these cases, "export" becomes a part of
+// the name too.
 const misnamed = /^(?:.*\n)?\s*(?:export\s+)?(\w+)$/s;
 
 // If only spaces follow "=", Node.js 22 and later take the next line for the value.
@@ -12,8 +13,8 @@ const ofBuckets = /^(AWS_|(HTTPS?|NO|NODE_USE_ENV)_PROXY$)/i;
 type Variables = Record<string, string | undefined>;
 
 /**
- * Sets each of Quorate's `variables` that Node.js has misnamed, unless it is set already, since the environment
- * takes precedence over a file. Returns warnings, of which none shows a value.
+ * Sets each of Quorate's `variables` that Node.js has misnamed, unless it is set already, since the
+ * environment takes precedence over a file. Returns warnings, of which none shows a value.
  */
 export function restoreNames(variables: Variables): string[] {
   const warnings: string[] = [];

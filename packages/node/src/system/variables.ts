@@ -109,8 +109,8 @@ export function restoreVariables(): void {
 export function prepareVariables(): void {
   restoreVariables();
   for (const warningsOf of [swallowedVariables, unknownVariables]) {
-    for (const warning of unlessRefused(() => warningsOf(process.env)) ?? [])
-      warnOfSetting(warning);
+    const warnings = unlessRefused(() => warningsOf(process.env)) ?? [];
+    for (const warning of warnings) warnOfSetting(warning);
   }
 }
 
