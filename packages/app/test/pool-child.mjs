@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { createInterface } from "node:readline";
+import { setTimeout as delay } from "node:timers/promises";
 import { defaultStore, replicated, startHost, startReplica } from "quorate";
 
 const [kind, address] = process.argv.slice(2);
@@ -24,10 +25,16 @@ const kinds = {
       async writeMuch() {
         for (let n = 0; n < 40; n++) await store.put(`${n % 4}`, "x".repeat(500_000), patiently);
       },
+      async lead() {
+        const { replica } = store;
+        while (replica.status().role !== "leader") {
+          await replica.transferLeadership(replica.id).catch(() => delay(200));
+        }
+      },
       snapshot: () => store.replica.snapshot(patiently),
       lock: () =>
         new Promise((granted) => {
-          const options = { ttlMs: 30_000 };
+          const options = { ttlMs: 60_000 };
           void store.withLock("lock", hold(granted), options).catch(() => say("lost"));
         }),
     };

@@ -48,6 +48,8 @@ describe.concurrent("while the thread pool is full", { timeout: 600_000 }, () =>
       );
       await apps[0]?.ask("lock");
       for (const app of apps) await app.ask("fill");
+      // Some of them have not used the backup directory yet.
+      for (const app of apps) await app.ask("lead");
       const before = new Set(readdirSync(backups));
 
       await apps[1]?.ask("writeMuch");

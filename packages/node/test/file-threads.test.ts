@@ -105,7 +105,13 @@ test("an append does not wait for a call of another file, or of a backup directo
   await wal.close();
 });
 
-test("a backup directory stores and lists a large file", async () => {
+test("a backup directory stores a large file, and uses the pool not even at first", async () => {
+  const pool = vi.spyOn(poolCalls, "call");
+  useFileThreads({ ...threads, backup: thread() });
+  onTestFinished(() => {
+    pool.mockRestore();
+    useFileThreads(threads);
+  });
   const target = new DirectoryTarget(await temporaryDirectory());
   const content = Buffer.alloc(5_000_001, "content");
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -115,6 +121,7 @@ test("a backup directory stores and lists a large file", async () => {
   expect(await target.create("a.snap", chunks(), content.length)).toBe(false);
   expect(await target.list()).toEqual([{ name: "a.snap", bytes: content.length }]);
   expect(content.equals(await target.read("a.snap", 0, content.length))).toBe(true);
+  expect(pool).not.toHaveBeenCalled();
 });
 
 test("an error arrives as the pool would give it", async () => {

@@ -4,7 +4,7 @@ import { asError, ignoreError, messageOf, punctuated, RaftError } from "@quorate
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { syncDirectory } from "../disk/disk.ts";
-import { called, callsFor, type FileCalls } from "../disk/file-calls.ts";
+import { called, type FileCalls, ownCalls, poolCalls } from "../disk/file-calls.ts";
 import { systemCode } from "../system/system-code.ts";
 import { MountCalls } from "../thread/mount-watch.ts";
 import { withoutMiddles } from "./piles.ts";
@@ -196,7 +196,11 @@ export class DirectoryTarget implements BackupTarget {
     }
     this.#waitingCount += 1;
     try {
-      return await this.#calls.take(() => this.#mount.track(work(callsFor("backup"))));
+      return await this.#calls.take(async () => {
+        // A follower may make its first call when it becomes the leader, long after the pool has filled.
+        const calls = (await ownCalls("backup")) ?? poolCalls;
+        return this.#mount.track(work(calls));
+      });
     } catch (cause) {
       const remedy = remedies[systemCode(cause)];
       const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);

@@ -3,7 +3,7 @@ import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { booleanOf, environmentVariable } from "../system/variables.ts";
 import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memory.ts";
-import { callsFor, type FileCalls } from "./file-calls.ts";
+import { dataCalls, type FileCalls } from "./file-calls.ts";
 
 /** How much memory is filled in order to fill any length of a file. */
 export const fillPieceBytes: number = 256 * 1024;
@@ -16,7 +16,7 @@ export function takesDirectWrites(directory: string): Promise<boolean> {
   return new Promise((done) => {
     if (process.platform !== "linux" || !(fs.constants.O_DIRECT > 0)) return done(false);
     if (booleanOf(environmentVariable("QUORATE_DIRECT_WRITES")) === false) return done(false);
-    callsFor("data").call("statfs", [directory], (error, stats) =>
+    dataCalls().call("statfs", [directory], (error, stats) =>
       done(!error && fileSystems.has(stats.type)),
     );
   });

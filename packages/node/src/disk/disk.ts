@@ -9,14 +9,7 @@ import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
 import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
-import {
-  called,
-  callsFor,
-  callsForLog,
-  type FileCalls,
-  poolCalls,
-  poolWatch,
-} from "./file-calls.ts";
+import { called, dataCalls, type FileCalls, ownCalls, poolCalls, poolWatch } from "./file-calls.ts";
 import { SegmentFile } from "./segment-file.ts";
 
 /**
@@ -62,7 +55,7 @@ export class NodeDisk implements Disk {
 
   async list(): Promise<readonly string[]> {
     const found = await called(
-      callsFor("data"),
+      dataCalls(),
       "readdir",
       [this.#directory, { withFileTypes: true }],
       (error) => storageError(`list ${this.#directory}`, error),
@@ -81,13 +74,13 @@ export class NodeDisk implements Disk {
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#path(from), this.#path(to)];
     return changeName(`rename ${source} to ${target}`, () =>
-      called(callsFor("data"), "rename", [source, target]),
+      called(dataCalls(), "rename", [source, target]),
     );
   }
 
   async remove(name: string): Promise<void> {
     const path = this.#path(name);
-    return changeName(`remove ${path}`, () => called(callsFor("data"), "unlink", [path]));
+    return changeName(`remove ${path}`, () => called(dataCalls(), "unlink", [path]));
   }
 
   syncDirectory(): Promise<void> {
@@ -97,7 +90,7 @@ export class NodeDisk implements Disk {
   isOutOfFiles(): Promise<boolean> {
     return new Promise((done) => {
       // Some file systems have no limit, and say that there are 0 in total.
-      callsFor("data").call("statfs", [this.#directory], (error, stats) => {
+      dataCalls().call("statfs", [this.#directory], (error, stats) => {
         done(!error && stats.files > 0 && stats.ffree === 0);
       });
     });
@@ -105,7 +98,7 @@ export class NodeDisk implements Disk {
 
   freeBytes(): Promise<number> {
     return new Promise((done) => {
-      callsFor("data").call("statfs", [this.#directory], (error, stats) => {
+      dataCalls().call("statfs", [this.#directory], (error, stats) => {
         if (error || !(stats.blocks * stats.bsize > 0)) done(Infinity);
         // Whoever still writes when nothing is available may use the blocks that are kept for root.
         else done((stats.bavail > 0 ? stats.bavail : stats.bfree) * stats.bsize);
@@ -115,8 +108,8 @@ export class NodeDisk implements Disk {
 
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
-    const file = await this.#openOn(callsFor("data"), path, flags, verb);
-    const logCalls = parseFileName(name)?.kind === "wal" ? await callsForLog() : undefined;
+    const file = await this.#openOn(dataCalls(), path, flags, verb);
+    const logCalls = parseFileName(name)?.kind === "wal" ? await ownCalls("log") : undefined;
     // If this fails, as for want of descriptors, the first handle takes the appends too.
     const appending =
       logCalls && (await this.#openOn(logCalls, path, "r+", verb).catch(ignoreError));
@@ -344,7 +337,7 @@ export function dropBytes(chunks: readonly Uint8Array[], count: number): Uint8Ar
 
 /** Like `open` of `node:fs`. Fails with `disk_full` or `storage_failed`: "cannot `verb` `path`". */
 export async function openFile(path: string, flags: string, verb: string): Promise<DiskFile> {
-  const calls = callsFor("data");
+  const calls = dataCalls();
   return new NodeFile(path, await openDescriptor(calls, path, flags, verb), { calls });
 }
 
@@ -391,7 +384,7 @@ function isDirectory(path: string): Promise<boolean> {
 export function syncDirectory(
   path: string,
   lenient: boolean,
-  calls: FileCalls = callsFor("data"),
+  calls: FileCalls = dataCalls(),
 ): Promise<void> {
   // Windows refuses to sync a directory that is open for reading. It makes names durable with the metadata
   // of the volume.

@@ -112,12 +112,15 @@ export function useFileThreads(threads: FileThreads | undefined): void {
   ownThreads = threads;
 }
 
-/** Returns the calls for a kind of work: those of its thread if that runs, and otherwise the pool's. */
-export function callsFor(kind: "data" | "backup"): FileCalls {
-  return ownThreads?.[kind].current() ?? poolCalls;
+/**
+ * Returns the calls for a data directory: those of its thread if that runs, and otherwise the pool's. The
+ * thread starts while its member opens, which needs the pool anyway, and so need not wait for it.
+ */
+export function dataCalls(): FileCalls {
+  return ownThreads?.data.current() ?? poolCalls;
 }
 
-/** Resolves with the calls for appends to a log, if they have a thread of their own. */
-export async function callsForLog(): Promise<FileCalls | undefined> {
-  return ownThreads?.log.started();
+/** Resolves with the calls of the thread for a kind of work once that runs, if there is such a thread. */
+export async function ownCalls(kind: "log" | "backup"): Promise<FileCalls | undefined> {
+  return ownThreads?.[kind].started();
 }
