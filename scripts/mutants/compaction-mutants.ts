@@ -105,8 +105,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/snapshots/writer.ts",
-        find: "      await disk.syncDirectory();\n",
-        replace: "      await Promise.resolve();\n",
+        find: "    await syncNames(disk);\n",
+        replace: "    await Promise.resolve();\n",
       },
     ],
     why: "A snapshot counts as stored before its name is sure to last.",

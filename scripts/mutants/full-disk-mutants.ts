@@ -16,8 +16,8 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: guard,
-        find: "    const hasGiven = await this.#deps.reserve.giveUp();\n",
-        replace: "    const hasGiven = false;\n",
+        find: "await this.#deps.reserve.giveUp().catch(",
+        replace: "await Promise.resolve(false).catch(",
       },
       {
         file: reserve,
@@ -80,7 +80,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     ...shown,
     id: "D16-promises-wait-for-a-whole-segment",
     property: "LIVE",
-    patches: [{ file: guard, find: "{ makesDo: true,", replace: "{ makesDo: false," }],
+    patches: [{ file: guard, find: "makesDo: true,", replace: "makesDo: false," }],
     why: "What was promised finds no room in the reserve unless that holds a whole segment.",
   },
   {

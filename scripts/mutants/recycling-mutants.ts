@@ -39,9 +39,11 @@ export const recyclingMutants: readonly Mutant[] = [
     ...recycled,
     patches: [
       {
-        file: "packages/wal/src/segments/kept.ts",
-        find: "      await this.#disk.syncDirectory();\n      this.#files.push(file);\n",
-        replace: "      this.#files.push(file);\n",
+        file: "packages/wal/src/log/wal.ts",
+        find: "keep(first, () => this.#onFirstRemoved())",
+        replace:
+          "keep(first, async () => {\n" +
+          "this.#segments.shift(); this.#shape.compact(lowestOf(this.#segments)); })",
       },
     ],
     why: "A file gets its new header while a crash can still bring back its old name.",

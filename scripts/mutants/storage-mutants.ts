@@ -8,6 +8,7 @@ const recovery = "packages/wal/src/log/recovery.ts";
 const reader = "packages/wal/src/segments/reader.ts";
 const diskQueue = "packages/runtime/src/disk/queue.ts";
 const loop = "packages/runtime/src/loop/loop.ts";
+const diskErrors = "packages/wal/test/disk-errors.test.ts";
 const simulated = { level: "core", explored: false } as const;
 const whole = { level: "whole", explored: false } as const;
 /** The place where a batch becomes durable. */
@@ -181,6 +182,48 @@ export const logMutants: readonly Mutant[] = [
       },
     ],
     why: "A sync that fails is tried again, and the second one succeeds without what the first one lost.",
+  },
+  {
+    id: "D7-failed-directory-sync-passes",
+    property: "DUR",
+    level: "unit",
+    tests: [diskErrors],
+    patches: [
+      {
+        file: "packages/wal/src/files/failure.ts",
+        find: ' && error.outcome === "not-applied") throw error;',
+        replace: ") throw error;",
+      },
+    ],
+    why: "A sync of the directory that has failed is tried again like one that has not begun.",
+  },
+  {
+    id: "D7-failed-sync-of-segment-repeated",
+    property: "DUR",
+    level: "unit",
+    tests: [diskErrors],
+    patches: [
+      {
+        file: "packages/wal/src/segments/file.ts",
+        find: "subarray(head.length)]);\n  await file.sync();\n",
+        replace: "subarray(head.length)]);\n  await file.sync().catch(() => file.sync());\n",
+      },
+    ],
+    why: "A new segment whose sync has failed is synced again, and not written anew.",
+  },
+  {
+    id: "D7-unsynced-removal-forgotten",
+    property: "CRASH",
+    level: "unit",
+    tests: [diskErrors],
+    patches: [
+      {
+        file: wal,
+        find: "      if (this.#hasUnsyncedRemoval) await this.#syncRemoval();\n",
+        replace: "",
+      },
+    ],
+    why: "The next segment is removed although the last removal is not durable, so a crash leaves a hole.",
   },
   {
     id: "D7-never-synced",

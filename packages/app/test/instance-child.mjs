@@ -2,7 +2,7 @@
 // `commands` in its input. Its arguments add what applications have.
 import cluster from "node:cluster";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { closeSync, existsSync, openSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -128,6 +128,7 @@ async function serve() {
     ...failingCommands(store),
     ...workingCommands(store),
     ...limitingCommands(store),
+    ...crowdingCommands(store),
   };
   const lines = createInterface({ input: process.stdin });
   if (!has("stays")) process.stdin.unref();
@@ -163,6 +164,46 @@ function limitingCommands(store) {
       const shareCount = await store.count("_quorate/limits/", patiently);
       return `${(await store.get("hits", patiently)).value} calls, ${shareCount} shares`;
     },
+  };
+}
+
+/** What an application does that has more visitors than file descriptors. */
+function crowdingCommands(store) {
+  const files = [];
+  let taking;
+  let isWriting = false;
+  function take() {
+    try {
+      for (;;) files.push(openSync(process.execPath, "r"));
+    } catch (error) {
+      if (error.code !== "EMFILE") throw error;
+    }
+  }
+  async function write() {
+    for (let count = 0; isWriting; count++) {
+      const key = `carts/${process.pid}/${count}`;
+      await store.put(key, "x".repeat(20_000)).then(
+        () => say(`stored ${key}`),
+        () => say(`has not stored ${key}`),
+      );
+      await delay(50);
+    }
+  }
+  return {
+    // New visitors take each descriptor that becomes free.
+    useUpFiles() {
+      take();
+      taking = setInterval(take, 10);
+    },
+    freeFiles() {
+      clearInterval(taking);
+      for (const file of files.splice(0)) closeSync(file);
+    },
+    writeCarts() {
+      isWriting = true;
+      void write();
+    },
+    stopCarts: () => (isWriting = false),
   };
 }
 

@@ -1,5 +1,5 @@
 import { hasCode, RaftError } from "@quorate/core";
-import { type Disk, parseFileName, type ReadableDisk, SerialQueue } from "@quorate/wal";
+import { type Disk, parseFileName, type ReadableDisk, SerialQueue, syncNames } from "@quorate/wal";
 import type { StoredLease } from "./lease/member.ts";
 import { type LogOwner, readLogOwner } from "./logs.ts";
 import {
@@ -44,6 +44,8 @@ export class Folder {
   /** The writes of the state file. A running member amends it beside the steps of its instance. */
   readonly #writes = new SerialQueue();
   #state: FolderState = { kind: "empty" };
+  /** Whether a write has failed so late that the state file may differ from `#state`. */
+  #mayDiffer = false;
 
   private constructor(disk: Disk, surroundings: () => Surroundings) {
     this.#surroundings = surroundings;
@@ -84,7 +86,7 @@ export class Folder {
     if (names.includes(stateName)) {
       const state = (this.#state = await readState(disk));
       // The process that wrote the state file may have crashed before it was durable.
-      await disk.syncDirectory();
+      await syncNames(disk);
       if (state.kind === "retiring") await this.#setAside(state.reason, state);
       // A member that has lost its log has forgotten its votes, and must not use its id again.
       else if (state.kind === "empty" || (state.kind === "member" && !hasFiles)) {
@@ -149,7 +151,8 @@ export class Folder {
       }
       const next = { ...state, ...this.#surroundings(), ...change };
       try {
-        if (JSON.stringify(next) !== JSON.stringify(state)) await this.#write(next);
+        const isNew = this.#mayDiffer || JSON.stringify(next) !== JSON.stringify(state);
+        if (isNew) await this.#write(next);
         return true;
       } catch (error) {
         if (hasCode(error, "disk_full")) return false;
@@ -183,7 +186,7 @@ export class Folder {
     for (const name of await disk.list()) {
       if (isOfLog(name)) await disk.rename(name, name + suffixes[reason]);
     }
-    await disk.syncDirectory();
+    await syncNames(disk);
     await this.set(
       reason === "continued" ? { kind: "continuing", origin, standing } : { kind: "empty" },
     );
@@ -199,15 +202,17 @@ export class Folder {
     } finally {
       await file.close();
     }
+    this.#mayDiffer = true;
     await disk.rename(temporaryName, stateName);
-    await disk.syncDirectory();
+    await syncNames(disk);
+    this.#mayDiffer = false;
     this.#state = state;
   }
 
   async #remove(isMeant: (name: string) => boolean): Promise<void> {
     const names = (await this.#disk.list()).filter(isMeant);
     for (const name of names) await this.#disk.remove(name);
-    if (names.length > 0) await this.#disk.syncDirectory();
+    if (names.length > 0) await syncNames(this.#disk);
   }
 }
 

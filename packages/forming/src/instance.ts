@@ -12,6 +12,7 @@ import {
 import { Backups } from "./backups.ts";
 import { Departure } from "./departure.ts";
 import { ReplicaFacade } from "./facade.ts";
+import { ignorePassingDiskError } from "@quorate/wal";
 import { Folder } from "./folder.ts";
 import type { Member } from "./member.ts";
 import { Notices } from "./notices.ts";
@@ -250,7 +251,10 @@ export class Instance<Query, Answer> {
       if (signal?.aborted === true) abort();
       if (folder.state.kind === "member") checkService(folder.state.names, names);
       const parts = this.#partsWith(folder);
-      const reconciler = new Reconciler(parts, (error) => this.#fail(error));
+      const reconciler = new Reconciler(parts, {
+        onBroken: (error) => this.#fail(error),
+        isReady: () => this.#state.kind === "ready",
+      });
       working = { parts, reconciler };
       if (this.#state.kind === "opening") this.#state = { kind: "starting", ...working };
       await endpoint.open((question) => reconciler.answer(question));
@@ -309,7 +313,8 @@ export class Instance<Query, Answer> {
   async #observe(working: Working<Query, Answer>, onJoined: () => void): Promise<void> {
     const member = this.#newlyJoined;
     if (member === undefined) return;
-    await working.parts.folder.dropRemoved();
+    // The log of a removed member only takes room, and goes with the next one at the latest.
+    await working.parts.folder.dropRemoved().catch(ignorePassingDiskError);
     if (this.#state.kind === "stopped") return;
     this.#state = { kind: "ready", member, ...working };
     this.#replicas.resume();

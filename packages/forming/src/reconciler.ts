@@ -1,4 +1,5 @@
 import { assert, ignoreError, messageOf, type NodeId, RaftError } from "@quorate/core";
+import { isPassingDiskError } from "@quorate/wal";
 import { accept, begin, explained, lossOf, propose, seekerOf } from "./founding.ts";
 import { admit, giveUp, join } from "./joining.ts";
 import type { Member } from "./member.ts";
@@ -32,6 +33,16 @@ const leaderMs = 2000;
 const longWaitMs = 30_000;
 /** How long a leader may take to admit an instance at the first attempt, in milliseconds. */
 const joinMs = 5000;
+/** How long a passing error of the disk holds back the next attempt, and may last without a warning. */
+const diskWaitMs = 5000;
+
+/** What a reconciler needs of its instance. */
+export interface ReconcilerDeps {
+  /** The disk has failed for good while a question was being answered. */
+  onBroken(error: unknown): void;
+  /** Whether the instance has ever served. */
+  isReady(): boolean;
+}
 
 /**
  * Carries out the steps that the rules decide for one instance, and answers the questions of the others.
@@ -47,7 +58,7 @@ export class Reconciler<Query, Reply> {
   /** The origin of another group that is in sight, if there is one. */
   otherOrigin: string | undefined;
   readonly #parts: InstanceParts<Query, Reply>;
-  readonly #onBroken: (error: unknown) => void;
+  readonly #deps: ReconcilerDeps;
   /** The step or answer that currently has the right to change the folder. */
   #work: Promise<unknown> | undefined;
   /** Whether `#work` is an attempt to join or to found a group, which waits for other instances. */
@@ -58,11 +69,14 @@ export class Reconciler<Query, Reply> {
   #joinMs = joinMs;
   /** What the instance has found out about a log that it has yet to open. */
   #returning: Return<Query, Reply> | undefined;
+  /** Whether a passing error of the disk has interrupted a change of the folder. */
+  #isInterrupted = false;
+  /** Whether the pool was given the folder, and has not returned one. */
+  #lacksFolder = false;
 
-  /** `onBroken` is called if the disk fails while a question is being answered. */
-  constructor(parts: InstanceParts<Query, Reply>, onBroken: (error: unknown) => void) {
+  constructor(parts: InstanceParts<Query, Reply>, deps: ReconcilerDeps) {
     this.#parts = parts;
-    this.#onBroken = onBroken;
+    this.#deps = deps;
     this.#waitingSince = parts.options.clock.now();
   }
 
@@ -79,9 +93,11 @@ export class Reconciler<Query, Reply> {
     for (const { watch } of isSettled ? [] : announcementsIn(prober.view())) {
       if (watch !== undefined) backups?.watcher.learn(watch);
     }
-    if (member !== undefined) notices.onWait(await this.#stay(member));
-    else if (folder.hasLog) notices.onWait(await this.#return());
-    else notices.onWait(await this.#seek());
+    try {
+      notices.onWait(await this.#step(member));
+    } catch (error) {
+      notices.onWait(this.#waitAfter(error));
+    }
     await this.#remember();
     const hasChanged = replicas.member !== member || folder.state.kind !== state.kind;
     return hasChanged ? 0 : pauseMs;
@@ -135,7 +151,40 @@ export class Reconciler<Query, Reply> {
   async #remember(): Promise<void> {
     const { folder, replicas, policy } = this.#parts;
     const isRunning = replicas.member !== undefined && policy.kind !== "folders";
-    if (isRunning && folder.state.kind === "member") await folder.amend(folder.state);
+    if (isRunning && folder.state.kind === "member") await replicas.amend(folder, folder.state);
+  }
+
+  #step(member: Member<Query, Reply> | undefined): Promise<Wait | undefined> {
+    if (member !== undefined) return this.#stay(member);
+    if (this.#isInterrupted) return this.#exclusively(() => this.#startOver());
+    return this.#parts.folder.hasLog ? this.#return() : this.#seek();
+  }
+
+  /**
+   * Returns the wait that follows a passing error of the disk, and throws any other error. Until the instance
+   * is ready, it throws those too, since the directory may be one that the instance cannot use at all.
+   */
+  #waitAfter(error: unknown): Wait {
+    if (!isPassingDiskError(error) || !this.#deps.isReady() || this.#lacksFolder) throw error;
+    const { options, replicas } = this.#parts;
+    const reason = `this instance tries again after an error of its disk: ${error.reason}`;
+    const wait = waitFor("disk", diskWaitMs, reason);
+    this.#isInterrupted ||= replicas.member === undefined;
+    // Each attempt to join that fails after the leader's answer wastes an id.
+    this.#setback = { wait, until: options.clock.now() + diskWaitMs };
+    return wait;
+  }
+
+  /** Goes on from what the folder holds, as a new process would after a crash at the interrupted step. */
+  async #startOver(): Promise<undefined> {
+    const { folder, prober, own, backups } = this.#parts;
+    await folder.reload();
+    this.#isInterrupted = false;
+    this.#returning = undefined;
+    backups?.watcher.forget();
+    prober.clear();
+    own.renew();
+    return undefined;
   }
 
   async #seek(): Promise<Wait | undefined> {
@@ -220,7 +269,9 @@ export class Reconciler<Query, Reply> {
     return this.#exclusively(async () => {
       replicas.member?.gate.onMoving();
       if (replicas.member !== undefined) await replicas.replace();
+      this.#lacksFolder = true;
       const choice = await options.pool?.exchange(isRunning);
+      this.#lacksFolder = false;
       if (!isRunning()) return undefined;
       await folder.reload();
       prober.clear();
@@ -266,15 +317,15 @@ export class Reconciler<Query, Reply> {
     // Local work, such as withdrawing from the last proposal, ends soon. An attempt of this instance is not
     // awaited, since it may itself be waiting for the asker. More work may begin during any wait.
     while (this.#work !== undefined && !this.#isAttempting) await this.idle();
-    if (this.#work !== undefined || !parts.isRunning()) {
+    if (this.#work !== undefined || this.#isInterrupted || !parts.isRunning()) {
       return new RaftError("unavailable", "it is busy");
     }
-    const objection = await this.#exclusively(() => accept(parts, question.founding)).catch(
-      (error: unknown) => {
-        this.#onBroken(error);
+    const objection = await this.#exclusively(() => accept(parts, question.founding))
+      .catch((error: unknown) => this.#waitAfter(error).reason)
+      .catch((error: unknown) => {
+        this.#deps.onBroken(error);
         return messageOf(error);
-      },
-    );
+      });
     return objection === undefined ? undefined : new RaftError("unavailable", objection);
   }
 

@@ -8,7 +8,9 @@ import {
   type StateMachine,
 } from "@quorate/runtime";
 import type { ReplicaFacade } from "./facade.ts";
+import { isPassingDiskError } from "@quorate/wal";
 import type { Folder } from "./folder.ts";
+import type { LogOwner } from "./logs.ts";
 import type { StoredLease } from "./lease/member.ts";
 import { Member, type MemberDeps } from "./member.ts";
 import { InstanceNetwork } from "./network.ts";
@@ -47,11 +49,7 @@ export class Replicas<Query, Answer> {
     const { state: stored } = folder;
     assert(stored.kind === "member", "only a valid log is opened");
     const { id } = stored;
-    const store = (change: StoredLease): Promise<boolean> =>
-      folder.amend(stored, change).catch((error: unknown) => {
-        this.#deps.onBroken(error);
-        return false;
-      });
+    const store = (change: StoredLease): Promise<boolean> => this.amend(folder, stored, change);
     const { endpoint, stateMachine, onMissing, warn } = this.#options;
     if (this.#blank === undefined) this.#blank = await saved(stateMachine);
     else await restore(stateMachine, this.#blank);
@@ -86,6 +84,23 @@ export class Replicas<Query, Answer> {
     });
     assert(member !== undefined, "a replica that was opened has begun to work");
     return member;
+  }
+
+  /**
+   * Like `Folder.amend`, but resolves with false if the disk fails. The member goes on after a passing error,
+   * and warns if that is repeated. Any other error stops the instance.
+   */
+  async amend(folder: Folder, owner: LogOwner, change?: StoredLease): Promise<boolean> {
+    const task = this.member?.replica.background?.task("write-instance-state");
+    try {
+      const isStored = await folder.amend(owner, change);
+      task?.clear();
+      return isStored;
+    } catch (error) {
+      if (isPassingDiskError(error)) task?.fail(error);
+      else this.#deps.onBroken(error);
+      return false;
+    }
   }
 
   /** Closes the current replica, and makes calls wait for the next one. */

@@ -9,7 +9,7 @@ import { diskConformance } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { takesDirectWrites } from "../src/disk/direct.ts";
-import { dropBytes, openFile, openNodeDisk } from "../src/disk/disk.ts";
+import { dropBytes, NodeDisk, openFile, openNodeDisk } from "../src/disk/disk.ts";
 import { storageError, syncError } from "../src/system/storage-error.ts";
 import { temporaryDirectory } from "./processes.ts";
 
@@ -149,7 +149,14 @@ test("dropBytes leaves what a short write did not take", () => {
   }
 });
 
-test("a full disk may recover, and nothing else may: least of all a failed sync", () => {
+test("a sync of a directory that cannot be opened says that it has not begun", async () => {
+  needs("POSIX files");
+  const disk = new NodeDisk(join(await temporaryDirectory(), "missing"));
+  await expect(disk.syncDirectory()).rejects.toMatchObject({ outcome: "not-applied" });
+  expect(syncError("directory", new Error("EIO")).outcome).toBe("unknown");
+});
+
+test("only a want of room is a full disk, and a failed sync never is", () => {
   const system = (code: string): Error => Object.assign(new Error(`${code}: told`), { code });
   expect(storageError("write f", system("ENOSPC")).code).toBe("disk_full");
   expect(storageError("write f", system("EDQUOT")).code).toBe("disk_full");

@@ -148,12 +148,14 @@ test("a follower gets a snapshot if a full disk has taken the entries that were 
   await cluster.close();
 });
 
-test("a leader that cannot read its log stops, and another one brings the follower up to date", async () => {
+test("a leader that cannot read its log says so, and sends the entries once it can", async () => {
   const { cluster, leader, bringBack } = await withFollowerBehind();
   leader.memory.open = () => Promise.reject(new RaftError("storage_failed", "input/output error"));
   const behind = await bringBack();
+  await cluster.until(() => leader.replica.status().failingTasks?.[0]?.name === "read-log");
+  Reflect.deleteProperty(leader.memory, "open");
   await cluster.until(() => behind.journal.commands.length === texts.length);
-  expect(failureOf(leader)).toMatchObject({ code: "storage_failed" });
+  expect(failureOf(leader)).toBeUndefined();
   await cluster.close();
 });
 

@@ -64,10 +64,9 @@ test("a follower without room refuses, and gets the snapshot when it has some", 
   await trio.close();
 });
 
-test("a disk that fails under a received snapshot fails the replica", async () => {
+test("a failed sync of the directory under a received snapshot fails the replica", async () => {
   const trio = await Trio.lagging(() => new Ledger());
-  trio.node(3).memory.intercept = ({ kind, name }) =>
-    name.includes("snap") && kind === "sync" ? "fail" : undefined;
+  trio.node(3).memory.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
   trio.hub.rejoin(3);
   await trio.until(() => trio.status(3).failure !== undefined);
   expect(toldBy(trio.node(3))).toContain("failed storage_failed");

@@ -299,19 +299,6 @@ test("a snapshot that the disk has no room for is tried again, and leaves nothin
   await cluster.close();
 });
 
-test("a disk that fails under a snapshot fails the replica", async () => {
-  const { cluster, node } = await newLone(new Ledger());
-  node.memory.intercept = ({ kind, name }) =>
-    name.includes("snap") && kind === "sync" ? "fail" : undefined;
-  const asked = node.rooms.snapshots.snapshotter.take();
-  await Promise.all([
-    expect(asked).rejects.toMatchObject({ code: "storage_failed" }),
-    cluster.settle(),
-  ]);
-  expect(toldBy(node)).toContain("failed storage_failed");
-  await cluster.close();
-});
-
 test("a state machine without snapshots keeps its whole log", async () => {
   const ledger = new Ledger();
   const machine = {

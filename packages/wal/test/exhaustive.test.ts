@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk } from "../src/testing.ts";
-import { Harness, losesAll, type Step } from "./harness.ts";
+import { aftermaths, Harness, losesAll, type Step } from "./harness.ts";
 
 /** What a process does once it has opened the log, from what the log then holds. */
 type Choice = (log: Harness) => Step;
@@ -46,22 +46,6 @@ const lives: readonly (readonly (readonly Choice[])[])[] = [
 
 /** A kill before an operation leaves what a kill after the one before it does. */
 const faults = ["kill-after", "fail"] as const;
-/** Up to this many unsynced parts every set of survivors is tried, and of more that many sets. */
-const exhaustivePartCount = 5;
-
-/** What the next process may find: everything, and every set of unsynced parts after a power loss. */
-function* aftermaths(disk: MemoryDisk): Generator<MemoryDisk> {
-  yield disk.afterKill();
-  const parts = new Set<string>();
-  disk.afterPowerLoss((part) => parts.add(JSON.stringify(part)).size > 0);
-  const names = [...parts];
-  for (let set = 0; set < 2 ** Math.min(names.length, exhaustivePartCount); set++) {
-    yield disk.afterPowerLoss((part) => {
-      const place = names.indexOf(JSON.stringify(part));
-      return ((set >> (place % exhaustivePartCount)) & 1) === 1;
-    });
-  }
-}
 
 /** Tells states apart: what a process sees, what is durable, and what the log must hold. */
 async function keyOf(log: Harness, lifecycle: number): Promise<string> {

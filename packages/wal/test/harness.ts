@@ -109,6 +109,23 @@ export function coin(seed: number): (part: UnsyncedPart) => boolean {
   return () => random() < 0.5;
 }
 
+/** Up to this many unsynced parts every set of survivors is tried, and of more that many sets. */
+const exhaustivePartCount = 5;
+
+/** What the next process may find: everything, and every set of unsynced parts after a power loss. */
+export function* aftermaths(disk: MemoryDisk): Generator<MemoryDisk> {
+  yield disk.afterKill();
+  const parts = new Set<string>();
+  disk.afterPowerLoss((part) => parts.add(JSON.stringify(part)).size > 0);
+  const names = [...parts];
+  for (let set = 0; set < 2 ** Math.min(names.length, exhaustivePartCount); set++) {
+    yield disk.afterPowerLoss((part) => {
+      const place = names.indexOf(JSON.stringify(part));
+      return ((set >> (place % exhaustivePartCount)) & 1) === 1;
+    });
+  }
+}
+
 /** An entry whose kind and data follow from its id: zeros, ones, or a byte that counts. */
 export function entryAt(term: number, index: LogIndex, length: number): Entry {
   const kind: EntryKind = length === 0 ? "no-op" : index % 5 === 4 ? "conf-change" : "command";

@@ -144,7 +144,8 @@ export class Catalog {
     const covered = new Map([...this.#unsaved].map((id) => [id, this.state.groups.get(id)]));
     await this.replica.snapshot().catch((error: unknown) => {
       // One that is only late goes on, and nobody should wait for another.
-      if (expected(error).code === "disk_full") covered.clear();
+      const { code } = expected(error);
+      if (code === "disk_full" || code === "storage_failed") covered.clear();
     });
     const isNewer = (id: GroupId): boolean =>
       !covered.has(id) || covered.get(id) !== this.state.groups.get(id);

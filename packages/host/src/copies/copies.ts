@@ -109,7 +109,7 @@ export class Copies {
       if (waitsFor === "machine") void group.review();
       else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
       else if (timeouts < waitTimeouts) continue;
-      else if (waitsFor === "room") group.retry();
+      else if (waitsFor === "disk") group.retry();
       else if (waitsFor === "predecessor") {
         warnings.note("held", name, (groups) => heldBack(host, groups));
       } else if (catalog.isCurrent) {

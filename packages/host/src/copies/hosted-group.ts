@@ -1,4 +1,5 @@
 import { asError, isDiskFull, type NodeId, none, RaftError } from "@quorate/core";
+import { isPassingDiskError } from "@quorate/wal";
 import {
   type Context,
   createLog,
@@ -35,6 +36,8 @@ import type { HostWarnings } from "./warnings.ts";
 
 /** How long opening a copy may take before that is reported, in milliseconds. */
 const openingMsMax = 120_000;
+/** The pause after a passing error has kept a directory from being removed, in milliseconds. */
+const removalRetryMs = 1000;
 
 /** What the program has said about a group. */
 export interface Definition {
@@ -80,7 +83,7 @@ export class HostedGroup implements GroupPlace {
   /** Why the copy here does not run. */
   failure: Error | undefined;
   /** What it is among `waiting` for. */
-  waitsFor: "program" | "replacement" | "room" | "machine" | "predecessor" | undefined;
+  waitsFor: "program" | "replacement" | "disk" | "machine" | "predecessor" | undefined;
   readonly #deps: GroupDeps;
   readonly #listeners = new Set<() => void>();
   /** The copy that `#machine`, `#open` and `failure` belong to. */
@@ -93,6 +96,8 @@ export class HostedGroup implements GroupPlace {
   #isUnfit = false;
   #isDue = false;
   #working: Promise<void> | undefined;
+  /** Whether a directory that could not be removed waits for the next attempt. */
+  #isPausing = false;
   /** The name that the program uses; undefined if this host has only ever seen the group's directory. */
   #givenName: string | undefined;
   /** Set while the work on a removed group goes on. It lets a new group of the same name begin. */
@@ -172,7 +177,7 @@ export class HostedGroup implements GroupPlace {
     return (this.#working ??= Promise.resolve().then(() => this.#work()));
   }
 
-  /** Tries again what has failed for lack of room, or of a definition. */
+  /** Tries again what has failed for lack of room or of a definition, or with a passing error of the disk. */
   retry(): void {
     this.failure = undefined;
     this.#isUnfit = false;
@@ -352,13 +357,25 @@ export class HostedGroup implements GroupPlace {
     const { id: host, catalog, directories, warnings, signal } = this.#deps;
     if (signal.aborted) return;
     await directories.remove(this.id, node).catch(async (cause: unknown) => {
+      const mayPass = isPassingDiskError(cause);
+      if (mayPass) void this.#reviewLater();
+      const when = mayPass ? "later" : "at its next start";
       const message =
         `host ${host} could not remove its directory ${directoryOf(this.id, node)}, which is no longer ` +
-        `needed, and tries again at its next start: ${asError(cause).message}`;
+        `needed, and tries again ${when}: ${asError(cause).message}`;
       warnings.note("left", undefined, () => new RaftError("storage_failed", message, { cause }));
       // A restart must not open this copy again, since its durable state may soon be that of a successor.
       await catalog.save([this.id]);
     });
+  }
+
+  async #reviewLater(): Promise<void> {
+    if (this.#isPausing) return;
+    const { clock, signal } = this.#deps;
+    this.#isPausing = true;
+    await new Scope(clock, signal).sleep(removalRetryMs, { keepAlive: false });
+    this.#isPausing = false;
+    if (!signal.aborted) await this.review();
   }
 
   #onEvent(event: ReplicaEvent): void {
@@ -381,8 +398,8 @@ export class HostedGroup implements GroupPlace {
     if (signal.aborted) return;
     const node = this.#node;
     this.failure = error;
-    const mayPass = isDiskFull(error) && this.#open === undefined;
-    this.#wait(mayPass ? "room" : undefined);
+    const mayPass = (isDiskFull(error) || isPassingDiskError(error)) && this.#open === undefined;
+    this.#wait(mayPass ? "disk" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.
     if (this.record?.move?.to === node || this.#is("new")) {
       this.#isUnfit = true;

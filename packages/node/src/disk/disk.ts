@@ -4,7 +4,7 @@ import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { isPlainName, parseFileName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
-import { storageError, syncError } from "../system/storage-error.ts";
+import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
@@ -393,7 +393,7 @@ export function syncDirectory(
     calls.call("open", [path, "r", 0], (openError, fd) => {
       if (openError) {
         if (lenient && systemCode(openError) === "EACCES") done();
-        else fail(syncError(path, openError));
+        else fail(unbegunSyncError(path, openError));
         return;
       }
       calls.call("fsync", [fd], (error) => {

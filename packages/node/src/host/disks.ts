@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { assert, RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import { allEnded, type Disk } from "@quorate/runtime";
-import { isPlainName } from "@quorate/wal";
+import { isPlainName, syncNames } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
@@ -105,13 +105,17 @@ export class HostDisks implements Disks {
   async remove(name: string): Promise<void> {
     const [path, aside] = [this.pathOf(name), join(this.#path, removedPrefix + name)];
     this.#found.delete(name);
+    // An earlier attempt may have failed after the renaming.
+    if (this.#unsynced.has(aside)) await this.#syncFolder();
     await removeAll(aside);
+    this.#unsynced.add(aside);
     await despiteReaders(() => rename(path, aside)).catch((error: unknown) => {
       if (systemCode(error) !== "ENOENT") throw storageError(`remove ${path}`, error);
     });
     this.#opened.delete(name);
     // No file goes before the name has: a log that lacks some would be taken for a damaged one.
     await this.#syncFolder();
+    this.#unsynced.delete(aside);
     await removeAll(aside);
   }
 
@@ -147,7 +151,7 @@ export class HostDisks implements Disks {
     if (this.#nextSync !== undefined) return this.#nextSync;
     const sync = this.#syncing.then(() => {
       this.#nextSync = undefined;
-      return this.#folder.syncDirectory();
+      return syncNames(this.#folder);
     });
     this.#nextSync = sync;
     this.#syncing = allEnded([sync]);

@@ -95,7 +95,11 @@ export class GroupDisk extends NodeDisk {
   }
 
   override open(name: string): Promise<DiskFile> {
-    return this.#open(name, "r+", "open");
+    return this.#open(name, "r+", "open").catch((error: unknown) => {
+      // Somebody else may have deleted the file, which the log asks `list` about next.
+      this.#names = undefined;
+      throw error;
+    });
   }
 
   override async rename(from: string, to: string): Promise<void> {

@@ -5,7 +5,7 @@ import fs from "node:fs";
 import { assert } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
 import { NodeFile } from "../disk/disk.ts";
-import { storageError, syncError } from "../system/storage-error.ts";
+import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 
 /** The numbers by which Linux tells ext4, XFS, Btrfs and tmpfs. */
 const localFileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994]);
@@ -22,7 +22,7 @@ export function isLocal(directory: string): Promise<boolean> {
 export function syncLocalDirectory(path: string): Promise<void> {
   return new Promise((done, fail) => {
     fs.open(path, "r", (openError, fd) => {
-      if (openError) return fail(syncError(path, openError));
+      if (openError) return fail(unbegunSyncError(path, openError));
       fs.fsync(fd, (error) => {
         try {
           fs.closeSync(fd);

@@ -21,8 +21,18 @@ export function syncError(path: string, cause: unknown): RaftError {
   return new RaftError("storage_failed", `cannot sync ${path}: ${explained(cause)}`, { cause });
 }
 
+/**
+ * Translates the failure to open a directory for a sync. No sync has begun, so unlike one that has failed, it
+ * may be tried again, which the outcome "not-applied" tells the log.
+ */
+export function unbegunSyncError(path: string, cause: unknown): RaftError {
+  const message = `cannot sync ${path}: ${explained(cause)}`;
+  return new RaftError("storage_failed", message, { cause, outcome: "not-applied" });
+}
+
 const remedies: ReadonlyMap<string, string> = new Map([
   ["EMFILE", "Raise the limit on open files (ulimit -n)"],
+  ["ENFILE", "Raise the system's limit on open files (fs.file-max on Linux)"],
   [
     "ERR_ACCESS_DENIED",
     "A member must sync its files, which the permission model of Node.js forbids: run it without that " +

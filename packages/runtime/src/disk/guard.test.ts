@@ -5,6 +5,7 @@ import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
+import { BackgroundTasks } from "../time/background.ts";
 import { DiskBudget } from "./budget.ts";
 import { DiskGuard, type DiskGuardDeps } from "./guard.ts";
 
@@ -13,6 +14,7 @@ function hostOf(log: Wal, reserve: Reserve): DiskGuardDeps {
   return {
     log,
     reserve,
+    background: new BackgroundTasks(new ManualClock()),
     append: (append, how) => log.append(append, how),
     compact: async () => false,
     unfinishedBytes: () => 0,

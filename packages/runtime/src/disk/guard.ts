@@ -1,5 +1,12 @@
 import { ignoreError, isDiskFull, RaftError, type Ticks } from "@quorate/core";
-import type { Append, AppendOptions, Reserve, Wal } from "@quorate/wal";
+import {
+  type Append,
+  type AppendOptions,
+  isPassingDiskError,
+  type Reserve,
+  type Wal,
+} from "@quorate/wal";
+import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
@@ -14,6 +21,7 @@ type Extent = "some" | "urgent" | "all";
 export interface DiskGuardDeps {
   readonly log: Pick<Wal, "isShortOfRoom" | "prepare">;
   readonly reserve: Reserve;
+  readonly background: Background;
   /** Undefined if segments have a fixed length, or the disk does not say how much room it has. */
   readonly budget?: DiskBudget | undefined;
   append(append: Append, options: AppendOptions): Promise<void>;
@@ -57,6 +65,9 @@ const waitCount = 10;
 /** How long a write waits for any snapshot before proposals are refused, in the same unit. */
 const graceCount = 2;
 
+/** The first pause after a passing error, in the same unit. The backoff of a task lets it grow to 1. */
+const firstPauseShare = 1 / 8;
+
 /**
  * Frees space on a disk that is full of log, and notices in time when the disk is full of other things.
  *
@@ -71,6 +82,9 @@ const graceCount = 2;
  * and forth with every write.
  *
  * With a `DiskBudget`, the log is compacted before anything is refused, so only other things fill the disk.
+ *
+ * A passing error does not make the disk full. A write that meets one tries again until it succeeds, so the
+ * replica sees a slow or stuck disk, and a leader hands over as it does then.
  */
 export class DiskGuard {
   readonly #deps: DiskGuardDeps;
@@ -94,8 +108,12 @@ export class DiskGuard {
   #timer: Timer | undefined;
   readonly #scope: Scope;
   readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
+  readonly #waitToRetry = (error: RaftError): Promise<void> => this.#untilRetry(error);
+  /** Whether the current write has met a passing error. */
+  #isRetrying = false;
   readonly #afterAppend = (): void => {
     const { log, reserve, budget } = this.#deps;
+    this.#isRetrying = false;
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
     const isDue = log.isShortOfRoom || mayGrow || budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
@@ -206,7 +224,7 @@ export class DiskGuard {
     // A snapshot may release the reserve at any moment, and a whole segment would take it away.
     const makesDo = this.#deps.log.isShortOfRoom && this.#deps.isStoring();
     return this.#deps
-      .append(append, { makesDo, untilRoom: this.#waitForSpace })
+      .append(append, { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry })
       .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
   }
 
@@ -225,9 +243,14 @@ export class DiskGuard {
   }
 
   async #appendInNeed(append: Append, error: unknown): Promise<void> {
+    this.#isRetrying = false;
     if (!isDiskFull(error) || this.#isStopped) throw error;
     await this.#freeSpace();
-    await this.#deps.append(append, { makesDo: true, untilRoom: this.#waitForSpace });
+    await this.#deps.append(append, {
+      makesDo: true,
+      untilRoom: this.#waitForSpace,
+      untilRetry: this.#waitToRetry,
+    });
     this.#afterAppend();
   }
 
@@ -235,7 +258,11 @@ export class DiskGuard {
   async #freeSpace(): Promise<boolean> {
     this.#isWaiting = true;
     this.#deps.resume(() => this.#enter());
-    const hasGiven = await this.#deps.reserve.giveUp();
+    const hasGiven = await this.#deps.reserve.giveUp().catch((error: unknown) => {
+      if (!isPassingDiskError(error)) throw error;
+      this.#fail(error);
+      return false;
+    });
     await this.#working;
     // The log now takes from the reserve, and may leave too little of it for a later snapshot.
     await this.#compactInTime("all");
@@ -245,6 +272,15 @@ export class DiskGuard {
   /** Makes room for a write that was refused although its place is allocated, or waits for some. */
   async #untilRoom(): Promise<void> {
     if (!(await this.#freeSpace())) await this.#scope.sleep(this.#retryMs);
+    if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
+  }
+
+  /** Pauses a write that could not create its segment. */
+  async #untilRetry(error: RaftError): Promise<void> {
+    this.#isRetrying = true;
+    const task = this.#deps.background.task("write-log");
+    const firstMs = Math.ceil(firstPauseShare * this.#retryMs);
+    await this.#scope.sleep(task.fail(error, firstMs, () => this.#isRetrying));
     if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
   }
 
@@ -317,7 +353,11 @@ export class DiskGuard {
   /** Does `work` unless something is already in progress. */
   #work(work: () => Promise<void>): void {
     this.#working ??= work()
-      .catch((error: unknown) => this.#fail(error))
+      .catch((error: unknown) => {
+        this.#fail(error);
+        // Otherwise every append would begin the work again.
+        return this.#scope.sleep(this.#retryMs, { keepAlive: false });
+      })
       .finally(() => {
         this.#working = undefined;
         this.#measure();
@@ -326,7 +366,10 @@ export class DiskGuard {
 
   #fail(error: unknown): void {
     this.#deps.resume(() => {
-      if (!this.#isStopped) this.#deps.onStorageFailed(error);
+      if (this.#isStopped) return;
+      if (!isPassingDiskError(error)) return this.#deps.onStorageFailed(error);
+      const { background, reserve } = this.#deps;
+      background.task("keep-reserve").fail(error, 0, () => this.#isFull || reserve.isOutgrown);
     });
   }
 

@@ -173,9 +173,9 @@ test("only a few calls wait for entries", async () => {
   fetch();
 });
 
-test.each(["EMFILE", "ENFILE"])("%s loses appends, and delays other reads", async (code) => {
+test.each(["EMFILE", "EIO"])("%s loses appends, and delays other reads", async (code) => {
   const { reader, reads, told, entries, append, finish } = newRig();
-  const cause = Object.assign(new Error("too many open files"), { code });
+  const cause = Object.assign(new Error(code), { code });
   const refuse = () => Promise.reject(new RaftError("storage_failed", "cannot open", { cause }));
   reader.sendable([append(1, 2), append(3, 4)]);
   reader.holdsCommitted(entries(1, 2));

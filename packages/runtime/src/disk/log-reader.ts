@@ -5,7 +5,6 @@ import {
   type Entry,
   entryMemoryBytes,
   idOf,
-  isError,
   isHollow,
   type LogIndex,
   type Message,
@@ -15,7 +14,7 @@ import {
   type RaftNode,
   totalEntryBytes,
 } from "@quorate/core";
-import type { Wal } from "@quorate/wal";
+import { isPassingDiskError, type Wal } from "@quorate/wal";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { LogMeter } from "../state/log-meter.ts";
@@ -25,7 +24,7 @@ import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 export interface LogReaderDeps {
   readonly node: Pick<RaftNode, "role" | "term" | "firstIndex" | "evictedIndex" | "evict">;
   readonly log: Pick<Wal, "read">;
-  /** Hears of the reads that are repeated for lack of a file descriptor. */
+  /** Hears of the reads that are repeated after a passing error. */
   readonly task?: BackgroundTask;
   /** Sends an append that had to wait for the disk. */
   send(append: AppendEntries): void;
@@ -81,7 +80,7 @@ export class LogReader {
   #applying: Lane<readonly Entry[]> = newLane();
   /** The reads under way. None of them rejects. */
   readonly #reads = new LazySet<Promise<void>>();
-  /** The reads that found no file descriptor, and begin again at the next tick. */
+  /** The reads that met a passing error, and begin again at the next tick. */
   readonly #retries: (() => void)[] = [];
   #fetchCount = 0;
   #isStopped = false;
@@ -155,7 +154,7 @@ export class LogReader {
     });
   }
 
-  /** Repeats the reads that found no file descriptor, and lets go of what was read ahead for nobody. */
+  /** Repeats the reads that met a passing error, and lets go of what was read ahead for nobody. */
   onTicks(): void {
     if (this.needsTicks) for (const retry of this.#retries.splice(0)) retry();
     if (!isInUse(this.#applying)) this.#applying.ahead = nothing;
@@ -219,7 +218,7 @@ export class LogReader {
       if (role !== "leader") lane.waiting = [];
       this.#sendNext(lane);
     };
-    // Without a file descriptor, the appends are lost, and the core sends them again.
+    // After a passing error, the appends are lost, and the core sends them again.
     this.#fill(append.entries, lane, send, () => (lane.waiting = []));
   }
 
@@ -241,14 +240,14 @@ export class LogReader {
   }
 
   /**
-   * Replaces the hollow ones among `entries`, and calls `then` in a later event. If there is no file
-   * descriptor, it calls `onNoDescriptor` instead, which by default tries again at the next tick.
+   * Replaces the hollow ones among `entries`, and calls `then` in a later event. After a passing
+   * error, it calls `onPassingError` instead, which by default tries again at the next tick.
    */
   #fill(
     entries: readonly Entry[],
     lane: Lane<unknown>,
     then: (whole: readonly Entry[] | undefined) => void,
-    onNoDescriptor = (): void => void this.#retries.push(() => this.#fill(entries, lane, then)),
+    onPassingError = (): void => void this.#retries.push(() => this.#fill(entries, lane, then)),
   ): void {
     const end = (work: () => void): void => {
       this.#reads.delete(read);
@@ -262,7 +261,7 @@ export class LogReader {
       },
       (error: unknown) => {
         this.#deps.task?.fail(failureOf("storage_failed", error));
-        end(lacksDescriptor(error) ? onNoDescriptor : () => this.#deps.onFailed(error));
+        end(isPassingDiskError(error) ? onPassingError : () => this.#deps.onFailed(error));
       },
     );
     this.#reads.add(read);
@@ -319,12 +318,6 @@ function isInUse(lane: Lane<unknown>): boolean {
   const { wasUsed } = lane;
   lane.wasUsed = false;
   return wasUsed || lane.waiting.length > 0;
-}
-
-/** Whether the process or the system had too many open files, which says nothing about the disk. */
-function lacksDescriptor(error: unknown): boolean {
-  const cause = isError(error) ? error.cause : undefined;
-  return isError(cause) && "code" in cause && (cause.code === "EMFILE" || cause.code === "ENFILE");
 }
 
 function endOf({ prev, entries }: AppendEntries): LogIndex {

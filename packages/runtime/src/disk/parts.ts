@@ -149,10 +149,11 @@ function newBuffers({ options, node }: Base, logReader: LogReader): CommandBuffe
 }
 
 function newGuard(base: Base, snapshots: SnapshotParts, hooks: DiskHooks): DiskGuard {
-  const { options, node, log, store, reserve, loop, events } = base;
+  const { options, node, log, store, reserve, loop, events, background } = base;
   const guard = new DiskGuard(options, {
     log,
     reserve,
+    background,
     budget: newBudget(base, snapshots),
     append: (append, how) => hooks.timed(log.append(append, how)),
     compact: (extent) => snapshots.snapshotter.freeSpace(extent),

@@ -31,12 +31,20 @@ const ofSnapshots = {
   ],
 } satisfies { readonly [Name in TaskName]?: Words };
 
+const diskRemedy =
+  "Check the disk, and how many files the process has open. The work is retried by itself.";
+
 const ofDisks = {
-  "compact-log": ["compact its log", "The log grows until it can.", "Check the disk."],
-  "read-log": [
-    "read its log",
-    "Old entries are neither sent nor applied.",
-    "Raise the limit on open files, or close some.",
+  "compact-log": ["compact its log", "The log grows until it can.", diskRemedy],
+  "read-log": ["read its log", "Old entries are neither sent nor applied.", diskRemedy],
+  "write-log": ["create the next file of its log", "It stores nothing until it can.", diskRemedy],
+  "keep-reserve": ["adjust its reserve of disk space", "A full disk may stay full.", diskRemedy],
+  "read-snapshot": ["read the snapshot that it has received", "It applies nothing.", diskRemedy],
+  "record-founders": ["record the founders of its group", "It cannot vote yet.", diskRemedy],
+  "write-instance-state": [
+    "write the file instance.state",
+    "It may be unable to continue its group after a loss.",
+    diskRemedy,
   ],
   "open-copy": [
     "open a copy",

@@ -1,5 +1,5 @@
 import { assert, isDiskFull, type Message } from "@quorate/core";
-import type { SnapshotStore } from "@quorate/wal";
+import { ignorePassingDiskError, type SnapshotStore, type SnapshotWriter } from "@quorate/wal";
 
 /** What the bootstrap of a group works with. */
 export interface BootstrapDeps {
@@ -80,14 +80,17 @@ export async function replaceStart(store: SnapshotStore, members: Uint8Array): P
   const start = store.newest;
   assert(start !== undefined, "a log that was opened has a snapshot to start from");
   const reader = start.contentBytes > 0 ? await store.read(start) : undefined;
+  let writer: SnapshotWriter | undefined;
   try {
-    const writer = await store.create({ ...start, members });
+    writer = await store.create({ ...start, members });
     for await (const chunk of reader?.chunks() ?? []) await writer.write(chunk);
     await writer.commit();
   } catch (error) {
+    await writer?.abort();
     if (reader === undefined || !isDiskFull(error)) throw error;
   } finally {
     await reader?.close();
   }
-  await store.prune();
+  // A snapshot that stays now goes with the next compaction.
+  await store.prune().catch(ignorePassingDiskError);
 }

@@ -1,4 +1,5 @@
 import { isDiskFull, type NodeId, type RaftError } from "@quorate/core";
+import { isPassingDiskError } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
 import type { CoreOf } from "../api/core.ts";
 import type { Entries, ReplicaBase } from "../base/resources.ts";
@@ -94,7 +95,7 @@ function newMembers(base: Base, earlier: Earlier, membership: Membership, read: 
 }
 
 function newBootstrap(
-  { node, store, loop }: Base,
+  { node, store, loop, background }: Base,
   { outbox }: NetworkParts,
   members: Members,
 ): Bootstrap {
@@ -110,6 +111,7 @@ function newBootstrap(
       if (!isAtStart()) return;
       const founders = members.founders();
       await replaceStart(store, encodeMembers(founders));
+      background.task("record-founders").clear();
       loop.resume(() => {
         if (isAtStart()) members.onFounded(founders);
       });
@@ -119,7 +121,8 @@ function newBootstrap(
       loop.send();
     },
     onFailed: (error) => {
-      if (!isDiskFull(error)) loop.onStorageFailed(error);
+      if (isPassingDiskError(error)) background.task("record-founders").fail(error);
+      else if (!isDiskFull(error)) loop.onStorageFailed(error);
     },
     resume: loop.resume,
   });

@@ -131,7 +131,7 @@ export interface ReplicaOptions<Query, Answer>
 
   /**
    * How long a replica with a full disk waits before it tries to write again, in milliseconds, 1 to
-   * 3,600,000.
+   * 3,600,000. It is also the longest pause after a write could not create its file for another reason.
    *
    * @default 1000
    */

@@ -1,5 +1,5 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
-import type { SnapshotStore, Wal } from "@quorate/wal";
+import { isPassingDiskError, type SnapshotStore, type Wal } from "@quorate/wal";
 import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
@@ -54,7 +54,10 @@ export class LogCompactor {
   #needsRoom = false;
   /** Runs while the log has kept files. */
   #keptTimer: Timer | undefined;
-  /** Runs while the log is kept beyond its usual limit, since no further snapshot may come to shorten it. */
+  /**
+   * Runs while the log is kept beyond its usual limit, and after a passing error, since no further snapshot
+   * may come to shorten the log.
+   */
   #againTimer: Timer | undefined;
   #isStopped = false;
 
@@ -96,10 +99,7 @@ export class LogCompactor {
     this.#working ??= this.#compactDisk();
     this.#againTimer?.cancel();
     if (this.unneededIndex(snapshot.index) >= this.#boundIndex(snapshot.index, 0)) return;
-    this.#againTimer = this.#deps.clock.setTimer(againMs, () =>
-      this.#deps.resume(() => this.compact()),
-    );
-    this.#againTimer.keepAlive?.(false);
+    this.#compactAfter(againMs);
   }
 
   /**
@@ -185,6 +185,12 @@ export class LogCompactor {
     return Math.min(index, Math.max(index - snapshotTailCount, this.#meter.indexLeaving(bytes)));
   }
 
+  #compactAfter(ms: number): void {
+    this.#againTimer?.cancel();
+    this.#againTimer = this.#deps.clock.setTimer(ms, () => this.#deps.resume(() => this.compact()));
+    this.#againTimer.keepAlive?.(false);
+  }
+
   async #compactDisk(): Promise<void> {
     const { node, log, store } = this.#deps;
     const task = this.#deps.background.task("compact-log");
@@ -204,8 +210,9 @@ export class LogCompactor {
         if (this.#keptTimer === undefined || log.keptBytes !== keptBytes) this.#watchKept();
         await task.watch("the disk", limitMs, store.prune());
       }
+      task.clear();
     } catch (error) {
-      this.#fail(error);
+      this.#fail(error, (ms) => this.#compactAfter(ms));
     } finally {
       this.#working = undefined;
     }
@@ -221,14 +228,24 @@ export class LogCompactor {
     this.#keptTimer = clock.setTimer(keptMs, () => {
       this.#keptTimer = undefined;
       if (log.keptBytes !== keptBytes) this.#watchKept();
-      else log.dropKept().catch((error: unknown) => this.#fail(error));
+      else this.#dropKept();
     });
     this.#keptTimer.keepAlive?.(false);
   }
 
-  #fail(error: unknown): void {
+  #dropKept(): void {
+    this.#deps.log.dropKept().then(
+      () => this.#deps.background.task("compact-log").clear(),
+      (error: unknown) => this.#fail(error, () => this.#watchKept()),
+    );
+  }
+
+  /** After a passing error, calls `retry` with the pause that is due. Any other error stops the replica. */
+  #fail(error: unknown, retry: (pauseMs: number) => void): void {
     this.#deps.resume(() => {
-      if (!this.#isStopped) this.#deps.onStorageFailed(error);
+      if (this.#isStopped) return;
+      if (!isPassingDiskError(error)) return this.#deps.onStorageFailed(error);
+      retry(this.#deps.background.task("compact-log").fail(error, this.#options.snapshotRetryMs));
     });
   }
 }

@@ -130,7 +130,7 @@ function newReceiver({ options, node, store, loop, events, background }: Base): 
     clock,
     network,
     store,
-    task: background.task("receive-snapshot"),
+    background,
     canRestore: stateMachine.snapshots !== undefined,
     onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
       events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),

@@ -8,20 +8,21 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import type { SnapshotStore, StoredSnapshot } from "@quorate/wal";
+import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import {
   encodeFrame,
   encodeSnapshotReceipt,
   type SnapshotChunk,
   type SnapshotOffer,
 } from "@quorate/wire";
-import type { BackgroundTask } from "../api/background.ts";
+import type { Background } from "../api/background.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Clock, Network, Timer } from "../api/ports.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
+import { Scope } from "../time/scope.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
@@ -31,7 +32,7 @@ export interface SnapshotReceiverDeps {
   readonly clock: Clock;
   readonly network: Network;
   readonly store: SnapshotStore;
-  readonly task: BackgroundTask;
+  readonly background: Background;
   /** Whether the state machine can be restored. */
   readonly canRestore: boolean;
   /**
@@ -93,6 +94,8 @@ export class SnapshotReceiver {
   /** Partial files that are being removed. */
   readonly #leaving = new LazySet<Promise<void>>();
   #timer: Timer | undefined;
+  /** Ends the pauses of a restore. Created by the first one. */
+  #pauses: Scope | undefined;
   #isStopped = false;
 
   constructor(options: CompleteSnapshotOptions, deps: SnapshotReceiverDeps) {
@@ -150,7 +153,14 @@ export class SnapshotReceiver {
 
   /** The state of the snapshot in a Ready; the snapshot was received earlier. */
   restorable(snapshot: Snapshot): Restorable {
-    return restorableOf(this.#deps.store, snapshot, this.#installing);
+    const { store, node, clock, background } = this.#deps;
+    return restorableOf(store, snapshot, this.#installing, async (error) => {
+      const isWanted = (): boolean => node.appliedIndex < snapshot.index;
+      const task = background.task("read-snapshot");
+      const pauseMs = task.fail(error, this.#options.snapshotRetryMs, isWanted);
+      if (!this.#isStopped) await (this.#pauses ??= new Scope(clock)).sleep(pauseMs);
+      if (this.#isStopped) throw new RaftError("closed", "the replica was closed during a restore");
+    });
   }
 
   /** The state machine was restored from the snapshot that ends at `index`. `onApplied` follows. */
@@ -171,6 +181,7 @@ export class SnapshotReceiver {
   /** Accepts nothing more, and drops an incomplete snapshot. Resolves when nothing is left running. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#pauses?.stop();
     this.#drop();
     await Promise.all(this.#leaving);
   }
@@ -274,9 +285,10 @@ export class SnapshotReceiver {
   }
 
   #onFailed(stream: Stream, error: unknown): void {
-    const isFatal = !(error instanceof RaftError) || !harmlessCodes.has(error.code);
-    if (isFatal) this.#deps.onStorageFailed(error);
-    else this.#refuse(stream, error);
+    const isHarmless =
+      isPassingDiskError(error) || (error instanceof RaftError && harmlessCodes.has(error.code));
+    if (isHarmless) this.#refuse(stream, error);
+    else this.#deps.onStorageFailed(error);
   }
 
   /** Gives up on the snapshot that is being received, if any, and removes its file. */
@@ -336,10 +348,10 @@ export class SnapshotReceiver {
       this.#deps.network.send(from, encodeFrame("snapshot-receipt", payload));
     }
     if (error.code !== "busy" && error.code !== "not_leader") {
-      const { node, task } = this.#deps;
+      const { node, background } = this.#deps;
       const { commitIndex } = node;
       // A node that has moved on has got a snapshot, or has done without.
-      task.fail(error, 0, () => node.commitIndex === commitIndex);
+      background.task("receive-snapshot").fail(error, 0, () => node.commitIndex === commitIndex);
     }
     this.#deps.onRefused(from, error);
   }

@@ -7,22 +7,55 @@ import {
   type Snapshot,
   shown,
 } from "@quorate/core";
-import type { SnapshotStore, StoredSnapshot } from "@quorate/wal";
+import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Scope } from "../time/scope.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+
+/** Resolves when a read that has met a passing error may be tried again. */
+type UntilRetry = (error: RaftError) => Promise<void>;
 
 /** The state of `snapshot`, with the content of `stored`. */
 export function restorableOf(
   store: SnapshotStore,
   snapshot: Snapshot,
   stored: StoredSnapshot | undefined,
+  untilRetry: UntilRetry,
 ): Restorable {
   assert(
     stored?.snapshot.index === snapshot.index && stored.snapshot.term === snapshot.term,
     "what is to be restored was stored before",
   );
-  return { snapshot, members: stored.members, chunks: () => chunksOf(store, stored) };
+  return {
+    snapshot,
+    members: stored.members,
+    chunks: () => retriedChunksOf(store, stored, untilRetry),
+  };
+}
+
+/**
+ * Like `chunksOf`, but hides passing errors from the state machine, which cannot begin its restore again.
+ * Each attempt reads from the start, so that the checksum of the whole content is still verified.
+ */
+async function* retriedChunksOf(
+  store: SnapshotStore,
+  stored: StoredSnapshot,
+  untilRetry: UntilRetry,
+): AsyncGenerator<Uint8Array, void> {
+  for (let givenCount = 0; ;) {
+    try {
+      let readCount = 0;
+      for await (const chunk of chunksOf(store, stored)) {
+        if (++readCount <= givenCount) continue;
+        givenCount = readCount;
+        yield chunk;
+      }
+      return;
+    } catch (error) {
+      if (!isPassingDiskError(error)) throw error;
+      await untilRetry(error);
+    }
+  }
 }
 
 /**

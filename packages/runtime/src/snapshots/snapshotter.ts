@@ -11,7 +11,7 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import type { StoredSnapshot, Wal } from "@quorate/wal";
+import { isPassingDiskError, type StoredSnapshot, type Wal } from "@quorate/wal";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
@@ -186,7 +186,7 @@ export class Snapshotter {
    */
   async freeSpace(extent: "some" | "urgent" | "all"): Promise<boolean> {
     const { log, store } = this.#deps;
-    // A failure has killed the log, and is reported by its next write.
+    // A failure either passes, or has killed the log and is reported by its next write.
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
     const keepsNeeded = extent === "some";
@@ -452,7 +452,8 @@ export class Snapshotter {
   #onFailed(error: unknown): void {
     this.#progress = undefined;
     this.#isBusy = false;
-    const isHarmless = error instanceof RaftError && harmlessCodes.has(error.code);
+    const isHarmless =
+      isPassingDiskError(error) || (error instanceof RaftError && harmlessCodes.has(error.code));
     const failure = isHarmless ? error : failureOf("storage_failed", error);
     const served = this.#served;
     this.#served = [];

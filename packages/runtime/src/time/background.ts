@@ -26,6 +26,13 @@ const rules: { readonly [Name in TaskName]?: Rule } = {
   "receive-snapshot": transfer,
   // A state is released only once, so there is no second failure to wait for.
   "release-state": { ...local, afterCount: 1, afterMs: 0, forgetMs: 60_000 },
+  "compact-log": local,
+  "write-log": local,
+  "read-snapshot": local,
+  // These are tried again only when there is a reason to.
+  "keep-reserve": { ...local, forgetMs: 60_000 },
+  "record-founders": { ...local, forgetMs: 60_000 },
+  "write-instance-state": { ...local, forgetMs: 60_000 },
   "read-log": { ...local, forgetMs: 10_000 },
   // One attempt at these may last a minute.
   "move-copy": { ...proposing, afterCount: 2, forgetMs: Infinity },

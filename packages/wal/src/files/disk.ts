@@ -9,6 +9,9 @@
  * may be lost, or survive in part, sector by sector (512 bytes, aligned) and in any order; what was
  * synced stays; a name that was created, renamed or removed is durable only after `syncDirectory`.
  * After a failed `sync`, nothing is known about the file's unsynced bytes: it is never retried.
+ *
+ * A replica stops only if a write to its log or a sync of the directory fails. After any other failure, it
+ * tries again later, and starts a file that it was creating over.
  */
 export interface Disk {
   /** The names of all files, in no particular order. */
@@ -21,7 +24,10 @@ export interface Disk {
   rename(from: string, to: string): Promise<void>;
   /** Removes a file. If it is open, its name and its room may stay taken until it is closed. */
   remove(name: string): Promise<void>;
-  /** Makes all names durable. */
+  /**
+   * Makes all names durable. If the sync cannot even begin, as for want of a file descriptor, reject with a
+   * `storage_failed` whose `outcome` is "not-applied". Only then is it tried again.
+   */
   syncDirectory(): Promise<void>;
   /**
    * Whether the file system holds as many files as it can, whatever space it has. A disk that cannot tell
@@ -64,7 +70,7 @@ export interface DiskFile {
   read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array>;
   /** Writes all of `chunks`, one after the other, at `offset`; the file grows as needed. */
   write(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
-  /** Makes all writes so far durable (data sync). If it fails, the file is lost: close it and stop. */
+  /** Makes all writes so far durable (data sync). If it fails, the file is lost: close it. */
   sync(): Promise<void>;
   /**
    * Like `write` followed by `sync`, in one step where the system can do that. Promises nothing

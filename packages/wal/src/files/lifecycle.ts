@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { FatalDiskError, isPassingDiskError } from "./failure.ts";
 
 type State =
   | { readonly kind: "open" }
@@ -23,7 +24,7 @@ export class Lifecycle {
     return this.#state.kind === "closed";
   }
 
-  /** Throws `storage_failed` if a write or a sync failed, and `closed` after `close`. */
+  /** Throws `storage_failed` after `fail`, and `closed` after `close`. */
   check(): void {
     if (this.#state.kind === "failed") throw this.#state.error;
     if (this.#state.kind === "closed") throw this.closed();
@@ -32,10 +33,14 @@ export class Lifecycle {
   /** Ends it after a failure, and returns the error: every later call gets that of the first failure. */
   fail(error: unknown, what: string): RaftError {
     if (this.#state.kind === "failed") return this.#state.error;
-    const isCoded = error instanceof RaftError && error.code === "storage_failed";
-    const failure = isCoded ? error : new RaftError("storage_failed", what, { cause: error });
+    const failure = new FatalDiskError(error, what);
     if (this.#state.kind === "open") this.#state = { kind: "failed", error: failure };
     return failure;
+  }
+
+  /** Like `fail`, but a passing error of the disk ends nothing, and is returned as it is. */
+  failUnlessPassing(error: unknown, what: string): RaftError {
+    return isPassingDiskError(error) ? error : this.fail(error, what);
   }
 
   /** Closes it. Closing it again does nothing. */

@@ -1,6 +1,8 @@
-import { RaftError } from "@quorate/core";
 import type { Disk, DiskFile } from "./disk.ts";
+import { syncNames } from "./failure.ts";
 import { temporaryName } from "./name.ts";
+import { removeFile } from "./removal.ts";
+import { closeUnneeded } from "./with-file.ts";
 
 /**
  * Creates the file `name`: `fill` writes and syncs it under a temporary name, and only then does it get its
@@ -8,7 +10,8 @@ import { temporaryName } from "./name.ts";
  * With `existing`, the temporary name of a file that is there already, that is used instead of a new one.
  *
  * Rejects with `disk_full` if there is no room: nothing has happened then, and it may be tried
- * again. Any other error means that the state of the disk is unknown.
+ * again. After a passing error, the file may be left under its temporary name, or complete under its own. It
+ * may be made again once the temporary name is free.
  */
 export async function makeFile(
   disk: Disk,
@@ -27,11 +30,10 @@ export async function makeFile(
     throw error;
   }
   try {
-    await disk.syncDirectory();
+    await syncNames(disk);
   } catch (error) {
-    // The new name may or may not last. This cannot be undone, so it must not be tried again.
-    await file.close();
-    throw new RaftError("storage_failed", `naming ${name} failed`, { cause: error });
+    await closeUnneeded(file);
+    throw error;
   }
   return file;
 }
@@ -39,10 +41,6 @@ export async function makeFile(
 /** Frees what an attempt took. An error here is not a full disk, and replaces the original one. */
 async function discard(disk: Disk, file: DiskFile | undefined, name: string): Promise<void> {
   if (file === undefined) return;
-  try {
-    await file.close();
-    await disk.remove(name);
-  } catch (error) {
-    throw new RaftError("storage_failed", `removing ${name} failed`, { cause: error });
-  }
+  await closeUnneeded(file);
+  await removeFile(disk, name);
 }

@@ -1,10 +1,12 @@
 import { isDiskFull, RaftError } from "@quorate/core";
 import { roundUp } from "./bytes.ts";
 import type { Disk, DiskFile } from "./disk.ts";
+import { ignorePassingDiskError, syncNames } from "./failure.ts";
 import { temporaryName } from "./name.ts";
 import { makeFile } from "./new-file.ts";
+import { isGone, Leftovers, removeFile } from "./removal.ts";
 import { SerialQueue } from "./serial-queue.ts";
-import { withFile } from "./with-file.ts";
+import { closeUnneeded, withFile } from "./with-file.ts";
 
 /** The file that holds the reserve. */
 export const reserveName = "reserve";
@@ -55,6 +57,7 @@ export class Reserve {
   freeOther: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #disk: Disk;
   readonly #serial = new SerialQueue();
+  readonly #leftovers: Leftovers;
   readonly #bytesMax: number;
   #bytes: number;
   #isWhole: boolean;
@@ -69,6 +72,7 @@ export class Reserve {
   /** Use `openReserve`, which looks for the file. */
   constructor(disk: Disk, bytes: number, isWhole: boolean, bytesMax: number = bytes) {
     this.#disk = disk;
+    this.#leftovers = new Leftovers(disk);
     this.#bytes = bytes;
     this.#bytesMax = bytesMax;
     this.#isWhole = isWhole;
@@ -116,11 +120,17 @@ export class Reserve {
     try {
       return await this.#serial.take(async () => {
         const hasFreed = await this.freeOther();
+        if (!this.#leftovers.isEmpty) await this.#leftovers.sweep();
         if (!this.#isWhole || this.bytes === 0 || this.#isClosed) return hasFreed;
         this.#isWhole = false;
-        await this.#disk.remove(reserveName).catch((error: unknown) => this.#unlessGone(error));
+        try {
+          await removeFile(this.#disk, reserveName);
+        } catch (error) {
+          this.#isWhole = true;
+          throw error;
+        }
         // Some file systems free the room of a file only when its removal is durable.
-        await this.#disk.syncDirectory();
+        await syncNames(this.#disk).catch(ignorePassingDiskError);
         this.onGivenUp();
         return true;
       });
@@ -156,12 +166,17 @@ export class Reserve {
       await this.freeOther();
       this.#bytes = this.#lengthFor("now");
       this.#refusedBytes = 0;
+      const failure = await this.#leftovers.sweep();
+      if (failure !== undefined) throw failure;
       try {
         const fill = (made: DiskFile): Promise<void> => this.#fill(made, 0, this.#bytes);
         const file = await makeFile(this.#disk, reserveName, fill);
-        await file.close();
+        await closeUnneeded(file);
       } catch (error) {
         if (isDiskFull(error)) return false;
+        this.#leftovers.add(temporaryName(reserveName));
+        // The file may have its name already. It does not count as the reserve, so it must not keep the room.
+        this.#leftovers.add(reserveName);
         throw error;
       }
       this.#isWhole = true;
@@ -269,7 +284,7 @@ export class Reserve {
 
   /** Throws `error`, unless the file is gone: somebody who needed room may have deleted it. */
   async #unlessGone(error: unknown): Promise<undefined> {
-    if ((await this.#disk.list()).includes(reserveName)) throw error;
+    if (!(await isGone(this.#disk, reserveName))) throw error;
   }
 
   /** Frees what the file has beyond its length. If even that needs room, it goes with the reserve. */
@@ -325,7 +340,7 @@ export async function lendReserve<T>(disk: Disk, work: () => Promise<T>): Promis
   } catch (error) {
     if (!isDiskFull(error) || !(await disk.list()).includes(reserveName)) throw error;
     await disk.remove(reserveName);
-    await disk.syncDirectory();
+    await syncNames(disk);
     return await work();
   }
 }

@@ -1,4 +1,4 @@
-import type { Entry, EntryId, HardState } from "@quorate/core";
+import type { Entry, EntryId, HardState, RaftError } from "@quorate/core";
 
 /** What one append makes durable. */
 export interface Append {
@@ -43,4 +43,12 @@ export interface AppendOptions {
    * @default the log fails at once
    */
   readonly untilRoom?: () => Promise<void>;
+  /**
+   * Called when the segment for the append could not be created because of an error that may pass. The
+   * append tries again when the promise resolves, and rejects if it rejects.
+   *
+   * @default the append rejects with that error
+   * @internal
+   */
+  readonly untilRetry?: (error: RaftError) => Promise<void>;
 }

@@ -1,6 +1,7 @@
 // Marks are empty files whose names say something about a log. Layout: FORMAT.md, "Marks".
 import { crc32c } from "@quorate/wire";
 import type { Disk } from "../files/disk.ts";
+import { syncNames } from "../files/failure.ts";
 
 /** A `closed` mark has the number of a batch, and a `doubted` mark has a term and an index. */
 export type MarkKind = "closed" | "doubted";
@@ -40,7 +41,7 @@ export async function setMark(
   const name = [kind, ...numbers, crc32c(incarnation)].join("-");
   const marks = await namesOf(disk, kind);
   if (!marks.includes(name)) await (await disk.create(name)).close();
-  await disk.syncDirectory();
+  await syncNames(disk);
   for (const earlier of marks) if (earlier !== name) await disk.remove(earlier);
 }
 

@@ -12,6 +12,7 @@ import {
 } from "@quorate/core";
 import { logRemedy, remedied } from "../files/damage.ts";
 import type { Disk } from "../files/disk.ts";
+import { syncNames } from "../files/failure.ts";
 import { divergedError } from "../files/divergence-mark.ts";
 import {
   DiskSnapshotStore,
@@ -165,7 +166,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
   const reserve = await openReserve(disk, options.reserveBytes ?? 0, options.reserveGrows);
   const repaired = await log.repair(disk, reserve);
   // Makes durable what an earlier run named or removed but did not live to sync.
-  await disk.syncDirectory();
+  await syncNames(disk);
   const incarnation = log.incarnation ?? options.incarnation.slice();
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
   const setup = { disk, identity, incarnation, lengths, keepsVersion3, now, snapshots, reserve };
@@ -240,7 +241,7 @@ async function find(disk: Disk, options: WalOptions): Promise<Found> {
         : await findSnapshots(disk, identity, log.incarnation);
     if (found.isMarked) {
       // Whoever set the mark may have been killed before it was durable.
-      await disk.syncDirectory();
+      await syncNames(disk);
       throw await divergedError(disk);
     }
     return { log, found, reset: reconcile(log, found) };

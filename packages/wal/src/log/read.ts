@@ -2,6 +2,7 @@ import { assert, type Entry, type LogIndex } from "@quorate/core";
 import { roundUp } from "../files/bytes.ts";
 import { corrupt } from "../files/damage.ts";
 import type { ReadableDisk } from "../files/disk.ts";
+import { openStored } from "../files/with-file.ts";
 import type { Segment } from "../segments/file.ts";
 import { readSegment } from "../segments/reader.ts";
 import { sectorBytes } from "../segments/segment.ts";
@@ -29,7 +30,8 @@ export async function readEntries(
   const place = placeOf(segments, from, lastIndex);
   const { name, header } = place.segment;
   const size = Math.min(place.segment.size, roundUp(place.end, sectorBytes));
-  return await readSegment(disk, { name, header, size }, async (reader) => {
+  const stored = { open: () => openStored(disk, name) };
+  return await readSegment(stored, { name, header, size }, async (reader) => {
     const entries: Entry[] = [];
     for (let offset = place.start; from + entries.length <= place.lastIndex;) {
       const read = offset < place.end ? await reader.readBatch(offset) : undefined;

@@ -5,6 +5,7 @@ import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { doubtsAmong, openDoubt, reachAfterClosed, reachOfTorn } from "./doubt.ts";
 import { closedBatchAmong, removeMarks, setMark } from "./marks.ts";
 import { type Keeping, Replay } from "./replay.ts";
+import { syncNames } from "../files/failure.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
 import { type BatchRead, readSegment, SegmentReader } from "../segments/reader.ts";
@@ -347,7 +348,7 @@ class Recovery implements FoundLog {
         spare = segment;
       } else if (last !== undefined) {
         await disk.remove(segment.name);
-        await disk.syncDirectory();
+        await syncNames(disk);
       }
       // The torn first segment of a new log is replaced, not removed: it alone knows the incarnation.
     }

@@ -16,11 +16,14 @@ import type { Disk, DiskFile } from "../files/disk.ts";
 import type { Append, AppendOptions } from "./append.ts";
 import { setMark } from "./marks.ts";
 import type { WalParts } from "./parts.ts";
+import { isPassingDiskError, syncNames } from "../files/failure.ts";
+import { Leftovers, removeFile } from "../files/removal.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { contradiction, type LogShape } from "./shape.ts";
 import { NextSegment, type OpenSegment } from "../segments/next.ts";
 import { readEntries } from "./read.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
+import { closeUnneeded } from "../files/with-file.ts";
 import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import {
@@ -50,8 +53,9 @@ const keptShareMin = 1 / 4;
  * Calls of `append` must not overlap one another, and neither may calls of `compact`; but `compact`
  * may run alongside `append`. Call `close` after all of them have settled.
  *
- * After a failed write or sync, the log is dead: nothing is retried, and every later call rejects
- * with the same `storage_failed`. What was pending then may or may not be durable.
+ * If the write or the sync of a batch fails, or a sync of the directory, the log is dead: nothing is retried,
+ * and every later call rejects with the same `storage_failed`. What was pending then may or may not be
+ * durable. Any other error of the disk fails only one call, which may be made again.
  */
 export class Wal {
   readonly #disk: Disk;
@@ -72,6 +76,8 @@ export class Wal {
   readonly #turns = new SerialQueue();
   #isAppending = false;
   #isCompacting = false;
+  /** Whether a segment was removed, and the directory has not been synced since. */
+  #hasUnsyncedRemoval = false;
 
   /** Takes over the files of `parts`. */
   constructor(parts: WalParts) {
@@ -82,10 +88,22 @@ export class Wal {
     this.#file = parts.file;
     const { disk, identity, incarnation, lengths, keepsVersion3, now, segments } = parts;
     const lifecycle = this.#lifecycle;
-    const kept = new KeptFiles(disk, lifecycle);
+    const leftovers = new Leftovers(disk);
+    const kept = new KeptFiles(disk, lifecycle, leftovers);
     this.#kept = kept;
     this.#next = new NextSegment(
-      { disk, identity, incarnation, lengths, keepsVersion3, now, kept, lifecycle, segments },
+      {
+        disk,
+        identity,
+        incarnation,
+        lengths,
+        keepsVersion3,
+        now,
+        kept,
+        leftovers,
+        lifecycle,
+        segments,
+      },
       parts.spare,
     );
     this.#lengths = lengths;
@@ -165,8 +183,8 @@ export class Wal {
    * is longer than 1 GiB, is a defect in the caller and fails an assertion.
    *
    * Rejects with `disk_full` if there is no room for another segment: nothing has happened, the log
-   * stays usable, and the same append may be tried again. Rejects with `storage_failed`, for good,
-   * if the disk failed, and with `closed` after `close`.
+   * stays usable, and the same append may be tried again. Rejects with `storage_failed` if the disk
+   * failed, which is for good only if the log is dead, and with `closed` after `close`.
    */
   async append(append: Append, options: AppendOptions = {}): Promise<void> {
     this.#lifecycle.check();
@@ -186,7 +204,7 @@ export class Wal {
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       this.#next.onBatch(length);
       if (segment === undefined || !hasRoom(segment, length) || this.#next.replaces(segment)) {
-        next = await this.#next.take(entries, records, options.makesDo ?? false);
+        next = await this.#takeNext(append, options);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);
       }
@@ -285,7 +303,7 @@ export class Wal {
     this.#lifecycle.close();
     const file = this.#file;
     this.#file = undefined;
-    await Promise.all([file?.close(), this.#next.close()]);
+    await Promise.all([file && closeUnneeded(file), this.#next.close()]);
     // What cannot be removed now is removed at the next start.
     await this.#kept.drop().catch(orElse(false));
     if (lastNumber === 0) return;
@@ -300,6 +318,7 @@ export class Wal {
     assert(index <= this.#snapshotIndex(), "what is removed is in a stored snapshot");
     this.#isCompacting = true;
     try {
+      if (this.#hasUnsyncedRemoval) await this.#syncRemoval();
       const keeps = mayKeep && this.frees(index) && (await this.#hasPlentyOfRoom());
       if (this.#kept.bytes > 0 && this.frees(index)) {
         await this.#kept.drop(keeps ? unusedCountMax : 0);
@@ -311,18 +330,34 @@ export class Wal {
         await this.#turns.take(() => this.#removeFirst(first, keeps));
       }
       return this.#shape.base;
+    } catch (error) {
+      throw this.#lifecycle.failUnlessPassing(error, "compacting the log failed");
     } finally {
       this.#isCompacting = false;
     }
   }
 
   async #removeFirst(first: Segment, keeps: boolean): Promise<void> {
-    if (!(keeps && this.#isWorthKeeping(first) && (await this.#kept.keep(first)))) {
-      await this.#orFail(this.#disk.remove(first.name));
-      await this.#orFail(this.#disk.syncDirectory());
+    const mayKeep = keeps && this.#isWorthKeeping(first);
+    if (mayKeep && (await this.#kept.keep(first, () => this.#onFirstRemoved()))) return;
+    await removeFile(this.#disk, first.name);
+    await this.#onFirstRemoved();
+  }
+
+  /** The file of the first segment has lost its name. It cannot be read any more, even if the sync fails. */
+  async #onFirstRemoved(): Promise<void> {
+    try {
+      await this.#syncRemoval();
+    } finally {
+      this.#segments.shift();
+      this.#shape.compact(lowestOf(this.#segments));
     }
-    this.#segments.shift();
-    this.#shape.compact(lowestOf(this.#segments));
+  }
+
+  async #syncRemoval(): Promise<void> {
+    this.#hasUnsyncedRemoval = true;
+    await syncNames(this.#disk);
+    this.#hasUnsyncedRemoval = false;
   }
 
   /** Whether the log and its snapshot would fit into the free space twice, as far as the disk tells. */
@@ -375,6 +410,19 @@ export class Wal {
       "only a commit index may wait for a later sync",
     );
     this.#hardState = hardState;
+  }
+
+  /** The segment for a batch that the last one does not take. */
+  async #takeNext({ entries, records }: Append, options: AppendOptions): Promise<OpenSegment> {
+    const { makesDo = false, untilRetry } = options;
+    for (;;) {
+      try {
+        return await this.#next.take(entries, records, makesDo);
+      } catch (error) {
+        if (!isPassingDiskError(error) || untilRetry === undefined) throw error;
+        await untilRetry(error);
+      }
+    }
   }
 
   /** Records that `batch`, of `length` bytes, is durable in `segment`, which is the last. */

@@ -1,9 +1,11 @@
-import { at, type EntryId, lastOf, type LogIndex, none } from "@quorate/core";
+import { at, type EntryId, isDiskFull, lastOf, type LogIndex, none } from "@quorate/core";
 import type { Batch } from "./batch.ts";
 import { repeatInto, roundUp } from "../files/bytes.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
+import { ignorePassingDiskError } from "../files/failure.ts";
 import { fileSeed } from "../files/header.ts";
 import { makeFile } from "../files/new-file.ts";
+import { closeUnneeded } from "../files/with-file.ts";
 import { chunkBytesMax, type FillPace } from "./fill-pace.ts";
 import { writtenBytes } from "./sectors.ts";
 import {
@@ -125,8 +127,8 @@ const atOnceBytesMax = 64 * 1024;
  * only once it is complete and durable. Replaces any segment of that name, which must hold no batches.
  * A `pace` may make it shorter.
  *
- * Throws `disk_full` if there is no room: nothing has happened then, and it may be tried again. Any
- * other error means that the state of the disk is unknown.
+ * Throws `disk_full` if there is no room: nothing has happened then, and it may be tried again. For
+ * other errors, see `makeFile`.
  */
 export async function createSegment(
   disk: Disk,
@@ -199,15 +201,18 @@ async function preallocate(file: DiskFile, segment: Segment, pace?: FillPace): P
 
 /**
  * Closes the file of a segment once the next one has a batch, and cuts off what a crash left at its end. If
- * the power fails on the way, zeros may be left there; but now nothing depends on that any more.
+ * the power fails on the way, zeros may be left there; but now nothing depends on that any more. For the
+ * same reason, the cut may fail: that leaves the file as a crash just before it would.
  */
 export async function finishSegment(file: DiskFile, { header, size }: Segment): Promise<void> {
   // In a sparse file, zeros in a stamp would take the end of the last batch with them.
   const length = header.isSparse ? roundUp(size, sectorBytes) : size;
   try {
     if ((await file.size()) > length) await file.truncate(length);
+  } catch (error) {
+    if (!isDiskFull(error)) ignorePassingDiskError(error);
   } finally {
-    await file.close();
+    await closeUnneeded(file);
   }
 }
 

@@ -1,7 +1,9 @@
 import { isDiskFull } from "@quorate/core";
 import type { Disk } from "../files/disk.ts";
+import { ignorePassingDiskError, isPassingDiskError, syncNames } from "../files/failure.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { temporaryName } from "../files/name.ts";
+import { type Leftovers, removeFile } from "../files/removal.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
 import { type KeptFile, reusableBytes, type Segment } from "./file.ts";
 
@@ -9,19 +11,21 @@ import { type KeptFile, reusableBytes, type Segment } from "./file.ts";
  * The files of compacted segments that later ones will use: filling a new file would write every byte of the
  * log twice. They have temporary names, so they are no part of the log, and the next start removes them.
  *
- * Calls may overlap, and take turns. If the disk fails, they end the life of the log.
+ * Calls may overlap, and take turns. An error that is not a passing one ends the life of the log.
  */
 export class KeptFiles {
   readonly #disk: Disk;
   readonly #lifecycle: Lifecycle;
+  readonly #leftovers: Leftovers;
   readonly #serial = new SerialQueue();
   /** The oldest first. */
   readonly #files: KeptFile[] = [];
   #bytes = 0;
 
-  constructor(disk: Disk, lifecycle: Lifecycle) {
+  constructor(disk: Disk, lifecycle: Lifecycle, leftovers: Leftovers) {
     this.#disk = disk;
     this.#lifecycle = lifecycle;
+    this.#leftovers = leftovers;
   }
 
   /** The total length of the kept files, in bytes. */
@@ -30,10 +34,10 @@ export class KeptFiles {
   }
 
   /**
-   * Takes `segment` out of the log, durably, and keeps its file. Resolves with false, having done nothing,
-   * if there is no room for the new name.
+   * Renames the file of `segment`, and keeps it once `onRenamed` has made that durable. Resolves with false
+   * if the file could not be renamed.
    */
-  keep(segment: Segment): Promise<boolean> {
+  keep(segment: Segment, onRenamed: () => Promise<void>): Promise<boolean> {
     const { name } = segment;
     const size = reusableBytes(segment);
     return this.#inTurn(async () => {
@@ -42,17 +46,27 @@ export class KeptFiles {
         await this.#disk.rename(name, file.name);
       } catch (error) {
         if (isDiskFull(error)) return false;
+        ignorePassingDiskError(error);
+        this.#leftovers.add(file.name);
+        return false;
+      }
+      try {
+        // Before the file changes: a crash must not bring it back under its old name.
+        await onRenamed();
+      } catch (error) {
+        this.#leftovers.add(file.name);
         throw error;
       }
-      // Before the file changes: a crash must not bring it back under its old name.
-      await this.#disk.syncDirectory();
       this.#files.push(file);
       this.#bytes += size;
       return true;
     });
   }
 
-  /** Hands over the first file of `least` to `most` bytes, if there is one. Those before it are removed. */
+  /**
+   * Hands over the first file of `least` to `most` bytes, if there is one. Those before it are removed. After
+   * a passing error, it hands over none, so that a file which cannot be removed does not hold up the log.
+   */
   take(least: number, most: number): Promise<KeptFile | undefined> {
     return this.#inTurn(async () => {
       const names = this.#files.length === 0 ? [] : await this.#disk.list();
@@ -61,12 +75,16 @@ export class KeptFiles {
       });
       await this.#removeFirst(place < 0 ? this.#files.length : place);
       return this.#shift();
-    });
+    }).catch(ignorePassingDiskError);
   }
 
   /** Removes all but the last `count`. Resolves with whether there were others. */
   drop(count = 0): Promise<boolean> {
-    return this.#inTurn(() => this.#removeFirst(this.#files.length - count));
+    return this.#inTurn(async () => {
+      // Whoever needs the room of kept files needs that of the leftovers, too.
+      if (!this.#leftovers.isEmpty) await this.#leftovers.sweep();
+      return await this.#removeFirst(this.#files.length - count);
+    });
   }
 
   async #removeFirst(count: number): Promise<boolean> {
@@ -74,11 +92,11 @@ export class KeptFiles {
     // Somebody who needed room may have deleted one.
     const names = await this.#disk.list();
     for (const { name } of this.#files.slice(0, count)) {
-      if (names.includes(name)) await this.#disk.remove(name);
+      if (names.includes(name)) await removeFile(this.#disk, name);
       this.#shift();
     }
     // Some file systems free the room of a file only when its removal is durable.
-    await this.#disk.syncDirectory();
+    await syncNames(this.#disk).catch(ignorePassingDiskError);
     return true;
   }
 
@@ -90,6 +108,7 @@ export class KeptFiles {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#serial.take(work).catch((error: unknown) => {
+      if (isPassingDiskError(error)) throw error;
       this.#files.length = 0;
       this.#bytes = 0;
       throw this.#lifecycle.fail(error, "keeping the files of the log failed");

@@ -1,7 +1,11 @@
 import { AssertionError, type Entry, ignoreError, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
+import { isPassingDiskError } from "../files/failure.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
+import { temporaryName } from "../files/name.ts";
+import type { Leftovers } from "../files/removal.ts";
+import { closeUnneeded } from "../files/with-file.ts";
 import { batchBytesIn } from "./batch.ts";
 import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
 import { FillPace } from "./fill-pace.ts";
@@ -33,6 +37,7 @@ export interface NextSegmentDeps {
   /** See `WalOptions.now`. */
   readonly now: (() => number) | undefined;
   readonly kept: KeptFiles;
+  readonly leftovers: Leftovers;
   /** The life of the log. */
   readonly lifecycle: Lifecycle;
   /** The segments that hold batches, as the log changes them. The last is the current one. */
@@ -73,6 +78,8 @@ export class NextSegment {
   readonly #deps: NextSegmentDeps;
   #spare: Spare;
   #isShortOfRoom = false;
+  /** Whether the last attempt met a passing error. The append that needs the segment makes the next one. */
+  #hasFailed = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
   /** The mean length of recent batches, in bytes. */
@@ -101,7 +108,7 @@ export class NextSegment {
 
   /**
    * The next segment, for a batch with these entries. With `makesDo`, one that has to be created is short.
-   * Rejects with `disk_full`, or kills the log.
+   * Rejects with `disk_full` or a passing error, after which it may be called again, or kills the log.
    */
   async take(
     entries: readonly Entry[],
@@ -124,7 +131,7 @@ export class NextSegment {
     try {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
-      if (spare !== undefined) await this.#orFail(spare.file.close(), "closing");
+      if (spare !== undefined) await this.#orFail(closeUnneeded(spare.file), "closing");
       const next = await this.#createOneOf(header, this.#sizesFor(length, makesDo));
       this.#spare = { kind: "ready", next };
       return next;
@@ -150,7 +157,8 @@ export class NextSegment {
   maybePrepare(current: Segment): void {
     const isHalfUsed = 2 * (current.end - segmentHeaderBytes) >= current.size - segmentHeaderBytes;
     const isDue = isHalfUsed || this.#isLeaving(current);
-    if (this.#spare.kind === "none" && !this.#isShortOfRoom && isDue) this.#makeSpare();
+    const mayTry = !this.#isShortOfRoom && !this.#hasFailed;
+    if (this.#spare.kind === "none" && mayTry && isDue) this.#makeSpare();
   }
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
@@ -168,7 +176,7 @@ export class NextSegment {
     if (this.#spare.kind === "preparing") await this.#spare.done;
     const file = this.#spare.kind === "ready" ? this.#spare.next.file : undefined;
     this.#spare = { kind: "none" };
-    await file?.close();
+    if (file !== undefined) await closeUnneeded(file);
   }
 
   get #sequence(): number {
@@ -223,7 +231,10 @@ export class NextSegment {
     try {
       return await work;
     } catch (error) {
-      throw this.#deps.lifecycle.fail(error, `${doing} ${segmentName(this.#sequence)} failed`);
+      throw this.#deps.lifecycle.failUnlessPassing(
+        error,
+        `${doing} ${segmentName(this.#sequence)} failed`,
+      );
     }
   }
 
@@ -235,7 +246,7 @@ export class NextSegment {
       },
       (failure: unknown) => {
         ignoreError(failure);
-        // The append that needs the room will report a full disk; any other error has killed the log.
+        // The append that needs the segment tries again, or finds that the error has killed the log.
         this.#spare = { kind: "none" };
       },
     );
@@ -244,7 +255,8 @@ export class NextSegment {
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
   async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
-    const { disk, kept, lengths, now } = this.#deps;
+    const { disk, kept, leftovers, lengths, now } = this.#deps;
+    if (!leftovers.isEmpty) await this.#orFail(leftovers.sweep(), "creating");
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
     for (const [place, size] of sizes.entries()) {
@@ -257,8 +269,15 @@ export class NextSegment {
           : createSegment(disk, segmentHeaderOf(header, isSparse), size, pace);
         const next = await this.#unlessFull(header, made);
         this.#isShortOfRoom = !isReused && size < usual;
+        this.#hasFailed = false;
         return next;
       } catch (error) {
+        if (isPassingDiskError(error)) {
+          // The next attempt begins anew: after a failed sync, nothing is known about this file.
+          leftovers.add(temporaryName(segmentName(header.sequence)));
+          if (file !== undefined) leftovers.add(file.name);
+          this.#hasFailed = true;
+        }
         if (!isDiskFull(error)) throw error;
         this.#isShortOfRoom = true;
         if (place === sizes.length - 1) throw error;
@@ -267,13 +286,14 @@ export class NextSegment {
     throw new AssertionError("there is a size to try");
   }
 
-  /** The segment that is being `made`. Any failure but a full disk kills the log. */
+  /** The segment that is being `made`. Any failure but a full disk or a passing error kills the log. */
   async #unlessFull(header: SegmentHeader, made: Promise<OpenSegment>): Promise<OpenSegment> {
     try {
       return await made;
     } catch (error) {
       if (isDiskFull(error)) throw error;
-      throw this.#deps.lifecycle.fail(error, `creating ${segmentName(header.sequence)} failed`);
+      const what = `creating ${segmentName(header.sequence)} failed`;
+      throw this.#deps.lifecycle.failUnlessPassing(error, what);
     }
   }
 }

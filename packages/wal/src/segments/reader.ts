@@ -233,7 +233,7 @@ export class SegmentReader {
 
 /** Opens a segment for reading while `use` runs. */
 export async function readSegment<T>(
-  disk: ReadableDisk,
+  disk: Pick<ReadableDisk, "open">,
   { name, header, size }: Pick<Segment, "name" | "header" | "size">,
   use: (reader: SegmentReader) => Promise<T>,
 ): Promise<T> {

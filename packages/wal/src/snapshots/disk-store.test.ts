@@ -310,42 +310,43 @@ test("SnapshotStore.close abandons what is being written and read, and is final"
   for (const call of calls) expect(await codeOf(call)).toBe("closed");
 });
 
-for (const [kind, after] of [
-  ["create", []],
-  ["write", ["remove"]],
-  ["sync", ["remove"]],
-  ["rename", ["remove"]],
-  ["sync-directory", []],
-] as const) {
-  test(`SnapshotStore never tries again after a failed ${kind}, and lets the log alone`, async () => {
+for (const kind of ["create", "write", "sync", "rename"]) {
+  test(`SnapshotStore gives up only the snapshot whose ${kind} has failed`, async () => {
     const disk = new MemoryDisk();
-    const { snapshots, wal } = await reopen(disk);
+    const { snapshots } = await reopen(disk);
     const stored = await store(snapshots, 1);
     const other = await snapshots.create(metadataAt(2));
-    const kinds: string[] = [];
+    const [files, kinds] = [await filesOf(disk), [] as string[]];
     disk.intercept = (operation) => {
       kinds.push(operation.kind);
       return operation.kind === kind ? "fail" : undefined;
     };
-    const failure: unknown = await store(snapshots, 3).catch((error: unknown) => error);
-    expect(failure).toMatchObject({ code: "storage_failed" });
-    // A file without its final name is abandoned; one that has it is left to the next process.
-    expect(kinds.slice(kinds.indexOf(kind) + 1)).toEqual(after);
+    expect(await codeOf(store(snapshots, 3))).toBe("storage_failed");
+    expect(new Set(kinds.slice(kinds.indexOf(kind) + 1))).toEqual(new Set(["remove"]));
     disk.intercept = undefined;
-    const before = disk.operationCount;
-    const calls = [
-      store(snapshots, 4),
-      other.write(contentOf(9)),
-      other.commit(),
-      snapshots.prune(),
-    ];
-    for (const call of calls) expect(await call.catch((error: unknown) => error)).toBe(failure);
-    expect(disk.operationCount).toBe(before);
+    expect(await filesOf(disk)).toEqual(files);
     expect(snapshots.newest).toBe(stored);
-    const reader = await snapshots.read(stored);
-    expect(await reader.read(0, 100)).toEqual(contentOf(100));
-    await wal.append({ entries: [], hardState: { term: 1, vote: 1, commitIndex: 0 } });
-    await snapshots.close();
-    expect((await filesOf(disk)).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+    expect(await other.commit()).toBe(snapshots.newest);
+    expect(await store(snapshots, 4)).toBe(snapshots.newest);
   });
 }
+
+test("SnapshotStore never tries again after a failed sync of the directory", async () => {
+  const disk = new MemoryDisk();
+  const { snapshots } = await reopen(disk);
+  const stored = await store(snapshots, 1);
+  const other = await snapshots.create(metadataAt(2));
+  disk.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
+  const failure: unknown = await store(snapshots, 3).catch((error: unknown) => error);
+  expect(failure).toMatchObject({ code: "storage_failed" });
+  disk.intercept = undefined;
+  const before = disk.operationCount;
+  const calls = [store(snapshots, 4), other.write(contentOf(9)), other.commit(), snapshots.prune()];
+  for (const call of calls) expect(await call.catch((error: unknown) => error)).toBe(failure);
+  expect(disk.operationCount).toBe(before);
+  expect(snapshots.newest).toBe(stored);
+  const reader = await snapshots.read(stored);
+  expect(await reader.read(0, 100)).toEqual(contentOf(100));
+  await snapshots.close();
+  expect((await filesOf(disk)).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+});

@@ -2,9 +2,11 @@ import { at, isDiskFull, RaftError } from "@quorate/core";
 import { logRemedy } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { divergenceMarkName } from "../files/divergence-mark.ts";
+import { syncNames } from "../files/failure.ts";
 import { checkFileHeader, type WalIdentity } from "../files/header.ts";
 import { parseFileName } from "../files/name.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
+import { Leftovers } from "../files/removal.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { metadataProblem, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
 import { FileSnapshotReader } from "./reader.ts";
@@ -17,7 +19,7 @@ import type {
 } from "./store.ts";
 import { FileSnapshotWriter, type WriterDeps } from "./writer.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
-import { withFile } from "../files/with-file.ts";
+import { openStored, withFile } from "../files/with-file.ts";
 
 /** A snapshot, and the log that it says it belongs to. */
 export interface FoundSnapshot extends SnapshotFile {
@@ -110,6 +112,8 @@ export class DiskSnapshotStore implements SnapshotStore {
   #nextSequence: number;
   readonly #writers = new Set<FileSnapshotWriter>();
   readonly #readers = new Map<FileSnapshotReader, SnapshotFile>();
+  /** Snapshots that no longer count, and unfinished ones that their writers could not remove. */
+  readonly #leftovers: Leftovers;
   readonly #removals = new SerialQueue();
   readonly #lifecycle = new Lifecycle("the store of snapshots");
 
@@ -121,6 +125,7 @@ export class DiskSnapshotStore implements SnapshotStore {
     reserve: Pick<Reserve, "lend">,
   ) {
     this.#disk = disk;
+    this.#leftovers = new Leftovers(disk);
     this.#owner = owner;
     this.#reserve = reserve;
     this.#files = files;
@@ -159,7 +164,8 @@ export class DiskSnapshotStore implements SnapshotStore {
       const { term, index } = stored.snapshot;
       throw new RaftError("snapshot_failed", `the snapshot of ${term}/${index} was removed`);
     }
-    const reader = new FileSnapshotReader(this.#disk, place, {
+    const disk = { open: (name: string) => openStored(this.#disk, name) };
+    const reader = new FileSnapshotReader(disk, place, {
       remedy: logRemedy,
       onClosed: () => this.#readers.delete(reader),
     });
@@ -172,15 +178,16 @@ export class DiskSnapshotStore implements SnapshotStore {
     await this.#removals.take(async () => {
       this.#lifecycle.check();
       const kept = new Set([newestOf(this.#files), ...this.#readers.values()]);
-      const removed = this.#files.filter((file) => !kept.has(file));
-      if (removed.length === 0) return;
+      for (const file of this.#files) if (!kept.has(file)) this.#leftovers.add(file.name);
+      if (this.#leftovers.isEmpty) return;
       // From here on nobody can open them.
       this.#files = this.#files.filter((file) => kept.has(file));
       try {
-        for (const { name } of removed) await this.#disk.remove(name);
-        await this.#disk.syncDirectory();
+        const failure = await this.#leftovers.sweep();
+        await syncNames(this.#disk);
+        if (failure !== undefined) throw failure;
       } catch (error) {
-        throw this.#lifecycle.fail(error, "removing snapshots failed");
+        throw this.#lifecycle.failUnlessPassing(error, "removing snapshots failed");
       }
     });
   }
@@ -203,8 +210,9 @@ export class DiskSnapshotStore implements SnapshotStore {
       lend: (work) => this.#reserve.lend(work),
       checkOpen: () => this.#lifecycle.check(),
       fail: (error, what) => {
-        return isDiskFull(error) ? error : this.#lifecycle.fail(error, what);
+        return isDiskFull(error) ? error : this.#lifecycle.failUnlessPassing(error, what);
       },
+      leftovers: this.#leftovers,
       onStored: (file) => {
         this.#files = [...this.#files, file];
       },

@@ -13,6 +13,7 @@ import {
 } from "./file.ts";
 import type { SnapshotReader, StoredSnapshot } from "./store.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
+import { closeUnneeded } from "../files/with-file.ts";
 
 /** How many blocks are read from the file at once, and how much content is handed out as one piece. */
 const groupBlockCount = 16;
@@ -111,7 +112,7 @@ export class FileSnapshotReader implements SnapshotReader {
       if (file === undefined) return;
       this.#file = undefined;
       try {
-        await file.close();
+        await closeUnneeded(file);
       } finally {
         // Not before: a file that is removed while it is open keeps its room.
         this.#deps.onClosed();

@@ -41,15 +41,16 @@ export interface SnapshotWriter {
    * Of a long snapshot, up to 4 MiB wait for the disk, so a failure may be that of an earlier chunk.
    *
    * Rejects with `disk_full` if there is no room: all the space that the attempt took is then free again,
-   * and it may start over. Rejects with `storage_failed`, for good and for the whole store, if the disk
-   * failed, and with `closed` after `abort`, after `commit`, or when the store is closed.
+   * and it may start over. Rejects with `storage_failed` if the disk failed, after which it may start over
+   * as well, and with `closed` after `abort`, after `commit`, or when the store is closed.
    */
   write(chunk: Uint8Array): Promise<void>;
   /** Ends the content. When this resolves, the snapshot is durable and has its name. Rejects like `write`. */
   commit(): Promise<StoredSnapshot>;
   /**
    * Gives up, and removes what was written. Does nothing after `commit`, after a failure, or the second
-   * time. Rejects with `storage_failed` if the disk failed.
+   * time. A file that cannot be removed now is removed later. Rejects with `storage_failed` if that ends the
+   * store.
    */
   abort(): Promise<void>;
 }
@@ -79,8 +80,9 @@ export interface SnapshotReader {
  * The snapshots of one node, on the same disk as its log. Created by `openWal`. Several may be
  * written and read at once, also while the log takes appends: no two of them share a file.
  *
- * After a failed write or sync, the store is dead, as a log would be: nothing is retried, and every
- * later call rejects with the same `storage_failed`. What was stored before may still be read.
+ * A failed write or sync ends only the snapshot that it was for. After a failed sync of the directory, the
+ * store is dead, as a log would be: every later call rejects with the same `storage_failed`. What was stored
+ * before may still be read.
  */
 export interface SnapshotStore {
   /**
@@ -100,13 +102,14 @@ export interface SnapshotStore {
    */
   create(metadata: SnapshotMetadata): Promise<SnapshotWriter>;
   /**
-   * Opens the content of `stored`. Rejects with `snapshot_failed` if the snapshot was removed, or
-   * with `closed`.
+   * Opens the content of `stored`. Rejects with `snapshot_failed` if the snapshot was pruned, with `corrupt`
+   * if somebody else has deleted its file, with the error of the disk, or with `closed`.
    */
   read(stored: StoredSnapshot): Promise<SnapshotReader>;
   /**
    * Removes all snapshots except the newest and those being read; a later call removes those.
-   * Resolves when the removal is durable. Rejects with `storage_failed` or `closed`.
+   * Resolves when the removal is durable. Rejects with `closed`, or with `storage_failed`, after which a
+   * later call removes what is left.
    */
   prune(): Promise<void>;
   /**

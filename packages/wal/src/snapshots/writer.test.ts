@@ -73,20 +73,23 @@ test("a writer takes up to 4 MiB while the disk syncs, and stores all in order",
   await store.close();
 });
 
-test.each(["commit", "abort"] as const)(
-  "a sync that fails in the background ends the store, and %s tells",
-  async (call) => {
+test.each([
+  ["commit", "storage_failed"],
+  ["abort", undefined],
+] as const)(
+  "a sync that fails in the background is not repeated by %s, and ends only its snapshot",
+  async (call, code) => {
     const { disk, store, writer, release } = await heldWriter();
     disk.intercept = ({ kind }) => {
       if (kind !== "sync") return undefined;
       disk.intercept = undefined;
       return "fail";
     };
-    const ending = writer[call]();
+    const ending = writer[call]().catch((error: unknown) => error);
     release();
-    await expect(ending).rejects.toMatchObject({ code: "storage_failed" });
+    expect(await ending).toEqual(code && expect.objectContaining({ code }));
     expect(await disk.list()).toEqual([]);
-    await expect(store.create(metadata)).rejects.toMatchObject({ code: "storage_failed" });
+    expect(await (await store.create(metadata)).commit()).toBe(store.newest);
   },
 );
 

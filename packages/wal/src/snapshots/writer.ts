@@ -1,8 +1,11 @@
 import { assert, ignoreError, isDiskFull, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { Disk, DiskFile } from "../files/disk.ts";
+import { FatalDiskError, syncNames } from "../files/failure.ts";
 import type { FileHeader } from "../files/header.ts";
 import { temporaryName } from "../files/name.ts";
+import type { Leftovers } from "../files/removal.ts";
+import { closeUnneeded } from "../files/with-file.ts";
 import {
   blockBytes,
   blockHeadBytes,
@@ -24,7 +27,9 @@ export interface WriterDeps {
   lend<T>(work: () => Promise<T>): Promise<T>;
   /** Throws if the store accepts no more work. */
   checkOpen(): void;
-  /** Ends the store for good, unless `error` is a full disk; returns what to reject with. */
+  /** The files of the store that are to be removed. */
+  readonly leftovers: Leftovers;
+  /** Ends the store for good, unless `error` is a full disk or a passing one; returns what to reject with. */
   fail(error: unknown, what: string): RaftError;
   /** The snapshot in `file` is durable and has its name. */
   onStored(file: SnapshotFile): void;
@@ -80,8 +85,8 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** The checksum of the content before the block being filled. */
   #checksumBefore = 0;
   #file: DiskFile | undefined;
-  /** Whether the file exists under its temporary name. */
-  #isNamed = false;
+  /** The names that the file may have. Even a call that fails may have created or renamed it. */
+  readonly #names: string[] = [];
   /** Why no more calls are accepted; undefined while they are. */
   #over: RaftError | undefined;
 
@@ -105,9 +110,12 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** Creates the file. Must be called first. Rejects like `write`. */
   async begin(): Promise<void> {
     await this.#attempt(async () => {
-      const { disk } = this.#deps;
-      this.#file = await this.#deps.lend(() => disk.create(this.#temporary));
-      this.#isNamed = true;
+      const { disk, leftovers } = this.#deps;
+      // The next snapshot may need their room.
+      if (!leftovers.isEmpty) await leftovers.sweep();
+      await this.#named(this.#temporary, async () => {
+        this.#file = await this.#deps.lend(() => disk.create(this.#temporary));
+      });
       const head = encodeSnapshotHead(this.#header, this.#metadata);
       await this.#append([head]);
       await this.#syncIfDue();
@@ -165,11 +173,11 @@ export class FileSnapshotWriter implements SnapshotWriter {
       if (this.#over !== undefined) return;
       this.#over = new RaftError("closed", "the snapshot was abandoned");
       await this.#untilIdle();
-      // A failed write or sync ends the store, even if nobody waits for it.
+      // What ends the store does so even if nobody waits for it.
       const step = this.#stepFailure;
       const failed = step && this.#deps.fail(step.error, `writing ${this.#name} failed`);
-      const failure = (await this.#discard()) ?? (isDiskFull(failed) ? undefined : failed);
-      if (failure !== undefined) throw failure;
+      const failure = (await this.#discard()) ?? failed;
+      if (failure instanceof FatalDiskError) throw failure;
     });
   }
 
@@ -250,13 +258,19 @@ export class FileSnapshotWriter implements SnapshotWriter {
   /** Gives the file, which is complete and synced, its name. */
   async #rename(): Promise<void> {
     const { disk } = this.#deps;
-    await disk.rename(this.#temporary, this.#name);
-    this.#isNamed = false;
+    await this.#named(this.#name, () => disk.rename(this.#temporary, this.#name));
+    this.#names.shift();
+    await syncNames(disk);
+  }
+
+  /** Runs `call`, which gives the file `name`. Only a full disk is sure to have done nothing. */
+  async #named(name: string, call: () => Promise<void>): Promise<void> {
+    this.#names.push(name);
     try {
-      await disk.syncDirectory();
+      await call();
     } catch (error) {
-      // The new name may or may not last. This cannot be undone, so it must not be tried again.
-      throw new RaftError("storage_failed", `naming ${this.#name} failed`, { cause: error });
+      if (isDiskFull(error)) this.#names.pop();
+      throw error;
     }
   }
 
@@ -276,17 +290,15 @@ export class FileSnapshotWriter implements SnapshotWriter {
     });
   }
 
-  /** Frees what was taken. An error here is not a full disk, and replaces the original one. */
+  /** Frees what was taken, or leaves that to the store. Resolves with the error if this ends the store. */
   async #discard(): Promise<RaftError | undefined> {
     try {
       await this.#closeFile();
-      if (this.#isNamed) await this.#deps.disk.remove(this.#temporary);
+      for (const name of this.#names) this.#deps.leftovers.add(name);
+      await this.#deps.leftovers.sweep();
       return undefined;
-    } catch (cause) {
-      const error = new RaftError("storage_failed", `removing ${this.#temporary} failed`, {
-        cause,
-      });
-      this.#over = this.#deps.fail(error, error.message);
+    } catch (error) {
+      this.#over = this.#deps.fail(error, `removing ${this.#temporary} failed`);
       return this.#over;
     } finally {
       // Not before: a store that is closed waits only for the writers that it knows.
@@ -298,6 +310,6 @@ export class FileSnapshotWriter implements SnapshotWriter {
     await this.#untilIdle();
     const file = this.#file;
     this.#file = undefined;
-    await file?.close();
+    if (file !== undefined) await closeUnneeded(file);
   }
 }

@@ -1,0 +1,40 @@
+// Which errors of a disk end a log, and which only fail one attempt. See FORMAT.md, "Errors of the disk".
+import { hasCode, RaftError } from "@quorate/core";
+import type { Disk } from "./disk.ts";
+
+/** A failure after which it is unknown what the log has on the disk. Only a restart can find that out. */
+export class FatalDiskError extends RaftError {
+  /** Takes the message of `error` if that is a `storage_failed`. Otherwise `what` says what has failed. */
+  constructor(error: unknown, what: string) {
+    const isCoded = error instanceof RaftError && error.code === "storage_failed";
+    super("storage_failed", isCoded ? error.reason : what, {
+      cause: isCoded ? error.cause : error,
+    });
+  }
+}
+
+/**
+ * Whether `error` is a failure of the disk that has left the log intact, so that the work may be tried again.
+ * The process may have had no file descriptor left, for example. A full disk has a code of its own.
+ */
+export function isPassingDiskError(error: unknown): error is RaftError {
+  return hasCode(error, "storage_failed") && !(error instanceof FatalDiskError);
+}
+
+/** Handles the error of work that may be left undone: ignores a passing error, and throws any other. */
+export function ignorePassingDiskError(error: unknown): undefined {
+  if (!isPassingDiskError(error)) throw error;
+}
+
+/**
+ * Syncs the directory of a log. The failure is passing only if the sync has not begun. A sync that has failed
+ * may have dropped any change of a name, also of the log's segments, and a second sync would not say so.
+ */
+export async function syncNames(disk: Pick<Disk, "syncDirectory">): Promise<void> {
+  try {
+    await disk.syncDirectory();
+  } catch (error) {
+    if (isPassingDiskError(error) && error.outcome === "not-applied") throw error;
+    throw new FatalDiskError(error, "syncing the directory failed");
+  }
+}
