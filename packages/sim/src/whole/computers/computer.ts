@@ -1,11 +1,18 @@
 import { type NodeId, SeededRandom } from "@quorate/core";
-import type { DiskFault, MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
+import type { MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
 import type { CrashKind, TrapKind, TrappedCall } from "../decisions/decision.ts";
 import { scatter } from "../ports/scatter.ts";
 import { transferUsOf } from "../ports/send-queue.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
-import { changingCalls, type DiskCall, type DiskDeps, isSlowCall } from "../ports/timed-disk.ts";
+import {
+  type CallFault,
+  changingCalls,
+  type DiskCall,
+  type DiskDeps,
+  isSlowCall,
+} from "../ports/timed-disk.ts";
 import { type Life, type Microseconds, usPerMs } from "../ports/timeline.ts";
+import { type DiskErrors, faultAmid, leavesLogInDoubt } from "./disk-errors.ts";
 import type { DiskTroubles } from "./disk-troubles.ts";
 import type { Running } from "./process.ts";
 import type { ComputerWorld } from "./world.ts";
@@ -34,6 +41,8 @@ export abstract class Computer {
   readonly #world: ComputerWorld;
   #runCount = 0;
   #crashCount = 0;
+  /** How many calls of the disk were made amid `diskErrors`. */
+  #exposedCount = 0;
   /** A trap that springs once the current call has taken effect. */
   #pending: Trap | undefined;
   /** When the disk will have done the writes that it has been given. */
@@ -48,6 +57,7 @@ export abstract class Computer {
   diskShareMin = 0;
   diskStuckUntil: Microseconds = 0;
   diskFullUntil: Microseconds = 0;
+  diskErrors: DiskErrors | undefined;
   wasFull = false;
   /** Only a computer whose warnings are judged by its disk has this. */
   diskTroubles: DiskTroubles | undefined;
@@ -144,6 +154,7 @@ export abstract class Computer {
   /** Ends all temporary conditions, except for a pause and a full disk. */
   calm(): void {
     this.traps.length = 0;
+    this.diskErrors = undefined;
     this.diskFactor = 1;
     this.diskStuckUntil = 0;
     if (this.clockRatePerMille !== trueRatePerMille) this.setClockRate(trueRatePerMille);
@@ -161,7 +172,7 @@ export abstract class Computer {
       diskDeps: {
         latency: (call, number, bytes) =>
           this.#latency(call, run, number) + this.#throttle(call, bytes),
-        before: (call, name) => this.#beforeCall(call, name),
+        before: (call, name, isOfLog) => this.#beforeCall(call, name, isOfLog),
         after: (call) => this.#afterCall(call),
       },
     };
@@ -208,14 +219,31 @@ export abstract class Computer {
     return this.#diskBusyUntil - now;
   }
 
-  #beforeCall(call: DiskCall, name: string): DiskFault | undefined {
+  #beforeCall(call: DiskCall, name: string, isOfLog: boolean): CallFault | undefined {
     this.#world.diskCalled(this.id, call, name);
+    const fault = this.#trapped(call) ?? this.#failed(call, isOfLog);
+    const { process } = this;
+    if (fault === undefined || process === undefined) return fault;
+    process.diskFailed = true;
+    this.diskTroubles?.onFailed();
+    if (leavesLogInDoubt(call, isOfLog, fault)) process.isLogInDoubt = true;
+    return fault;
+  }
+
+  #failed(call: DiskCall, isOfLog: boolean): CallFault | undefined {
+    const { plan, timeline, coverage } = this.#world;
+    const errors = this.diskErrors;
+    if (errors === undefined || timeline.now >= errors.until) return undefined;
+    const fault = faultAmid(errors, call, isOfLog, [plan.seed, 85, this.id, ++this.#exposedCount]);
+    if (fault === undefined) return undefined;
+    coverage.count(errors.isOfDescriptors ? "no-descriptor" : "disk-call-failed");
+    return fault;
+  }
+
+  #trapped(call: DiskCall): "fail" | undefined {
     const trap = takeSprung(this.traps, call);
     if (trap === undefined) return undefined;
-    if (trap.trap === "fail") {
-      if (this.process !== undefined) this.process.diskFailed = true;
-      return "fail";
-    }
+    if (trap.trap === "fail") return "fail";
     if (trap.trap.endsWith("before")) this.#spring(trap);
     else this.#pending = trap;
     return undefined;

@@ -256,7 +256,7 @@ export class Host<Query, Answer> extends Computer {
       return;
     }
     const hasDiverged = code === "diverged" && this.#world.mayDiffer(this.id);
-    if (!hasDiverged && !(code === "storage_failed" && process.diskFailed)) {
+    if (!hasDiverged && !(code === "storage_failed" && process.isLogInDoubt === true)) {
       this.#world.broken(new Violation("contract", `node ${this.id} fails: ${error.message}`));
       return;
     }

@@ -56,6 +56,7 @@ export class LogReads {
       coverage.count("log-read-failed");
       throw new RaftError("storage_failed", "read: input/output error");
     }
+    process.isLogInDoubt = true;
     coverage.count("log-read-damaged");
     const place = draw(4, bytes.length);
     bytes[place] = (bytes[place] ?? 0) ^ (1 << draw(5, 8));

@@ -7,8 +7,10 @@ import type { Life } from "../ports/timeline.ts";
 export interface Running {
   readonly life: Life;
   readonly clock: SkewedClock;
-  /** Whether its disk has reported an error: a replica may then stop. */
+  /** Whether its disk has reported an error: a start, a snapshot or a mark may then fail. */
   diskFailed: boolean;
+  /** Whether an error has left a log in doubt. No other error of the disk may stop a replica. */
+  isLogInDoubt?: true;
 }
 
 /** One run of a node. */

@@ -77,6 +77,12 @@ export type WorldEvent =
       readonly skip: number;
       readonly trap: TrapKind;
       readonly downMs: number;
+      /** If set, the trap fails not one call, but `perMille` of all calls for this long. @internal */
+      readonly forMs?: number;
+      /** @internal */
+      readonly perMille?: number;
+      /** 1 if it then fails only the calls that need a file descriptor, else 0. @internal */
+      readonly descriptors?: number;
     }
   /** Some durable data is damaged. If the node is running, it loses its power first. */
   | ({ readonly kind: "rot"; readonly node: NodeId; readonly downMs: number } & Rot)
@@ -156,6 +162,21 @@ function parseFrame(
   throw fields.error(`${shown(kind ?? "")} befalls no frame`);
 }
 
+function parseTrap(fields: Fields): WorldEvent {
+  const trap = {
+    kind: "trap",
+    node: fields.number("node"),
+    call: fields.word("call", trappedCalls),
+    skip: fields.number("skip"),
+    trap: fields.word("trap", trapKinds),
+    downMs: fields.number("downMs"),
+  } as const;
+  const forMs = fields.number("forMs", "", 0);
+  if (forMs === 0) return trap;
+  const [perMille, descriptors] = [fields.number("perMille"), fields.number("descriptors")];
+  return { ...trap, forMs, perMille, descriptors };
+}
+
 function parseEvent(kind: string, fields: Fields): WorldEvent {
   const node = (): NodeId => fields.number("node");
   const forMs = (): number => fields.number("forMs");
@@ -194,11 +215,8 @@ function parseEvent(kind: string, fields: Fields): WorldEvent {
       return { kind, node: node(), byMs: fields.number("byMs") };
     case "slow-disk":
       return { kind, node: node(), factor: fields.number("factor"), forMs: forMs() };
-    case "trap": {
-      const call = fields.word("call", trappedCalls);
-      const trap = fields.word("trap", trapKinds);
-      return { kind, node: node(), call, skip: fields.number("skip"), trap, downMs: downMs() };
-    }
+    case "trap":
+      return parseTrap(fields);
     case "rot": {
       const part = fields.word("part", rotParts);
       const [perMillion, bit] = [fields.number("perMillion"), fields.number("bit")];

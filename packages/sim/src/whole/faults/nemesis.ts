@@ -3,6 +3,7 @@ import { CallNemesis } from "./call-nemesis.ts";
 import type { Chooser } from "./chooser.ts";
 import { DamageNemesis } from "./damage-nemesis.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
+import { diskErrorDrawOf, drawDiskErrors, troublesDisks } from "./draw-disk-errors.ts";
 import { drawFate } from "./draw-fate.ts";
 import { drawWorkloads } from "./draw-workloads.ts";
 import { drawOperation } from "./draw-operation.ts";
@@ -57,6 +58,8 @@ export class Nemesis<Query, Answer> {
     };
     this.#calls.begin();
     if (faults.length > 0) this.#faultLater();
+    const diskErrorDraw = diskErrorDrawOf(this.#world.plan.seed);
+    if (diskErrorDraw !== undefined && troublesDisks(faults)) this.#failCallsLater(diskErrorDraw);
     if (operations.length > 0) this.#operateLater();
     if (profile === "bit-rot") this.#rotLater();
     else if (profile !== "honest") this.#damage.begin(profile);
@@ -93,6 +96,15 @@ export class Nemesis<Query, Answer> {
     this.#after(delay, () => {
       this.#faults.strike(this.#faultDraw.pick(this.#faultRates.faults));
       this.#faultLater();
+    });
+  }
+
+  /** Lets the system fail calls of disks, again and again. */
+  #failCallsLater(draw: Draw): void {
+    const { faultGapMs, faultMs } = this.#faultRates;
+    this.#after(1 + draw.below(faultGapMs * usPerMs), () => {
+      for (const each of drawDiskErrors(draw, this.#world.born, 2 * faultMs)) this.#perform(each);
+      this.#failCallsLater(draw);
     });
   }
 

@@ -1,5 +1,5 @@
 import { decodeUtf8, encodeUtf8 } from "@quorate/wire";
-import { assert, type NodeId, RaftError } from "@quorate/core";
+import { assert, hasCode, type NodeId, RaftError } from "@quorate/core";
 import { type Host, openHost, partsOf, type ValueBytes } from "@quorate/host";
 import { Violation } from "../../checking/checker.ts";
 import { Deadline } from "../checkers/settlement.ts";
@@ -99,9 +99,9 @@ export class HostComputer extends Computer {
     return this.#process?.isClosing === true;
   }
 
-  /** Whether the disk has reported an error to this process. The remedy is to restart it. */
-  get hasDiskFailed(): boolean {
-    return this.#process?.diskFailed === true;
+  /** Whether an error of the disk has left a log of this process in doubt. The remedy is to restart it. */
+  get isLogInDoubt(): boolean {
+    return this.#process?.isLogInDoubt === true;
   }
 
   /** Makes a call in the process that runs, and requires it to end within `timeoutMs`. */
@@ -217,6 +217,13 @@ export class HostComputer extends Computer {
     process.program = new Program(this.#world, host, { life, clock: clock.beside });
     partsOf(host).catalog.replica.subscribe((event) => {
       if (!life.isAlive || (event.kind !== "failed" && event.kind !== "removed")) return;
+      if (
+        event.kind === "failed" &&
+        hasCode(event.error, "storage_failed") &&
+        process.isLogInDoubt !== true
+      ) {
+        this.#blame(`stops its catalog, whose log is intact: ${event.error.message}`);
+      }
       this.isGone ||= event.kind === "removed";
       this.#world.count(this.isGone ? "host-stopped-when-removed" : "host-failed");
       this.restart();

@@ -40,7 +40,7 @@ export async function demandRecovery(cluster: Cluster, operator?: HostOperator):
   await demand(cluster, async () => {
     for (const group of cluster.groups.values()) group.look();
     const ids = cluster.born.filter((id) => !troubles.isAway(id));
-    for (const id of ids) if (cluster.host(id).hasDiskFailed) cluster.host(id).restart();
+    for (const id of ids) if (cluster.host(id).isLogInDoubt) cluster.host(id).restart();
     if (troubles.current === undefined) troubles.removeCorrupt();
     const hosts = cluster.running.filter(({ id }) => ids.includes(id));
     const catalog = newestCatalog(hosts);

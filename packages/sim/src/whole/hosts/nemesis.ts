@@ -6,6 +6,7 @@ import { refusalDefect } from "../checkers/settlement.ts";
 import { formatDecision, type WorldEvent } from "../decisions/decision.ts";
 import { CallNemesis } from "../faults/call-nemesis.ts";
 import type { Chooser } from "../faults/chooser.ts";
+import { diskErrorDrawOf, drawDiskErrors, troublesDisks } from "../faults/draw-disk-errors.ts";
 import { drawFate } from "../faults/draw-fate.ts";
 import { FaultNemesis } from "../faults/fault-nemesis.ts";
 import { between } from "../faults/partition.ts";
@@ -29,6 +30,7 @@ export class HostsNemesis {
   readonly #operator: HostOperator;
   readonly #draw: Draw;
   readonly #frameDraw: Draw;
+  readonly #diskErrorDraw: Draw | undefined;
   readonly #aimed = new Map<Group, Aimed>();
   /** The episode that is going on. */
   #episode: Episode | undefined;
@@ -38,6 +40,7 @@ export class HostsNemesis {
     this.#operator = operator;
     this.#draw = new Draw(cluster.plan.seed, 63);
     this.#frameDraw = new Draw(cluster.plan.seed, 64);
+    this.#diskErrorDraw = diskErrorDrawOf(cluster.plan.seed);
   }
 
   /** Lets the time of an episode pass. Its faults go on until the cluster is healed. */
@@ -53,6 +56,7 @@ export class HostsNemesis {
     for (const group of draw.some(this.#groups, calledCount)) this.#aimAt(group).calls.begin();
     if (calledCount > 0) this.#callNewGroups(cluster.groups.size);
     if (hasFaults && rates.faults.length > 0) this.#strikeLater();
+    if (hasFaults && troublesDisks(rates.faults)) this.#failCallsLater();
     if (trouble !== undefined) sometime(() => this.#beginTrouble(trouble));
     for (const kind of episode.operations) {
       sometime(() => {
@@ -89,6 +93,19 @@ export class HostsNemesis {
       const groups = this.#groups.length > 0 ? this.#groups : [this.#cluster.group(1)];
       this.#aimAt(this.#draw.pick(groups)).faults.strike(this.#draw.pick(faults));
       this.#strikeLater();
+    });
+  }
+
+  /** Lets the system fail calls of disks, again and again. */
+  #failCallsLater(): void {
+    const [cluster, draw] = [this.#cluster, this.#diskErrorDraw];
+    if (draw === undefined) return;
+    const { faultGapMs, faultMs } = cluster.clusterPlan.rates;
+    this.#after(1 + draw.below(faultGapMs * usPerMs), () => {
+      for (const each of drawDiskErrors(draw, cluster.born, 2 * faultMs)) {
+        this.#perform(cluster.group(1), each);
+      }
+      this.#failCallsLater();
     });
   }
 

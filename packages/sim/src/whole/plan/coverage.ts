@@ -31,6 +31,8 @@ const eventKinds = [
   "unsynced-entries-lost",
   "unacknowledged-entries-kept",
   "disk-error-stopped-replica",
+  "disk-call-failed",
+  "no-descriptor",
   "disk-full-refused",
   "disk-full-recovered",
   "full-disk-of-all",

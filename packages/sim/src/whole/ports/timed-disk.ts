@@ -1,4 +1,4 @@
-import { ignoreError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import type { DiskFault, DiskOperation, MemoryDisk } from "@quorate/wal/testing";
 import { bytesOf } from "@quorate/wire";
@@ -39,15 +39,24 @@ export function isSlowCall(call: DiskCall): boolean {
   return call === "write" || call === "sync" || call === "sync-directory";
 }
 
+/**
+ * What can go wrong with a call: what a `MemoryDisk` does to one that changes something, or for any call:
+ *
+ * - `refuse`: the call fails before it has begun, as for want of a file descriptor.
+ * - `fail-after`: the call has its effect, and yet reports an error.
+ */
+export type CallFault = DiskFault | "refuse" | "fail-after";
+
 /** What a world decides about the disk of one process. */
 export interface DiskDeps {
   /** How long call `number` of this process takes, which writes `bytes`. */
   latency(call: DiskCall, number: number, bytes: number): Microseconds;
   /**
    * A call is about to take effect. If this returns a fault, it applies to the call; if the process has ended
-   * by the time this returns, nothing more happens.
+   * by the time this returns, nothing more happens. `isOfLog` says whether the call is on an open file that
+   * has the name of a segment by now.
    */
-  before(call: DiskCall, name: string): DiskFault | undefined;
+  before(call: DiskCall, name: string, isOfLog: boolean): CallFault | undefined;
   /** A call has taken effect, but has not been reported yet. */
   after(call: DiskCall, name: string): void;
   /** Stands between the process and each `read` of the file `name`. */
@@ -55,9 +64,9 @@ export interface DiskDeps {
 }
 
 /** A call in progress. */
-interface InFlight {
+interface InFlight<T = unknown> {
   readonly call: DiskCall;
-  readonly take: () => Promise<unknown>;
+  readonly take: () => Promise<T>;
 }
 
 /**
@@ -72,6 +81,8 @@ export class TimedDisk implements Disk {
   readonly #life: Life;
   readonly #deps: DiskDeps;
   readonly #inFlight = new Set<InFlight>();
+  /** The temporary names under which files were opened that have since become segments. */
+  readonly #becameSegments = new Set<string>();
   #madeCount = 0;
   #openCount = 0;
 
@@ -112,15 +123,20 @@ export class TimedDisk implements Disk {
   }
 
   async create(name: string): Promise<DiskFile> {
+    this.#becameSegments.delete(name);
     return this.#file(name, await this.#call("create", name, () => this.#memory.create(name)));
   }
 
   async open(name: string): Promise<DiskFile> {
+    this.#becameSegments.delete(name);
     return this.#file(name, await this.#call("open", name, () => this.#memory.open(name)));
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#call("rename", from, () => this.#memory.rename(from, to));
+    return this.#call("rename", from, () => {
+      if (to.endsWith(".wal")) this.#becameSegments.add(from);
+      return this.#memory.rename(from, to);
+    });
   }
 
   remove(name: string): Promise<void> {
@@ -159,6 +175,23 @@ export class TimedDisk implements Disk {
     };
   }
 
+  #take<T>({ call, take }: InFlight<T>, name: string, fault: CallFault | undefined): Promise<T> {
+    const message = `${call} ${name}: the system has failed the call`;
+    if (fault === "refuse") {
+      return Promise.reject(new RaftError("storage_failed", message, { outcome: "not-applied" }));
+    }
+    if (fault === "fail-after") {
+      return take().then(async (result) => {
+        if (isFile(result)) await result.close();
+        throw new RaftError("storage_failed", message);
+      });
+    }
+    this.#memory.intercept = () => fault;
+    const taken = take();
+    this.#memory.intercept = undefined;
+    return taken;
+  }
+
   #call<T>(call: DiskCall, name: string, take: () => Promise<T>, bytes = 0): Promise<T> {
     return new Promise((resolve, reject) => {
       const inFlight = { call, take };
@@ -166,11 +199,10 @@ export class TimedDisk implements Disk {
       const latency = this.#deps.latency(call, ++this.#madeCount, bytes);
       const complete = (): void => {
         this.#inFlight.delete(inFlight);
-        const fault = this.#deps.before(call, name);
+        const isOfLog = name.endsWith(".wal") || this.#becameSegments.has(name);
+        const fault = this.#deps.before(call, name, isOfLog);
         if (!this.#life.isAlive) return;
-        this.#memory.intercept = () => fault;
-        const taken = take();
-        this.#memory.intercept = undefined;
+        const taken = this.#take(inFlight, name, fault);
         this.#deps.after(call, name);
         if (this.#life.isAlive) taken.then(resolve, reject);
         else taken.catch(ignoreError);
@@ -178,4 +210,8 @@ export class TimedDisk implements Disk {
       this.#timeline.add(latency, "disk", complete, this.#life);
     });
   }
+}
+
+function isFile(result: unknown): result is DiskFile {
+  return typeof result === "object" && result !== null && "close" in result;
 }

@@ -95,11 +95,12 @@ export function checkEvent<Query, Answer>(
       throw new Violation("contract", `node ${node} was sent away, and may be needed yet`);
     case "message-refused": {
       const code = event.error instanceof RaftError ? event.error.code : "";
-      // Only a node that lost its log gets impossible messages, and only a full disk refuses snapshots.
+      // Only a node that lost its log gets impossible messages, and only a troubled disk refuses snapshots.
       if (host.hasLostLog || passing.has(code)) break;
       // Nodes that are added or removed do not learn of it immediately.
       if (code === "stranger" && world.operators.hasChanged) break;
       if (host.wasFull && code === "disk_full") break;
+      if (host.process?.diskFailed === true && code === "storage_failed") break;
       const what = `node ${node} refuses node ${event.peer}: ${event.error.message}`;
       throw new Violation("contract", what);
     }

@@ -108,8 +108,20 @@ function performOn(
       fill(world, host, what);
       break;
     case "trap":
-      host.traps.push({ call: what.call, skip: what.skip, trap: what.trap, downMs: what.downMs });
+      arm(host, what, now);
       break;
+  }
+}
+
+function arm(host: Computer, what: Extract<Fault, { readonly kind: "trap" }>, now: number): void {
+  const { call, skip, trap, downMs, forMs, perMille = 1000, descriptors } = what;
+  if (forMs === undefined) host.traps.push({ call, skip, trap, downMs });
+  else {
+    host.diskErrors = {
+      until: now + forMs * usPerMs,
+      perMille,
+      isOfDescriptors: descriptors === 1,
+    };
   }
 }
 
