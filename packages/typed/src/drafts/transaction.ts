@@ -9,6 +9,9 @@ import { Overlay } from "./overlay.ts";
 /** The keys that lead from the state to a part of it: `["items", "apple"]`. */
 export type StatePath = readonly unknown[];
 
+/** Roughly how much memory a key or a value takes, besides its characters or bytes. */
+const itemBytes = 32;
+
 /** An object of the state that was looked at, and the way by which it was first reached. */
 interface Visit {
   readonly base: object;
@@ -25,6 +28,8 @@ interface Visit {
 export class Transaction {
   /** What the function works on. */
   readonly state: object;
+  /** Roughly how much memory the keys and values take that were written. `prepare` counts them. */
+  writtenBytes = 0;
   readonly #visits = new Map<object, Visit>();
   /** For each face, its object. */
   readonly #bases = new Map<object, object>();
@@ -38,10 +43,15 @@ export class Transaction {
 
   /** Ends the work, and describes its changes, for comparison. Throws if anything new is not plain data. */
   prepare(): unknown {
+    const count = (item: unknown): void => {
+      const hasLength = typeof item === "string" || item instanceof Uint8Array;
+      this.writtenBytes += itemBytes + (hasLength ? item.length : 0);
+    };
     const adopt = (value: unknown): unknown =>
-      isObject(value) && !this.#added.has(value) ? value : copyOf(value, this.#bases);
+      isObject(value) && !this.#added.has(value) ? value : copyOf(value, this.#bases, count);
     this.#changed = [...this.#visits.values()].filter(({ draft }) => {
       const keys = draft.changedKeys();
+      if (keys !== "all") keys.forEach(count);
       return keys === "all" || keys.length > 0;
     });
     return this.#changed.map(({ base, draft }) => [base, draft.prepare(adopt)]);

@@ -9,6 +9,29 @@ import { type Image, readSaved, snapshotChunks } from "./snapshot.ts";
 /** How much is encoded before the event loop has its turn. */
 const blockBytes = 32 * 1024;
 
+/** The most that a digest encodes at a time, however much the commands write meanwhile. */
+const hurriedBlockBytesMax = 1024 * 1024;
+
+/**
+ * Digests also measure the state, but a replica takes few of a large one. So the state measures itself once
+ * it may have grown by this share. It waits for more commits than lie between two digests by default, so that
+ * commands which overwrite large values do not keep it busy.
+ */
+const unmeasuredShareMax = 1 / 8;
+const unmeasuredCommitCountMax = 4096;
+
+/** How much had been written to the state at some moment. */
+interface Writes {
+  readonly commitCount: number;
+  readonly bytes: number;
+}
+
+/** Which state an encoder reads. */
+interface View {
+  readonly image: Image;
+  readonly writes: Writes;
+}
+
 /** The state of one replica, with its snapshots and its digest. */
 export class KeptState {
   readonly #pause: () => Promise<void>;
@@ -19,9 +42,12 @@ export class KeptState {
   /** The encoders of the digests that are being computed, with their results. */
   readonly #digesting = new Map<StateEncoder, Promise<unknown>>();
   #memoryBytes = 0;
+  #writes: Writes = { commitCount: 0, bytes: 0 };
+  /** The writes when the latest digest began. */
+  #digestedWrites = this.#writes;
+  /** The writes to the state that `#memoryBytes` describes. */
+  #measuredWrites = this.#writes;
   #isMeasuring = false;
-  /** Whether there was a commit since `measure` last began. */
-  #hasChanged = false;
 
   /** `pause` lets other work go on between two blocks of a large state. */
   constructor(pause: () => Promise<void>) {
@@ -45,9 +71,8 @@ export class KeptState {
 
   /** Begins to bring `memoryBytes` up to date. */
   measure(): void {
-    if (this.#isMeasuring || !this.#hasChanged) return;
+    if (this.#isMeasuring || this.#writes === this.#digestedWrites) return;
     this.#isMeasuring = true;
-    this.#hasChanged = false;
     const end = (): void => void (this.#isMeasuring = false);
     void this.digest().catch(ignoreError).then(end);
   }
@@ -76,13 +101,20 @@ export class KeptState {
   /** Makes the changes of a transaction that was prepared. */
   commit(transaction: Transaction): void {
     transaction.commit(this.#preserve);
-    this.#hasChanged = true;
+    const commitCount = this.#writes.commitCount + 1;
+    const bytes = this.#writes.bytes + transaction.writtenBytes;
+    this.#writes = { commitCount, bytes };
+    const digested = this.#digestedWrites;
+    const isStale =
+      commitCount - digested.commitCount > unmeasuredCommitCountMax &&
+      bytes - digested.bytes > unmeasuredShareMax * this.#memoryBytes;
+    if (isStale) this.measure();
   }
 
   /** The state as it is now, which may be read while it changes, until the next call; and `registry`. */
   save(registry: unknown): AsyncIterable<Uint8Array> {
     this.#saving = this.#format.newEncoder([...this.#image, registry]);
-    return snapshotChunks(this.#format, this.#savedBlocks(this.#saving, this.#image));
+    return snapshotChunks(this.#format, this.#savedBlocks(this.#saving, this.#view()));
   }
 
   /** Resolves with the registry that was saved. */
@@ -104,16 +136,20 @@ export class KeptState {
    */
   digest(): Promise<Uint8Array> {
     const encoder = this.#format.newEncoder(this.#image);
-    const digest = checksumOf(this.#blocks(encoder, this.#image)).finally(() =>
-      this.#digesting.delete(encoder),
-    );
+    this.#digestedWrites = this.#writes;
+    const blocks = this.#blocks(encoder, this.#view(), hurriedBlockBytesMax);
+    const digest = checksumOf(blocks).finally(() => this.#digesting.delete(encoder));
     this.#digesting.set(encoder, digest);
     return digest;
   }
 
-  async *#savedBlocks(encoder: StateEncoder, image: Image): AsyncGenerator<Uint8Array> {
+  #view(): View {
+    return { image: this.#image, writes: this.#writes };
+  }
+
+  async *#savedBlocks(encoder: StateEncoder, view: View): AsyncGenerator<Uint8Array> {
     try {
-      for await (const block of this.#blocks(encoder, image)) {
+      for await (const block of this.#blocks(encoder, view, blockBytes)) {
         if (encoder !== this.#saving) {
           throw new RaftError("snapshot_failed", "a later snapshot has begun");
         }
@@ -124,14 +160,27 @@ export class KeptState {
     }
   }
 
-  async *#blocks(encoder: StateEncoder, image: Image): AsyncGenerator<Uint8Array> {
-    for (;;) {
-      const block = encoder.take(blockBytes);
+  /**
+   * Encodes `view`, and takes its size. Blocks grow with what commands write during a pause, up to
+   * `blockBytesMax`. Otherwise the state could grow much faster than it is measured.
+   */
+  async *#blocks(
+    encoder: StateEncoder,
+    { image, writes }: View,
+    blockBytesMax: number,
+  ): AsyncGenerator<Uint8Array> {
+    for (let bytes = blockBytes; ;) {
+      const block = encoder.take(bytes);
       yield block;
-      if (block.length < blockBytes) break;
+      if (block.length < bytes) break;
+      const before = this.#writes.bytes;
       await this.#pause();
+      bytes = Math.min(blockBytes + this.#writes.bytes - before, blockBytesMax);
     }
-    if (image === this.#image) this.#memoryBytes = encoder.memoryBytes;
+    // A later view of a state that has shrunk may have ended first.
+    if (image !== this.#image || writes.commitCount < this.#measuredWrites.commitCount) return;
+    this.#memoryBytes = encoder.memoryBytes;
+    this.#measuredWrites = writes;
   }
 
   readonly #preserve = (object: object): void => {

@@ -135,12 +135,18 @@ export function shallowCopyOf(value: object): object {
 
 /**
  * A deep copy, in which an object that occurs twice still does. `copies` says what takes the place of certain
- * objects, and receives the others. Throws for what is not plain data. No depth overflows the stack.
+ * objects, and receives the others. `onItem` is told of `value`, and of every key and value in the objects
+ * that are copied. Throws for what is not plain data. No depth overflows the stack.
  */
-export function copyOf(value: unknown, copies: Map<object, object> = new Map()): unknown {
+export function copyOf(
+  value: unknown,
+  copies: Map<object, object> = new Map(),
+  onItem?: (item: unknown) => void,
+): unknown {
   const waiting: [object, unknown[]][] = [];
   const begin = (item: unknown): unknown => {
     if (typeof item === "function" || typeof item === "symbol") throw notPlain(`a ${typeof item}`);
+    onItem?.(item);
     if (!isObject(item)) return item;
     let copy = copies.get(item);
     if (copy === undefined) {
