@@ -18,9 +18,12 @@ export class DiskMonitor {
   #begunAt = 0;
   /** Ticks since the current write started. */
   #writingTicks: Ticks = 0;
+  /** How many ticks the write before it took. */
+  #previousTicks: Ticks = 0;
   readonly #onEnded = (): void => {
     const now = this.#clock.now();
     this.#isWriting = false;
+    this.#previousTicks = this.#writingTicks;
     this.#times.add(now - this.#begunAt, now);
   };
 
@@ -34,6 +37,11 @@ export class DiskMonitor {
   /** Whether the disk is stuck. */
   get isStuck(): boolean {
     return this.#isWriting && this.#writingTicks > this.#timeoutTicks;
+  }
+
+  /** Whether the disk is stuck, and not just as slow as it was for the write before. */
+  get hasStalled(): boolean {
+    return this.isStuck && this.#writingTicks > 2 * this.#previousTicks;
   }
 
   /** How long the current write has taken, in ticks; 0 if there is none. */

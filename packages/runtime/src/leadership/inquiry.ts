@@ -221,7 +221,8 @@ export class Inquiry {
       commitIndex,
       recentIndex: this.#recentIndex,
       // If the other disks are stuck too, nobody could be elected, and this leader still serves reads.
-      isDiskStuck: disk.isStuck && commitIndex > persistedIndex,
+      // Disks that are all slow take turns in being ahead, so only a disk that has become worse counts.
+      isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
       apply,
       loadedMs: process.loadedMs,
       isLoadExplained: deps.host !== undefined || this.#history.hasLatelyFailedToHelp,
