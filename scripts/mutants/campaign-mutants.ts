@@ -190,7 +190,7 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "  if (castsVote(message)) noteVote(state, message.term);\n",
+        find: "    noteVote(state, message);\n",
         replace: "",
       },
     ],

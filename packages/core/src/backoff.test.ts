@@ -68,33 +68,38 @@ test("a node that has only learned of a term does not campaign while that term i
   expect(node.role).toBe("follower");
 });
 
-test.each([
-  ["a vote", vote],
-  ["a request for votes", request],
-])("%s that arrives after its election has timed out doubles the timeout, once", (_, late) => {
+test("a vote that arrives after its election has timed out doubles the timeout, once", () => {
   const node = candidate(0);
   passTimeout(node);
   passTimeout(node);
-  node.step(late(2, 1));
+  node.step(vote(2, 1));
   expectTimeoutFrom(node, 2 * timeout);
-  node.step(late(3, 1));
-  node.step(late(2, 2));
+  node.step(vote(3, 1));
+  node.step(vote(2, 2));
   expectTimeoutFrom(node, 2 * timeout);
 
   passTimeout(node);
-  node.step(late(3, 2));
+  node.step(vote(3, 2));
   expectTimeoutFrom(node, 2 * timeout);
-  node.step(late(2, 3));
+  node.step(vote(2, 3));
   expectTimeoutFrom(node, 4 * timeout);
 });
 
-test("a candidate allows three times as long as a rival's request has taken", () => {
+test("a candidate allows three times as long as a vote has taken", () => {
   const node = candidate(0);
-  node.step(request(2, 1));
-  expectTimeoutFrom(node, timeout);
   pass(node, 9);
-  node.step(request(3, 1));
+  node.step(vote(3, 1));
   expectTimeoutFrom(node, 27);
+});
+
+test("a rival's late request counts only if its refusal has overtaken it", () => {
+  const node = candidate(0);
+  passTimeout(node);
+  node.step(vote(2, 2, false));
+  node.step(request(3, 1));
+  expectTimeoutFrom(node, timeout);
+  node.step(request(2, 1));
+  expectTimeoutFrom(node, 2 * timeout);
 });
 
 test("a late refusal changes no timeout, since it has not waited for a disk", () => {

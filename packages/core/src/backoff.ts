@@ -7,10 +7,16 @@
 // by `options.electionTimeoutTicks`.
 import { mustSync } from "./hard-state.ts";
 import { none, type Term, type Ticks } from "./ids.ts";
+import type { RequestVote, RequestVoteResponse } from "./message.ts";
 import { type Backoff, hasCommittedInTerm, leaderOf, type RaftState } from "./state.ts";
 
 /** The backoff of a node that has seen no slow vote. */
-export const noBackoff: Backoff = { leastTicks: 0, syncTicks: 0, endedTerms: undefined };
+export const noBackoff: Backoff = {
+  leastTicks: 0,
+  syncTicks: 0,
+  endedTerms: undefined,
+  refusals: new Map(),
+};
 
 /**
  * For how many syncs an election must have time. A voter may have to finish another write before it
@@ -65,15 +71,22 @@ export function noteTimeout(state: RaftState): void {
   state.backoff = { ...backoff, endedTerms };
 }
 
-/** Another node has cast its vote in `term`, for this node or for itself. */
-export function noteVote(state: RaftState, term: Term): void {
+/** Looks at a real vote, or at a request for one, for signs that the sender's disk is slow. */
+export function noteVote(state: RaftState, message: RequestVote | RequestVoteResponse): void {
   const { backoff } = state;
-  if (backoff === undefined || leaderOf(state) !== none) return;
-  const least = leastTimeoutOf(state);
+  const { from, term } = message;
+  if (backoff === undefined || leaderOf(state) !== none || !state.peers.includes(from)) return;
+  if (message.kind === "request-vote-response" && !message.granted) {
+    state.backoff = { ...backoff, refusals: new Map(backoff.refusals).set(from, term) };
+    return;
+  }
+  // A rival's request may come late because that rival was cut off, and began its campaign late. But a
+  // refusal needs no sync. If it has overtaken the request, the request has waited for the disk.
+  if (message.kind === "request-vote" && term > (backoff.refusals.get(from) ?? none)) return;
   const needed = timeoutForVote(state, backoff, term);
-  if (needed <= least) return;
+  if (needed <= leastTimeoutOf(state)) return;
   // The timeout doubles again only after the longer one has proved too short as well.
-  state.backoff = { leastTicks: needed, syncTicks: 0, endedTerms: undefined };
+  state.backoff = { ...backoff, leastTicks: needed, syncTicks: 0, endedTerms: undefined };
   drawElectionTimeout(state);
 }
 

@@ -51,7 +51,9 @@ export function dispatch(state: RaftState, message: Message): void {
     default:
       break;
   }
-  if (castsVote(message)) noteVote(state, message.term);
+  if (message.kind === "request-vote" || message.kind === "request-vote-response") {
+    noteVote(state, message);
+  }
   if (message.term >= state.term && isUnwanted(state, message)) return;
   if (message.term > state.term) {
     if (adoptsTerm(message)) becomeFollower(state, message.term, claimedLeader(message));
@@ -69,13 +71,6 @@ type VoteRequest = Extract<Message, { readonly kind: "pre-vote" | "request-vote"
 
 function isVoteRequest(message: InTerm): message is VoteRequest {
   return message.kind === "pre-vote" || message.kind === "request-vote";
-}
-
-/** Whether the message had to wait until its sender's vote was durable. A candidate votes for itself. */
-function castsVote(message: InTerm): boolean {
-  return (
-    message.kind === "request-vote" || (message.kind === "request-vote-response" && message.granted)
-  );
 }
 
 /** Whether to ignore a vote request, out of loyalty to a leader or because a lease still binds this node. */

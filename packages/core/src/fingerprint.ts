@@ -78,7 +78,7 @@ export function fingerprintOf(
     messagesText(outbox.messages, name, data),
     messagesText(outbox.messagesAfterPersist, name, data),
     readsText(outbox.reads),
-    options.timeless === true ? "" : timeText(state),
+    options.timeless === true ? "" : timeText(state, name),
   ].join("|");
 }
 
@@ -294,17 +294,18 @@ function readsText(reads: Ready["reads"]): string {
   return reads.map(({ readId, index }) => `${readId}@${index}`).join(",");
 }
 
-function timeText(state: RaftState): string {
+function timeText(state: RaftState, name: Namer): string {
   const { electionElapsedTicks, electionTimeoutTicks, heartbeatElapsedTicks } = state;
   const timers = `${electionElapsedTicks}/${electionTimeoutTicks} ${heartbeatElapsedTicks}`;
-  const waits = `${backoffText(state)} ${promiseText(state)}`;
+  const waits = `${backoffText(state, name)} ${promiseText(state)}`;
   return `${timers} ${waits} ${state.random.state} ${state.nextReadId}`;
 }
 
-function backoffText({ backoff }: RaftState): string {
+function backoffText({ backoff }: RaftState, name: Namer): string {
   if (backoff === undefined) return "";
-  const { leastTicks, syncTicks, endedTerms } = backoff;
-  return `${leastTicks}/${syncTicks}/${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
+  const { leastTicks, syncTicks, endedTerms, refusals } = backoff;
+  const ended = `${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
+  return `${leastTicks}/${syncTicks}/${ended}/${byName(refusals, name, (term) => `:${term}`)}`;
 }
 
 /**

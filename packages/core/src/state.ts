@@ -150,6 +150,8 @@ export interface Backoff {
   readonly syncTicks: Ticks;
   /** The terms whose elections this node's timer has ended, since a vote last lengthened the timeout. */
   readonly endedTerms: { readonly first: Term; readonly last: Term } | undefined;
+  /** For each voter that has refused this node its vote, the last term in which it did. */
+  readonly refusals: ReadonlyMap<NodeId, Term>;
 }
 
 /**

@@ -51,12 +51,13 @@ class SlowNode {
 /**
  * Runs a group until a leader has committed an entry, and returns the ticks that this took, or `Infinity`
  * after `ticksMax`. `syncs` has the time of a sync for each voter, or undefined for one that is down. The
- * last voter has an entry that the others lack.
+ * last voter has an entry that the others lack. Only the messages arrive that `passes` accepts.
  */
 function ticksToCommit(
   syncs: readonly (Ticks | undefined)[],
   options: RaftOptions,
   ticksMax: Ticks,
+  passes: (message: Message, now: Ticks) => boolean = () => true,
 ): Ticks {
   const ids = syncs.map((_, offset) => offset + 1);
   let sent: Message[] = [];
@@ -75,7 +76,7 @@ function ticksToCommit(
     hosts.set(id, new SlowNode(new Host(id, ids, { storage, ...options }, world), syncTicks));
   }
   for (let now = 0; now < ticksMax; now++) {
-    const arrived = sent;
+    const arrived = sent.filter((message) => passes(message, now));
     sent = [];
     for (const message of arrived) hosts.get(message.to)?.host.node.step(message);
     for (const slow of hosts.values()) {
@@ -106,6 +107,23 @@ describe.each([true, false])("with preVote %s", (preVote) => {
         const ticks = ticksToCommit(syncsOf(slow), { preVote, seed }, 100 * slow);
         expect(ticks, `syncs of ${slow} ticks, seed ${seed}`).toBeLessThan(Infinity);
       }
+    }
+  });
+});
+
+const partitions: Record<string, (message: Message) => boolean> = {
+  "no link": () => false,
+  "one link in one direction": ({ from, to }) => from === 1 && to === 2,
+  "a ring in one direction": ({ from, to }) => to === 1 + (from % 3),
+};
+
+describe.each([true, false])("with preVote %s", (preVote) => {
+  test.each(Object.entries(partitions))("an election is quick after %s has worked", (_, works) => {
+    const healsAt = sized(50, 300) * timeout;
+    for (let seed = 1; seed <= sized(2, 20); seed++) {
+      const passes = (message: Message, now: Ticks): boolean => now >= healsAt || works(message);
+      const ticks = ticksToCommit([0, 0, 0], { preVote, seed }, 2 * healsAt, passes);
+      expect(ticks - healsAt, `seed ${seed}`).toBeLessThan(8 * timeout);
     }
   });
 });

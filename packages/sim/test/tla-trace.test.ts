@@ -333,7 +333,7 @@ test("a trace is finished once", () => {
 });
 
 test("a trace ends when an append arrives whose sender has restarted without it", () => {
-  const { events, stopped } = trace(drawPlan(196), 3000);
+  const { events, stopped } = trace(drawPlan(37), 3000);
   check(events);
-  expect(stopped).toBe("node 2 lost in a crash what others had heard of");
+  expect(stopped).toBe("node 1 lost in a crash what others had heard of");
 });

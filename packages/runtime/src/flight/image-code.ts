@@ -82,6 +82,11 @@ function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
     stream.number(backoff.syncTicks);
     stream.number(backoff.endedTerms?.first ?? none);
     stream.number(backoff.endedTerms?.last ?? none);
+    stream.number(backoff.refusals.size);
+    for (const [id, term] of backoff.refusals) {
+      stream.number(id);
+      stream.number(term);
+    }
   }
 }
 
@@ -103,7 +108,9 @@ function readDoubt(stream: FlightReader): NodeImage["doubt"] {
 function readBackoff(stream: FlightReader): NodeImage["backoff"] {
   const [leastTicks, syncTicks] = [stream.number(), stream.number()];
   const [first, last] = [stream.number(), stream.number()];
-  return { leastTicks, syncTicks, endedTerms: first === none ? undefined : { first, last } };
+  const endedTerms = first === none ? undefined : { first, last };
+  const refusals = new Map(stream.list(() => [stream.number(), stream.number()] as const));
+  return { leastTicks, syncTicks, endedTerms, refusals };
 }
 
 /** The numeric fields, in the order in which they are written. */
