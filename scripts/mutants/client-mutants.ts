@@ -258,8 +258,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: 'this.#settle(replaced, new RaftError("leadership_lost",',
-        replace: 'this.#settle(replaced, new RaftError("superseded",',
+        find: 'this.#lose(replaced, new RaftError("leadership_lost",',
+        replace: 'this.#lose(replaced, new RaftError("superseded",',
       },
     ],
     why: "A command that was overwritten here is called lost, though another log may still hold it.",
@@ -284,11 +284,9 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposal,
-        find:
-          '      return new RaftError("leadership_lost", lost, { leader });\n' +
-          '    }\n    case "forwarded": {',
+        find: '      return leaderLoss(place, leader);\n    case "forwarded":',
         replace:
-          '      return new RaftError("not_leader", lost, { leader });\n    }\n    case "forwarded": {',
+          '      return new RaftError("not_leader", "deposed", { leader });\n    case "forwarded":',
       },
     ],
     why: "A leader that was deposed tells its clients that their commands never happened.",
@@ -327,8 +325,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    if (!retryable.has(result.code)) {\n",
-        replace: '    if (result.code !== "busy") {\n',
+        find: "    if (retryable.has(result.code)) {\n",
+        replace: '    if (result.code === "busy") {\n',
       },
     ],
     why: "A command that another leader would accept fails, with an error that clients should never see.",

@@ -72,7 +72,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   ],
   [
     "returned-commands-passed",
-    "packages/runtime/src/calls/proposals.ts",
+    "packages/runtime/src/calls/waiting.ts",
     ".sort((a, b) => a.sequence - b.sequence)",
     ".reverse()",
     inGroups,

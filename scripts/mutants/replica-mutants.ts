@@ -147,8 +147,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/proposals.ts",
-        find: '      if (error.code === "transferring" && !proposal.remote) {\n',
-        replace: '      if (error.code === "transferring" && proposal.remote) {\n',
+        find: 'error.code !== "transferring" || proposal.remote',
+        replace: 'error.code !== "transferring" || !proposal.remote',
       },
     ],
     why: "A leader refuses its own callers while it hands over, instead of letting them wait.",

@@ -70,10 +70,10 @@ test("a release that is refused fails no call, and is repeated with more time", 
   expect(await group.done(store.tryLock("a"))).toBeDefined();
 });
 
-test("in a store that may reorder writes, a release waits for the writes before it", async () => {
+test("a release waits for the writes before it", async () => {
   const [group, { store }] = await Group.of(1);
   const lock = await group.done(store.lock("a"));
-  const write = vi.spyOn(Object.assign(store.raw, { mayReorder: true }), "write");
+  const write = vi.spyOn(store.raw, "write");
   const ends: ((error: Error) => void)[] = [];
   const hang = () => new Promise<never>((_, reject) => ends.push(reject));
   write.mockImplementationOnce(hang).mockImplementationOnce(hang);
@@ -85,10 +85,10 @@ test("in a store that may reorder writes, a release waits for the writes before 
   expect(await group.done(store.tryLock("a"))).toBeDefined();
 });
 
-test("a store that may reorder writes closes without revoking its locks ahead of a write", async () => {
+test("a store closes without revoking its locks ahead of a write", async () => {
   const [group, { store }] = await Group.of(1);
   await group.done(store.lock("a"));
-  const raw = Object.assign(store.raw, { mayReorder: true });
+  const { raw } = store;
   const revoke = vi.spyOn(raw, "revoke");
   vi.spyOn(raw, "write").mockReturnValueOnce(new Promise(() => {}));
   void store.put("before", 1);

@@ -9,6 +9,7 @@ import {
   Events,
   type FormingStatus,
   InstanceLife,
+  Line,
   type LibraryHost,
   MembersCalls,
   type ProposalOptions,
@@ -69,6 +70,8 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly gate: Gate;
   readonly #deps: FacadeDeps;
   readonly #events: Events;
+  /** Keeps the proposals that wait, for the gate or for the next replica, ahead of later ones. */
+  readonly #proposals: Line;
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait for the next replica. Undefined while the facade is serving. */
@@ -80,6 +83,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   constructor(deps: FacadeDeps) {
     this.#deps = deps;
     this.gate = new Gate(deps.clock, this.life);
+    this.#proposals = new Line(deps.clock, permit);
     this.#events = new Events(deps.clock, () => false, deps.onFunctionError);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
@@ -95,11 +99,12 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
-    const isHeld = this.#mustWait;
+    if (this.#waiting === undefined && !this.#mustWait && this.#proposals.isOpen) {
+      return this.#gatedCall(options, (replica, left) => replica.propose(command, left), false);
+    }
     // A command that has to wait is copied, since the caller may change its bytes as soon as this returns.
-    const mustCopy = (this.#waiting !== undefined || isHeld) && options?.isInternal !== true;
-    const kept = mustCopy && command instanceof Uint8Array ? Uint8Array.from(command) : command;
-    return this.#gatedCall(options, (replica, left) => replica.propose(kept, left), isHeld);
+    const mustCopy = options?.isInternal !== true && command instanceof Uint8Array;
+    return this.#proposeInTurn(mustCopy ? Uint8Array.from(command) : command, options);
   }
 
   read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
@@ -253,6 +258,23 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   get #current(): LibraryHost<Query, Answer> {
     assert(this.#link !== undefined, "an instance is used only once it has a replica");
     return this.#link;
+  }
+
+  async #proposeInTurn(command: Uint8Array | string, options: ProposalOptions): Promise<Applied> {
+    const scope = Scope.ofCall(this.#deps.clock, options, this.#deps.callTimeoutMs);
+    const line = this.#proposals;
+    const place = line.enter();
+    const make = async (replica: Replica<Query, Answer>): Promise<Applied> => {
+      if (line.isBehind(place)) await line.turn(place, scope);
+      line.release(place);
+      return replica.propose(command, { ...options, ...scope.leftToWrite() });
+    };
+    line.hold(place);
+    try {
+      return await this.#gatedCall(options, make, this.#mustWait);
+    } finally {
+      line.release(place);
+    }
   }
 
   #call<Options extends CallOptions, Result>(

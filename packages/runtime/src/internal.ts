@@ -116,6 +116,7 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue, leftShareMin } from "./queues/call-queue.ts";
+export { Line } from "./queues/line.ts";
 export type { SharedPath } from "./queues/window.ts";
 export { isMemoryRefusal, noMemory, overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";

@@ -160,7 +160,7 @@ export const expiringKeyMutants: readonly Mutant[] = [
     property: "CRASH",
     ...simulated,
     patches: [
-      { file: writes, find: "if (!this.#views.uses(batch.format))", replace: "if (false)" },
+      { file: writes, find: "if (!this.#views.uses(format)) await", replace: "if (false) await" },
     ],
     why: "A write of format 4 enters the log of a group at format 3, where older members stop at it.",
   },

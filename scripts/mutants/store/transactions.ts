@@ -344,7 +344,7 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: writes,
-        find: "const { idempotency } = options;",
+        find: "const { idempotency } = batch.options;",
         replace: "const idempotency = undefined;",
       },
     ],

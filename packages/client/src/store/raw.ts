@@ -77,8 +77,6 @@ export function httpStore(options: ConnectStoreOptions): QuorateStore {
 class HttpRawStore implements HookedRawStore {
   readonly closeHooks = new CloseHooks(() => this.#disconnect());
   readonly close = this.closeHooks.close;
-  /** Tells the `Store` over this one that a write may overtake an earlier one. */
-  readonly mayReorder = true;
   readonly #requests: ClientRequests;
   readonly #watches: ClientWatches;
   readonly #pages: Pages;

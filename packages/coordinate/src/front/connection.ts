@@ -4,13 +4,16 @@ import {
   allEnded,
   type CallOptions,
   checkCallOptions,
+  Line,
   onceKeyBytesMax,
   Scope,
 } from "@quorate/runtime";
 import {
   type Increment,
+  isReservedLease,
   isReservedOperation,
   type KeyRange,
+  type LeaseId,
   LeaseIds,
   mayChange,
   type Operation,
@@ -26,6 +29,11 @@ import type { StorePlatform } from "./platform.ts";
 
 /** How long a call without a timeout may wait between its steps, in milliseconds. */
 const callMs = 30_000;
+
+const aWatch = "an earlier watch to begin";
+
+/** Hands a write to the raw store, with what is left of its options. */
+type Send<Written> = (left: RawWriteOptions) => Promise<Written>;
 
 /** Options of a write to a store. */
 export interface StoreWriteOptions extends CallOptions {
@@ -60,7 +68,7 @@ export class Connection {
   readonly implicitLeases: ImplicitLeaseSupport;
   /** The source of ids for the leases of expiring keys, in a group that has no implicit ones. */
   readonly leaseIds: LeaseIds;
-  /** The application's writes in progress, without those of locks and jobs, if `raw` has `mayReorder`. */
+  /** The application's writes in progress, without those of locks and jobs. */
   readonly writes: EarlierWrites;
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
@@ -69,6 +77,8 @@ export class Connection {
   /** The `ticket` of the last of those counts that was sent. */
   lastTicket = 0;
   readonly #endings = new Set<() => Promise<void> | void>();
+  /** Keeps the writes that wait for a watch ahead of later ones. */
+  readonly #line: Line;
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -76,6 +86,7 @@ export class Connection {
     this.writes = writes;
     this.raw = raw;
     this.platform = platform;
+    this.#line = new Line(platform.clock, aWatch);
     this.implicitLeases = new ImplicitLeaseSupport(raw, platform.clock);
     this.leaseIds = new LeaseIds(platform.random);
   }
@@ -114,39 +125,40 @@ export class Connection {
     return this.#submit(effect, options, (left) => this.raw.increment(increment, left));
   }
 
+  /** Revokes a lease. That of locks releases them, so it waits until the earlier writes have ended. */
+  revoke(id: LeaseId, options: RawWriteOptions): Promise<unknown> {
+    const send = (left: RawWriteOptions): Promise<unknown> => this.raw.revoke(id, left);
+    const earlier = isReservedLease(id) ? this.writes.ended() : undefined;
+    if (earlier === undefined) return this.#sendInTurn(options, send);
+    return this.#sendAfter("earlier writes", earlier, options, send);
+  }
+
   /** Submits a write after the deferred writes to its keys. */
   #submitInOrder<Written extends { readonly revision: Revision }>(
     effect: Operation,
     options: RawWriteOptions,
-    send: (left: RawWriteOptions) => Promise<Written>,
+    send: Send<Written>,
   ): Promise<Written> {
     const deferred = this.deferredWrites;
     if (deferred === undefined) return this.#submit(effect, options, send);
-    const reported = deferred.report(effect);
-    const writing =
-      reported === undefined
-        ? this.#submit(effect, options, send)
-        : this.#after("earlier counts of the key", reported, options).then((left) =>
-            this.#submit(effect, left, send),
-          );
-    return writing.then((written) => {
+    return this.#submit(effect, options, send, deferred.report(effect)).then((written) => {
       deferred.onWritten(effect, written.revision);
       return written;
     });
   }
 
-  /**
-   * Sends a write once earlier watches have begun, and then waits until the mirrors that it may
-   * affect show it.
-   */
+  /** Sends a write in its turn, and then waits until the mirrors that it may affect show it. */
   #submit<Written extends { readonly revision: Revision }>(
     effect: Operation,
     options: RawWriteOptions,
-    send: (left: RawWriteOptions) => Promise<Written>,
+    send: Send<Written>,
+    reported?: Promise<unknown>,
   ): Promise<Written> {
     const writing =
-      this.#held === undefined ? send(options) : this.afterWatches(options).then(send);
-    if ("mayReorder" in this.raw && !isReservedOperation(effect)) this.writes.add(writing);
+      reported === undefined
+        ? this.#sendInTurn(options, send)
+        : this.#sendAfter("earlier counts of the key", reported, options, send);
+    if (!isReservedOperation(effect)) this.writes.add(writing);
     if (this.mirrors.size === 0) return writing;
     const { clock } = this.platform;
     const startMs = clock.now();
@@ -159,27 +171,32 @@ export class Connection {
     });
   }
 
-  /** Waits for the watches that are beginning, and returns what is left of `options`. */
-  afterWatches(options: RawWriteOptions): Promise<RawWriteOptions> {
-    if (this.#held === undefined) return Promise.resolve(options);
-    return this.#after("an earlier watch to begin", this.#held, options);
+  /** Calls `send` once earlier watches have begun, and the writes that have waited for them are sent. */
+  #sendInTurn<Written>(options: RawWriteOptions, send: Send<Written>): Promise<Written> {
+    const isFree = this.#held === undefined && this.#line.isOpen;
+    return isFree ? send(options) : this.#sendLater(options, send);
   }
 
-  /** Waits for the watches that are beginning and for `writes`, and returns what is left of `options`. */
-  afterWrites(options: RawWriteOptions): Promise<RawWriteOptions> {
-    const earlier = this.writes.ended();
-    if (earlier === undefined) return this.afterWatches(options);
-    return this.#after("earlier writes", allEnded([earlier, this.#held]), options);
+  async #sendLater<Written>(options: RawWriteOptions, send: Send<Written>): Promise<Written> {
+    const held = this.#held;
+    const scope = new CallScope(this.platform, options);
+    return this.#line.run(
+      scope,
+      () => held && scope.wait(aWatch, held),
+      () => send({ ...options, ...scope.nextWrite() }),
+    );
   }
 
-  async #after(
+  /** Sends a write once `step` has resolved. Later writes do not wait for it meanwhile. */
+  async #sendAfter<Written>(
     what: string,
     step: Promise<unknown>,
     options: RawWriteOptions,
-  ): Promise<RawWriteOptions> {
+    send: Send<Written>,
+  ): Promise<Written> {
     const scope = new CallScope(this.platform, options);
     await scope.wait(what, step);
-    return { ...options, ...scope.nextWrite() };
+    return this.#sendInTurn({ ...options, ...scope.nextWrite() }, send);
   }
 
   /** Returns a scope without a deadline, for work that goes on until `signal` aborts. */

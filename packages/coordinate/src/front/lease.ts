@@ -10,7 +10,6 @@ import {
 import {
   CompactedError,
   isLeaseId,
-  isReservedLease,
   type LeaseId,
   newLeaseId,
   reservedLeaseId,
@@ -169,12 +168,7 @@ class HeldLease {
     this.#end(new RaftError("lease_not_found", `lease ${this.id} was revoked`));
     if (this.#isRevoked) return;
     try {
-      const connection = this.#connection;
-      // Revoking a reserved lease releases its locks.
-      const left = isReservedLease(this.id)
-        ? connection.afterWrites(options)
-        : connection.afterWatches(options);
-      await connection.raw.revoke(this.id, await left);
+      await this.#connection.revoke(this.id, options);
     } catch (error) {
       if (!hasCode(error, "lease_not_found")) throw error;
     }

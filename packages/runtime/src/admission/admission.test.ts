@@ -26,7 +26,6 @@ function roundsRefusedWith(message: string): [number, number] {
     node: { id: 2, term: 1, leader, lastIndex: 0, commitIndex: 0, appliedIndex: 0 },
     batchSize: { areCommandsFree: false, countMax: 1 },
     queuedBytes: () => 0,
-    awaitsReturns: () => false,
   };
   const admission = new Admission(options as AdmissionOptions, deps as AdmissionDeps<Candidate>);
   admission.onWaiting();

@@ -69,8 +69,6 @@ export interface AdmissionDeps<Command> {
   isDiskFull(): boolean;
   /** See `Network.queuedBytes`. */
   queuedBytes(peer: NodeId): number;
-  /** Whether a leader may yet send back commands, which later ones must not pass. */
-  awaitsReturns(): boolean;
   /** Names what the commands in flight wait for, and says what helps. */
   cause(): string;
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
@@ -290,7 +288,7 @@ export class Admission<Command extends Candidate> {
 
   /** Hands over as many held commands as there is room for. */
   release(): void {
-    if (this.#held.count === 0 || this.#first !== undefined || this.#deps.awaitsReturns()) return;
+    if (this.#held.count === 0 || this.#first !== undefined) return;
     const isLate = this.#lateness();
     const { lastIndex } = this.#deps.node;
     for (let hold = this.#held.next(); hold !== undefined; hold = this.#held.next()) {
@@ -365,7 +363,6 @@ export class Admission<Command extends Candidate> {
   }
 
   #hasTimeFor(candidate: Command, leads: boolean): boolean {
-    if (this.#deps.awaitsReturns()) return false;
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const window = this.window ?? this.#openWindow();
     if (this.#isOverdue) return false;

@@ -16,7 +16,7 @@ export interface MeasuredRooms {
 export function newAdmissionParts<Command extends Candidate>(
   base: ReplicaBase,
   { state, snapshots, disk }: MeasuredRooms,
-  hooks: Pick<AdmissionDeps<Command>, "awaitsReturns" | "cause" | "dispatch" | "refuse">,
+  hooks: Pick<AdmissionDeps<Command>, "cause" | "dispatch" | "refuse">,
 ): { readonly memory: MemoryGuard; readonly admission: Admission<Command> } {
   const { options, node, loop } = base;
   const memory = new MemoryGuard(options, base, snapshots);

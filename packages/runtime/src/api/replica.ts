@@ -283,7 +283,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * Replicates `command` and resolves with the state machine's result, once it is committed and the leader
    * has applied it. Works on every replica: a follower forwards it to the leader, and calls that fail
    * because there is no leader are retried until the deadline. The bytes are copied; a string stands for its
-   * UTF-8.
+   * UTF-8. On a network that keeps order, the commands that succeed are applied in the order of their calls.
    *
    * Rejects with `outcome` "not-applied" (nothing happened: `too_large`, `busy`, `disk_full`, `unavailable`,
    * `superseded`, `closed`, `removed`, `invalid_argument`) or "unknown" (`leadership_lost`,

@@ -15,6 +15,17 @@ export class AppendedProposals {
     this.#proposals.push(proposal);
   }
 
+  /** Returns those that have not settled. */
+  pending(): readonly Proposal[] {
+    return this.#proposals.slice(this.#takenCount).filter(({ place }) => place.kind === "proposed");
+  }
+
+  /** Removes those that are no longer in the state `proposed`, so that they can be added again. */
+  prune(): void {
+    this.#proposals = [...this.pending()];
+    this.#takenCount = 0;
+  }
+
   /** Removes and returns those up to `index`. */
   takeUpTo(index: LogIndex): readonly Proposal[] {
     const all = this.#proposals;

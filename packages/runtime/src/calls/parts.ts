@@ -48,7 +48,6 @@ export class CallParts {
     const { clock, deadlines, forwarding } = peers.deps;
     const { memory, admission } = newAdmissionParts<Proposal>(base, earlier, {
       cause,
-      awaitsReturns: () => this.proposals.awaitsReturns(),
       dispatch: (proposal) => this.proposals.dispatch(proposal),
       refuse: (proposal, error) => this.proposals.refuse(proposal, error),
     });

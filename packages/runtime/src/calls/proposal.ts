@@ -27,13 +27,16 @@ export type Reply = (result: Applied | RaftError) => void;
  *        └────refused─────────┘
  *
  * If it is given up while `waiting`, nothing has happened. Once it was proposed or forwarded, giving up
- * leaves its outcome unknown, and it is never handed over again unless it is known to have been refused.
+ * leaves its outcome unknown. It goes back to `waiting` if it is known to have been refused, or if it has
+ * `onRepeat` and its attempt is lost.
  */
-export type Place =
-  | { readonly kind: "waiting" }
-  | { readonly kind: "proposed"; readonly term: Term }
+export type Place = { readonly kind: "waiting" } | HandedOver | { readonly kind: "settled" };
+
+/** The place of a command that a leader has been given, and the term in which that happened. */
+export type HandedOver = { readonly term: Term } & (
+  | { readonly kind: "proposed" }
   | { readonly kind: "forwarded"; readonly leader: NodeId; readonly requestId: RequestId }
-  | { readonly kind: "settled" };
+);
 
 /** Not handed over yet. */
 export const waiting: Place = { kind: "waiting" };
@@ -54,6 +57,12 @@ export class Proposal implements Candidate {
   readonly sequence: number;
   /** See `ProposalOptions`. */
   overtakes = false;
+  /** See `ProposalOptions`. */
+  onRepeat: ((loss: RaftError) => void) | undefined = undefined;
+  /** Whether it has been handed over before, and was refused or lost. */
+  hasComeBack = false;
+  /** Whether an earlier attempt, which was lost, may have taken effect. */
+  mayHaveApplied = false;
   deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
   /** The index of its entry, once it is proposed. */
@@ -81,6 +90,11 @@ export class Proposal implements Candidate {
   /** Whether another node forwarded it here. Such a command never waits for a leader. */
   get remote(): boolean {
     return this.origin !== none;
+  }
+
+  /** Whether it belongs to the order of this replica's own commands. */
+  get hasPlace(): boolean {
+    return !this.remote && !this.overtakes;
   }
 
   /** When the caller stops waiting, on the replica's clock. Infinite as long as the time does not run. */
@@ -138,16 +152,12 @@ export function expiryOf(
           ...(lastRefusal === undefined ? {} : { cause: lastRefusal }),
         },
       );
-    case "proposed": {
+    case "proposed":
       if (node.role === "leader" && node.term === place.term) break;
-      const lost = `the leader of term ${place.term} was deposed before it knew what became of the command`;
-      return new RaftError("leadership_lost", lost, { leader });
-    }
-    case "forwarded": {
+      return leaderLoss(place, leader);
+    case "forwarded":
       if (leader === place.leader) break;
-      const lost = `node ${place.leader}, which was given the command, is no longer the leader`;
-      return new RaftError("leadership_lost", lost, { leader });
-    }
+      return leaderLoss(place, leader);
     case "settled":
       break;
   }
@@ -158,6 +168,23 @@ export function expiryOf(
       leader,
     },
   );
+}
+
+/** The error for a command whose leader has left it in `place` without an answer. `leader` leads now. */
+export function leaderLoss(place: HandedOver, leader: NodeId): RaftError {
+  const lost =
+    place.kind === "proposed"
+      ? `the leader of term ${place.term} was deposed before it knew what became of the command`
+      : `node ${place.leader}, which was given the command, is no longer the leader`;
+  return new RaftError("leadership_lost", lost, { leader });
+}
+
+/** The error for a command that has come back too late to keep its place. */
+export function passedError({ lastRefusal }: Proposal, leader: NodeId): RaftError {
+  const reason =
+    "a leader has sent the command back after a later command was handed over, so it has had no " +
+    "effect: propose it again if it may take effect after that one";
+  return new RaftError("unavailable", reason, { leader, cause: lastRefusal });
 }
 
 /** The error for a command that was proposed in `term`, at the index at which `entry` was committed. */

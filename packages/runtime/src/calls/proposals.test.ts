@@ -47,7 +47,6 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       batchSize: { areCommandsFree: false, countMax: 1 },
       takeApplyCalls: () => expect.unreachable(),
       isDiskFull: () => false,
-      awaitsReturns: () => proposals.awaitsReturns(),
       queuedBytes: () => 0,
       cause: () => "the network",
       dispatch: (proposal) => proposals.dispatch(proposal),

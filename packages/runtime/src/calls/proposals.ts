@@ -2,7 +2,7 @@ import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@qu
 import type { ForwardResult } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
-import type { ProposalOptions } from "../options/call.ts";
+import { onRepeat, type ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import { apartFrom, CommandCopies, type CommandCopiesDeps } from "./copies.ts";
 import type { Deadlines } from "../time/deadlines.ts";
@@ -20,12 +20,11 @@ import {
   sizeHint,
   waiting,
 } from "./proposal.ts";
-import { Returns } from "./returns.ts";
+import { WaitingProposals } from "./waiting.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
-import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
 /** How long refused commands wait. */
@@ -69,9 +68,12 @@ const retryable: ReadonlySet<string> = new Set([
   "closed",
 ]);
 
+/** The codes with which a leader reports that it has accepted a command, and has lost it with its office. */
+const losses: ReadonlySet<string> = new Set(["leadership_lost", "superseded", "stopped"]);
+
 /** The commands that were accepted and have not settled. */
 export class Proposals {
-  /** The outcomes of settled commands of this replica's own users. */
+  /** The outcomes of the commands of this replica's own users. A repeated one has one for each attempt. */
   readonly outcomes: { applied: number; notApplied: number; unknown: number } = {
     applied: 0,
     notApplied: 0,
@@ -81,8 +83,7 @@ export class Proposals {
   readonly #limits: ProposalLimits;
   #count = 0;
   #bytes = 0;
-  readonly #waiting = new LazySet<Proposal>();
-  readonly #returns: Returns;
+  readonly #waiting: WaitingProposals;
   #sequence = 0;
   readonly #admission: Admission<Proposal>;
   readonly #proposed = new AppendedProposals();
@@ -106,7 +107,15 @@ export class Proposals {
     this.#limits = limits;
     this.#copies = new CommandCopies(deps);
     this.#admission = deps.admission;
-    this.#returns = new Returns(deps.clock);
+    this.#waiting = new WaitingProposals({
+      node: deps.node,
+      clock: deps.clock,
+      proposed: this.#proposed,
+      forwarded: this.#forwarded,
+      dispatch: (proposal) => this.dispatch(proposal),
+      lose: (proposal, loss) => this.#lose(proposal, loss),
+      refuse: (proposal, error) => this.#settle(proposal, error),
+    });
   }
 
   /** The number of pending commands. */
@@ -124,27 +133,21 @@ export class Proposals {
     return this.#forwarded.size > 0;
   }
 
-  /** Whether a leader may yet send back commands, which later ones must not pass. */
-  awaitsReturns(): boolean {
-    if (this.awaitsAnswer && this.#admission.heldCount > 0) {
-      this.#returns.onHeld(this.#deps.node.leader);
-    }
-    return this.#returns.areAwaited;
-  }
-
   /** Accepts a command from a user of this replica. Without a leader, it waits for one. */
   submit(
     command: Uint8Array | string,
     timeoutMs: number,
-    { signal, overtakes = false, isInternal = false }: ProposalOptions,
+    options: ProposalOptions,
     resolve: Proposal["resolve"],
     reject: Proposal["reject"],
   ): void {
+    const { signal, overtakes = false, isInternal = false } = options;
     const bytes = bytesOf("a command", command);
     const own = bytes instanceof RaftError ? bytes : this.#keep(bytes, overtakes, isInternal);
     const proposal = this.#accept(own, timeoutMs, resolve, reject, none);
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
+    proposal.onRepeat = options[onRepeat];
     if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
   }
 
@@ -164,16 +167,10 @@ export class Proposals {
 
   /** Retries commands that are held, or wait for a leader: one may now be known. */
   retry(): void {
-    this.#returns.review(this.awaitsAnswer);
-    const awaitsReturns = this.awaitsReturns();
-    if (!awaitsReturns && this.#deps.node.leader !== none && this.#waiting.size > 0) {
-      for (const proposal of [...this.#waiting].sort((a, b) => a.sequence - b.sequence)) {
-        if (this.#waiting.has(proposal) && !this.dispatch(proposal)) break;
-      }
-    }
+    this.#waiting.retry();
     this.#admission.refuseLate();
     this.#admission.release();
-    if (awaitsReturns || this.#admission.heldCount > 0) this.#retrySoon();
+    if (this.#waiting.awaitsReturns || this.#admission.heldCount > 0) this.#retrySoon();
   }
 
   /** Ends a command that was held. */
@@ -193,7 +190,7 @@ export class Proposals {
       // The index alone proves nothing: another leader may have put its own entry there (§5.3).
       if (proposal.place.term === entry.term && result !== undefined) {
         this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
-      } else this.#settle(proposal, supersededBy(entry, proposal.place.term));
+      } else this.#lose(proposal, supersededBy(entry, proposal.place.term));
     }
   }
 
@@ -204,7 +201,7 @@ export class Proposals {
   onRestored(index: LogIndex): void {
     for (const proposal of this.#proposed.takeUpTo(index)) {
       const message = `a snapshot replaced index ${proposal.index}, so what was there is not known`;
-      this.#settle(proposal, new RaftError("leadership_lost", message));
+      this.#lose(proposal, new RaftError("leadership_lost", message));
     }
   }
 
@@ -219,19 +216,17 @@ export class Proposals {
     const proposal = this.#forwarded.get(result.requestId);
     if (proposal === undefined || proposal.place.kind !== "forwarded") return;
     if (proposal.place.leader !== peer) return;
+    if (proposal.hasPlace) this.#waiting.restartSilence();
     if (result.ok) {
       this.#settle(proposal, { index: result.index, result: result.result });
       return;
     }
     const error = new RaftError(result.code, result.message, { leader: result.leader });
-    if (!retryable.has(result.code)) {
-      this.#settle(proposal, error);
-      return;
-    }
-    proposal.lastRefusal = error;
-    this.#returns.onReturned();
-    this.#leave(proposal);
-    this.#wait(proposal);
+    if (retryable.has(result.code)) {
+      proposal.lastRefusal = error;
+      this.#takeBack(proposal);
+    } else if (losses.has(result.code)) this.#lose(proposal, error);
+    else this.#settle(proposal, error);
   }
 
   /** The connection to `peer` was lost, and possibly the commands forwarded to it, or its answers. */
@@ -240,7 +235,7 @@ export class Proposals {
     for (const proposal of this.#forwarded.values()) {
       if (proposal.place.kind !== "forwarded" || proposal.place.leader !== peer) continue;
       const lost = `the connection to leader ${peer} was lost${sizeHint(proposal.bytes)}`;
-      this.#settle(proposal, new RaftError("leadership_lost", lost));
+      this.#lose(proposal, new RaftError("leadership_lost", lost));
     }
   }
 
@@ -251,7 +246,7 @@ export class Proposals {
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
     this.#admission.stop(untouched);
-    for (const proposal of [...this.#waiting]) this.#settle(proposal, untouched);
+    for (const proposal of this.#waiting.all()) this.#settle(proposal, untouched);
     for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
     for (const proposal of [...this.#forwarded.values()]) this.#settle(proposal, pending);
   }
@@ -307,49 +302,57 @@ export class Proposals {
     );
   }
 
-  /** Hands over a waiting command, if it can. Returns false if there is no node to accept any. */
-  dispatch(proposal: Proposal): boolean {
+  /** The attempt at `proposal` has ended with `loss`. The command is repeated if it may be. */
+  #lose(proposal: Proposal, loss: RaftError): void {
+    if (proposal.place === settled) return;
+    if (proposal.onRepeat === undefined) return this.#settle(proposal, loss);
+    proposal.mayHaveApplied ||= loss.outcome === "unknown";
+    this.#tally(loss);
+    proposal.onRepeat(loss);
+    this.#takeBack(proposal);
+  }
+
+  /** Puts a command that was handed over back into its place. */
+  #takeBack(proposal: Proposal): void {
+    this.#waiting.onReturned(proposal);
+    this.#leave(proposal);
+    this.#wait(proposal);
+  }
+
+  /** Hands over a waiting command, if it can. */
+  dispatch(proposal: Proposal): void {
     // Deadlines are noticed late, and a command that can no longer meet its own must not hold up others.
-    if (proposal.leftMs(this.#deps.clock) <= 0) {
-      this.#onExpired(proposal);
-      return true;
-    }
+    if (proposal.leftMs(this.#deps.clock) <= 0) return this.#onExpired(proposal);
     const refusal = this.#admission.refusalOfWaiting(proposal);
-    if (refusal === undefined) return this.#handOver(proposal);
-    this.#settle(proposal, refusal);
-    return true;
+    if (refusal === undefined) this.#handOver(proposal);
+    else this.#settle(proposal, refusal);
   }
 
   /**
    * Hands over a waiting command as `dispatch` does, when this replica is already known to accept
    * commands.
    */
-  #handOver(proposal: Proposal): boolean {
+  #handOver(proposal: Proposal): void {
     const isLeader = this.#deps.node.role === "leader";
-    const refusal = isLeader || !proposal.remote ? this.#deps.check?.(proposal.command) : undefined;
-    if (refusal === "wait") {
-      this.#wait(proposal);
-      return true;
+    if (proposal.remote && !isLeader) {
+      const { leader, id } = this.#deps.node;
+      const refusal = new RaftError("not_leader", `node ${id} is not the leader`, { leader });
+      return this.#settle(proposal, refusal);
     }
-    if (refusal !== undefined) {
-      this.#settle(proposal, refusal);
-      return true;
-    }
-    if (isLeader) {
-      if (!this.#deps.isBootstrapping()) return this.#propose(proposal);
-      this.#wait(proposal);
-      return false;
-    }
-    if (!proposal.remote) return this.#forward(proposal);
-    const { leader, id } = this.#deps.node;
-    this.#settle(proposal, new RaftError("not_leader", `node ${id} is not the leader`, { leader }));
-    return true;
+    if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
+    const refusal = this.#deps.check?.(proposal.command);
+    // A command that some member may lack waits aside, so that an upgrade holds up no other command.
+    if (refusal === "wait") this.#wait(proposal, false);
+    else if (refusal !== undefined) this.#settle(proposal, refusal);
+    else if (!isLeader) this.#forward(proposal);
+    else if (this.#deps.isBootstrapping()) this.#wait(proposal);
+    else this.#propose(proposal);
   }
 
-  #propose(proposal: Proposal): boolean {
+  #propose(proposal: Proposal): void {
     const { node } = this.#deps;
     if (!this.#deps.isTransferring()) {
-      if (!this.#mayPass(proposal)) return true;
+      if (!this.#mayPass(proposal)) return;
       if (this.#admission.heldCount > 0) {
         proposal.command = this.#copies.forNextEntry(proposal.command);
       }
@@ -359,17 +362,12 @@ export class Proposals {
       index = node.propose(proposal.command);
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
-      if (error.code === "transferring" && !proposal.remote) {
-        // The next leader accepts it, or this node if there is no other.
-        proposal.lastRefusal = error;
-        this.#wait(proposal);
-        return false;
-      }
-      this.#settle(proposal, error);
-      return true;
+      if (error.code !== "transferring" || proposal.remote) return this.#settle(proposal, error);
+      // The next leader accepts it, or this node if there is no other.
+      proposal.lastRefusal = error;
+      return this.#wait(proposal);
     }
     this.#onAppended(proposal, index);
-    return true;
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
@@ -389,37 +387,33 @@ export class Proposals {
     for (const replaced of lost) {
       // Its entry may survive in another log.
       const message = `index ${replaced.index} was overwritten`;
-      this.#settle(replaced, new RaftError("leadership_lost", message));
+      this.#lose(replaced, new RaftError("leadership_lost", message));
     }
   }
 
-  #forward(proposal: Proposal): boolean {
-    const { leader } = this.#deps.node;
-    if (leader !== none && !this.#mayPass(proposal)) return true;
+  #forward(proposal: Proposal): void {
+    const { leader, term } = this.#deps.node;
+    if (leader !== none && !this.#mayPass(proposal)) return;
     this.startDeadline();
     const timeoutMs = Math.ceil(proposal.deadlineAt - this.#deps.clock.now());
     const requestId =
       leader === none || timeoutMs < 1
         ? none
         : this.#deps.forward(leader, proposal.command, timeoutMs);
-    if (requestId === none) {
-      this.#wait(proposal);
-      return false;
-    }
+    if (requestId === none) return this.#wait(proposal);
+    if (!this.awaitsAnswer) this.#waiting.restartSilence();
     this.#leave(proposal);
-    proposal.place = { kind: "forwarded", leader, requestId };
+    proposal.place = { kind: "forwarded", term, leader, requestId };
     this.#forwarded.set(requestId, proposal);
     this.#admission.onPassed(proposal, requestId);
-    this.#returns.onForwarded(leader);
-    return true;
   }
 
   /** Makes a proposal wait: for a leader, in which case `retry` is called, or for a moment. */
-  #wait(proposal: Proposal): void {
+  #wait(proposal: Proposal, blocks: boolean = proposal.hasPlace): void {
     this.startDeadline();
     proposal.place = waiting;
     this.#admission.delete(proposal);
-    this.#waiting.add(proposal);
+    this.#waiting.add(proposal, blocks);
     this.#retrySoon();
   }
 
@@ -454,8 +448,9 @@ export class Proposals {
     this.#deps.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) this.#tally(result);
-    if (result instanceof RaftError) proposal.reject(result);
-    else proposal.resolve(result);
+    if (result instanceof RaftError) return proposal.reject(result);
+    this.#waiting.onApplied(proposal);
+    proposal.resolve(result);
   }
 
   #tally(result: Applied | RaftError): void {
@@ -468,7 +463,7 @@ export class Proposals {
   #leave(proposal: Proposal): void {
     switch (proposal.place.kind) {
       case "waiting":
-        if (this.#waiting.size > 0) this.#waiting.delete(proposal);
+        this.#waiting.delete(proposal);
         this.#admission.delete(proposal);
         break;
       case "forwarded":

@@ -2,6 +2,12 @@ import { RaftError, shown, shownForNumber } from "@quorate/core";
 import { abortedUntouched, isSignal } from "./abort-signal.ts";
 import type { CallOptions } from "../api/replica.ts";
 
+/**
+ * The key of an option of proposals. It is a symbol, so that a user's proposer can still send its options
+ * to another thread.
+ */
+export const onRepeat: unique symbol = Symbol("onRepeat");
+
 /** The options of a proposal, with those that only a companion uses. */
 export interface ProposalOptions extends CallOptions {
   /** Whether the command may pass those that its leader holds back, since it depends on none of them. */
@@ -11,6 +17,12 @@ export interface ProposalOptions extends CallOptions {
    * never change, so that a follower need not copy them.
    */
   readonly isInternal?: boolean;
+  /**
+   * Declares that the command does no harm if it is in the log twice. The replica then repeats it after a
+   * lost attempt, ahead of later commands, and calls this function with the error of that attempt. An error
+   * of the proposal describes only its last attempt.
+   */
+  readonly [onRepeat]?: ((loss: RaftError) => void) | undefined;
 }
 
 /** The longest timeout of a call, in milliseconds: the limit of timers on every platform. */

@@ -18,7 +18,7 @@ export class Attempts {
       replica,
       clock,
       retryMs,
-      handOver: (command, { left }) => replica.propose(command, left),
+      handOver: (command, options) => replica.propose(command, options),
     };
   }
 

@@ -60,7 +60,7 @@ export async function proposeWithKey(
     clock,
     retryMs: defaultRetryMs,
     // The proposer may be a user's, which is free to change the bytes.
-    handOver: (bytes, { left }) => replica.propose(bytes.slice(), left),
+    handOver: (bytes, left) => replica.propose(bytes.slice(), left),
   };
   const propose = async (): Promise<Applied> => {
     scope.checkInTime();

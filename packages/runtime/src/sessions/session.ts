@@ -1,11 +1,12 @@
 import { type LogIndex, none, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
 import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
-import { callTimeoutMsMax } from "../options/call.ts";
+import { callTimeoutMsMax, type ProposalOptions } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import { CallQueue } from "../queues/call-queue.ts";
+import { Line } from "../queues/line.ts";
 import { Refusals } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
@@ -14,8 +15,9 @@ import { SequenceWindow } from "./sequence-window.ts";
 import { encodeSessionCommand, Envelope, stampOf } from "./command.ts";
 import { type InstanceLife, lifeOf } from "./life.ts";
 import { sessionResultCountMax } from "./limits.ts";
+import { EffectOrder } from "./order.ts";
 import type { SessionResult } from "./result.ts";
-import { defaultRetryMs, type Proposer, submit, type Submitter } from "./submission.ts";
+import { defaultRetryMs, type Proposer, submit, type Submitter, type Turn } from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
 
 /** Options of a session. */
@@ -110,6 +112,16 @@ interface InternalOptions {
   readonly onOverload?: () => void;
 }
 
+/** How one command of the library's own session differs from another. */
+export interface CommandTraits {
+  /** See `CallQueue.run`. */
+  readonly isEssential?: boolean;
+  /** Whether the command succeeds only if it takes effect in the order of the calls that have this trait. */
+  readonly isOrdered?: boolean;
+}
+
+const aLeader = "a leader: is a majority of the group running?";
+
 /** How the group identifies a session, and the numbers of its commands. */
 interface Identity {
   readonly id: LogIndex;
@@ -122,7 +134,8 @@ interface Identity {
 
 /**
  * Numbers the commands for one replica. It opens a session when a command needs one: at first, and
- * whenever the group has forgotten the last.
+ * whenever the group has forgotten the last. Commands are handed over in the order of their calls, and one
+ * that is repeated keeps its place.
  */
 export class ReplicaSession implements Submitter {
   readonly replica: Proposer;
@@ -140,10 +153,12 @@ export class ReplicaSession implements Submitter {
   /** The commands that wait for a place among those in flight, if their number has a limit. */
   readonly #queue: CallQueue | undefined;
   readonly #refusals: Refusals;
-  /** The commands that wait for a session. */
+  readonly #line: Line;
+  readonly #order = new EffectOrder();
+  /** The instance's `originCount` in the group whose indexes `#order` has. */
+  #orderOrigin: number | undefined;
+  /** The commands whose turn has come, and that wait for a session. */
   readonly #waiters = new WaitQueue();
-  /** The commands that have found the session expired. They keep their places, and go before later ones. */
-  readonly #returned = new WaitQueue();
   #identity: Identity = { id: none, originCount: 0, window: new SequenceWindow(), isExpired: true };
   #isOpening = false;
   #usedAt = 0;
@@ -169,6 +184,7 @@ export class ReplicaSession implements Submitter {
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
     if (queueing.flyingCountMax !== undefined) this.#queue = new CallQueue(clock, queueing);
     this.#refusals = new Refusals(clock, tooManyError);
+    this.#line = new Line(clock, aLeader);
   }
 
   /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
@@ -183,14 +199,34 @@ export class ReplicaSession implements Submitter {
     return { propose, close: (options) => this.close(options) };
   }
 
-  /**
-   * Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. `CallQueue`
-   * explains `isEssential`.
-   */
-  propose(envelope: Envelope, scope: Scope, isEssential = false): Promise<AppliedOnce> {
-    const start = (): Promise<AppliedOnce> => this.#proposeInTurn(envelope, scope);
+  /** Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. */
+  propose(envelope: Envelope, scope: Scope, traits: CommandTraits = {}): Promise<AppliedOnce> {
+    const start = (): Promise<AppliedOnce> => this.#proposeInTurn(envelope, scope, traits);
     if (this.#queue === undefined || this.#end !== undefined) return start();
-    return this.#queue.run(envelope.byteCount, scope, start, isEssential);
+    return this.#queue.run(envelope.byteCount, scope, start, traits.isEssential);
+  }
+
+  /**
+   * Proposes a `command` that has an idempotency key, in order with those of the session. It needs no
+   * number, and so no room among the commands in flight, but it does not pass those that wait for room.
+   */
+  proposeInOrder(command: Uint8Array, scope: Scope): Promise<Applied> {
+    const start = async (): Promise<Applied> => {
+      const turn = this.#enter({ isOrdered: true });
+      try {
+        const { applied, result, isRepeated } = await submit(this, () => command, scope, turn);
+        const outcome = appliedOnce(applied.index, result);
+        // A replay of the only attempt shows the effect of an earlier call with the same key.
+        const isOwn = outcome !== undefined && (isRepeated || !outcome.isReplay);
+        if (isOwn) this.#confirm(turn, outcome);
+        return applied;
+      } finally {
+        this.#line.release(turn.place);
+      }
+    };
+    return this.#queue?.hasWaiters === true
+      ? this.#queue.run(command.length, scope, start)
+      : start();
   }
 
   async close(options: CallOptions = {}): Promise<void> {
@@ -211,19 +247,49 @@ export class ReplicaSession implements Submitter {
     this.closing.abort();
   }
 
-  handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
+  handOver(command: Uint8Array, options: ProposalOptions): Promise<Applied> {
     // The proposer may be a user's, which is free to change the bytes, or to move them to another thread.
-    return this.replica.propose(command.slice(), scope.left);
+    return this.replica.propose(command.slice(), options);
   }
 
-  async #proposeInTurn(envelope: Envelope, scope: Scope): Promise<AppliedOnce> {
-    const what = "a leader: is a majority of the group running?";
-    const current = (): Identity | undefined => this.#current(scope);
-    for (let waiters = this.#waiters; ; waiters = this.#returned) {
-      const identity = current() ?? (await scope.until(what, waiters, current));
-      const applied = await this.#proposeAs(identity, envelope, scope);
-      if (applied !== undefined) return applied;
+  async #proposeInTurn(
+    envelope: Envelope,
+    scope: Scope,
+    traits: CommandTraits,
+  ): Promise<AppliedOnce> {
+    const turn = this.#enter(traits);
+    const { line, place } = turn;
+    try {
+      for (;;) {
+        const atHand = line.isBehind(place) ? undefined : this.#current(scope);
+        const identity = atHand ?? (await this.#untilIdentity(place, scope));
+        const applied = await this.#proposeAs(identity, envelope, scope, turn);
+        if (applied !== undefined) return this.#confirm(turn, applied);
+        turn.order?.onRepeat(line.lastPlace);
+      }
+    } finally {
+      line.release(place);
     }
+  }
+
+  #enter({ isOrdered = false }: CommandTraits): Turn {
+    const order = isOrdered ? this.#order : undefined;
+    return { line: this.#line, place: this.#line.enter(), order };
+  }
+
+  /** Holds `place`, and waits for its turn and for a session. */
+  async #untilIdentity(place: number, scope: Scope): Promise<Identity> {
+    const current = (): Identity | undefined => this.#current(scope);
+    await this.#line.turn(place, scope);
+    return current() ?? scope.until(aLeader, this.#waiters, current);
+  }
+
+  /** Returns `applied`, or throws if the command must not succeed at that index. */
+  #confirm({ order, place }: Turn, applied: AppliedOnce): AppliedOnce {
+    if (this.#orderOrigin !== this.#life?.originCount) this.#order.forgetIndexes();
+    this.#orderOrigin = this.#life?.originCount;
+    order?.confirm(place, applied.index);
+    return applied;
   }
 
   /** Resolves with undefined if `identity` has expired, and the command is known not to be applied. */
@@ -231,6 +297,7 @@ export class ReplicaSession implements Submitter {
     identity: Identity,
     envelope: Envelope,
     scope: Scope,
+    turn: Turn,
   ): Promise<AppliedOnce | undefined> {
     scope.checkInTime();
     const sequence = identity.window.begin();
@@ -244,7 +311,7 @@ export class ReplicaSession implements Submitter {
         floor: identity.window.floor,
       });
     try {
-      const { applied, result, isRepeated } = await submit(this, encode, scope);
+      const { applied, result, isRepeated } = await submit(this, encode, scope, turn);
       this.#usedAt = this.clock.now();
       if (result.kind !== "expired") return appliedOnce(applied.index, result) ?? numberReused();
       identity.isExpired = true;
@@ -285,12 +352,11 @@ export class ReplicaSession implements Submitter {
       } else this.#fail(new RaftError("unavailable", "no session could be opened", { cause }));
     }
     this.#isOpening = false;
-    this.#returned.notify();
     this.#waiters.notify();
   }
 
   #fail(error: RaftError): void {
-    this.#returned.fail(error);
+    this.#line.fail(error);
     this.#waiters.fail(error);
     this.#queue?.fail(error);
   }

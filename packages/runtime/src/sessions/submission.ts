@@ -2,8 +2,11 @@ import { type ErrorCode, hasCode, type NodeId, none, RaftError } from "@quorate/
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { onRepeat, type ProposalOptions } from "../options/call.ts";
+import type { Line } from "../queues/line.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
+import type { EffectOrder } from "./order.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
 
 /**
@@ -36,8 +39,18 @@ export interface AttemptsDeps {
 export interface Submitter extends AttemptsDeps {
   /** Aborts when the replica has ended, which cuts the pauses between attempts short. */
   readonly closing?: CallOptions["signal"];
-  /** Makes one attempt, with the time that `scope` has left. Nobody may change `command`. */
-  handOver(command: Uint8Array, scope: Scope): Promise<Applied>;
+  /** Returns what the next attempt has to wait for, if anything. The attempt fails if that rejects. */
+  prepare?(scope: Scope): Promise<void> | undefined;
+  /** Makes one attempt. Nobody may change `command`. */
+  handOver(command: Uint8Array, options: ProposalOptions): Promise<Applied>;
+}
+
+/** The place of a command among those of its session. */
+export interface Turn {
+  readonly line: Line;
+  readonly place: number;
+  /** Defined if the command must not succeed out of order. */
+  readonly order: EffectOrder | undefined;
 }
 
 /** The answer to a command, which is the first answer to any of its attempts. */
@@ -68,14 +81,17 @@ const silenceMsMin = 100;
  * Proposes what `encode` returns, calling it again for each attempt, until an attempt is answered. So the
  * command may end up in the log more than once. Rejects only when no attempt is pending: with the last
  * error whose outcome is unknown if there is one, and otherwise with the last error.
+ *
+ * With a `turn`, the command keeps its place when it is repeated. The caller releases it at the end.
  */
 export function submit(
   submitter: Submitter,
   encode: () => Uint8Array,
   scope: Scope,
+  turn?: Turn,
 ): Promise<Attempted> {
   return new Promise((resolve, reject) => {
-    void new Submission(submitter, encode, scope, { resolve, reject }).attempt();
+    void new Submission(submitter, encode, scope, turn, { resolve, reject }).attempt();
   });
 }
 
@@ -90,15 +106,24 @@ class Submission {
   readonly #submitter: Submitter;
   readonly #encode: () => Uint8Array;
   readonly #scope: Scope;
+  readonly #turn: Turn | undefined;
   readonly #caller: Caller;
   #pendingCount = 0;
   /** The error of the last attempt whose outcome is unknown. */
   #unknown: RaftError | undefined;
   /** When the next attempt begins. */
   #next: Timer | undefined;
+  #hasBegun = false;
   #isAnswered = false;
 
-  constructor(submitter: Submitter, encode: () => Uint8Array, scope: Scope, caller: Caller) {
+  constructor(
+    submitter: Submitter,
+    encode: () => Uint8Array,
+    scope: Scope,
+    turn: Turn | undefined,
+    caller: Caller,
+  ) {
+    this.#turn = turn;
     this.#submitter = submitter;
     this.#encode = encode;
     this.#scope = scope;
@@ -106,14 +131,38 @@ class Submission {
   }
 
   async attempt(): Promise<void> {
-    this.#repeatIfSilent(this.#scope.leftMs);
+    const turn = this.#turn;
     this.#pendingCount += 1;
     try {
-      this.#onAnswer(await this.#submitter.handOver(this.#encode(), this.#scope));
+      if (turn?.line.isBehind(turn.place) === true) await turn.line.turn(turn.place, this.#scope);
+      const preparing = this.#isAnswered ? undefined : this.#submitter.prepare?.(this.#scope);
+      if (preparing !== undefined) {
+        turn?.line.hold(turn.place);
+        await preparing;
+      }
+      if (!this.#isAnswered) this.#onAnswer(await this.#handOver());
     } catch (error) {
       this.#onError(error);
     }
   }
+
+  #handOver(): Promise<Applied> {
+    const turn = this.#turn;
+    const { left } = this.#scope;
+    this.#next?.cancel();
+    this.#repeatIfSilent(left.timeoutMs);
+    if (turn === undefined) return this.#submitter.handOver(this.#encode(), left);
+    if (this.#hasBegun) this.#onRepeat();
+    this.#hasBegun = true;
+    turn.line.release(turn.place);
+    return this.#submitter.handOver(this.#encode(), { [onRepeat]: this.#onRepeat, ...left });
+  }
+
+  /** The command is repeated: by this object, or by the replica after `loss`. */
+  readonly #onRepeat = (loss?: RaftError): void => {
+    if (loss?.outcome === "unknown") this.#unknown = loss;
+    this.#turn?.order?.onRepeat(this.#turn.line.lastPlace);
+  };
 
   #onAnswer(applied: Applied): void {
     const result = resultOf(applied);
@@ -130,7 +179,7 @@ class Submission {
     if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;
     // A busy group is likely to have the earlier attempt in its queue.
     if (this.#pendingCount > 0 && hasCode(error, "busy")) this.#repeatIfSilent(this.#scope.leftMs);
-    else if (this.#mayPass(error)) void this.#repeatAfterPause();
+    else if (this.#mayPass(error)) void this.#repeatAfterPause(error);
     else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
 
@@ -141,8 +190,12 @@ class Submission {
     return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
 
-  async #repeatAfterPause(): Promise<void> {
+  async #repeatAfterPause(error: unknown): Promise<void> {
     const { clock, closing, retryMs } = this.#submitter;
+    const turn = this.#turn;
+    // A group that has no room for this command may have room for later ones, such as deletes.
+    if (hasCode(error, "busy")) turn?.line.release(turn.place);
+    else turn?.line.hold(turn.place);
     const pause = new Scope(clock, closing);
     let isWanted = true;
     this.#next = {
@@ -154,7 +207,11 @@ class Submission {
     await pause.sleep(retryMs);
     // A pause that is cut short still lets other events go first.
     if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
-    if (isWanted) void this.attempt();
+    if (!isWanted) return;
+    if (turn?.order?.isPassed(turn.place) !== true) return this.attempt();
+    // Another attempt could undo a later command, which has succeeded.
+    turn.line.release(turn.place);
+    if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
 
   /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */

@@ -164,6 +164,7 @@ export class MemberParts {
         : new RaftError("closed", reason);
     this.group.end = error;
     this.views.stop(error);
+    this.writes.stop(error);
     this.#session.stop(error);
     this.renewals.stop();
     this.pruner.stop();

@@ -44,43 +44,53 @@ export class MemberSession extends ReplicaSession {
 
   /**
    * Proposes a command under an idempotency key or a number in the caller's session, with which the
-   * caller can repeat it.
+   * caller can repeat it. `isOrdered` is the trait that `propose` takes.
    */
-  async proposeNamed(envelope: Envelope, name: Idempotency, scope: Scope): Promise<AppliedOnce> {
+  async proposeNamed(
+    envelope: Envelope,
+    name: Idempotency,
+    scope: Scope,
+    isOrdered: boolean,
+  ): Promise<AppliedOnce> {
     const command = sealNamed(envelope, name, stampOf(this.clock.wall()));
     scope.checkInTime();
     if (name.kind === "once") {
+      if (isOrdered) return outcomeOfNamed(await this.proposeInOrder(command, scope));
       return outcomeOfNamed((await submit(this, () => command, scope)).applied);
     }
     // A caller with a session of its own also repeats its commands itself, perhaps at another member.
     const { originCount } = this.#views;
-    return this.handOver(command, scope).then(outcomeOfNamed, (error: unknown) => {
+    try {
+      if (this.#mayBeRestored) await this.#read(scope);
+      // The command names a session, whose id another group may have given to somebody else.
+      if (originCount !== this.#views.originCount) throw rejoiningRefusal();
+      return outcomeOfNamed(await this.handOver(command, scope.left));
+    } catch (error) {
       throw isTransient(error) && originCount !== this.#views.originCount
         ? foreignSession()
         : error;
-    });
+    }
   }
 
-  override handOver(command: Uint8Array, scope: Scope): Promise<Applied> {
-    return this.#mayBeRestored ? this.#sendAfterRead(command, scope) : this.#send(command, scope);
+  prepare(scope: Scope): Promise<void> | undefined {
+    return this.#mayBeRestored ? this.#read(scope) : undefined;
   }
 
-  /** Reads what the group has committed first, so that the write cannot precede a bump that is due. */
-  async #sendAfterRead(command: Uint8Array, scope: Scope): Promise<Applied> {
+  override handOver(command: Uint8Array, options: ProposalOptions): Promise<Applied> {
+    const { life, end } = this.#group;
+    const refusal = life && end === undefined ? refusalOf(command, this.#views) : undefined;
+    if (refusal !== undefined) return Promise.reject(refusal);
+    return this.replica.propose(command, { isInternal: true, ...options });
+  }
+
+  /** Reads what the group has committed, so that the next write cannot precede a bump that is due. */
+  async #read(scope: Scope): Promise<void> {
     const { originCount } = this.#views;
     await this.#group.catchUp(scope.left).catch(unsent);
     this.#mayBeRestored = this.#group.isHeldBack;
-    // The command names a session, whose id another group may have given to somebody else.
+    // What was read says nothing about another group.
     if (originCount !== this.#views.originCount) throw rejoiningRefusal();
     scope.checkInTime();
-    return this.#send(command, scope);
-  }
-
-  #send(command: Uint8Array, scope: Scope): Promise<Applied> {
-    const { life, end } = this.#group;
-    const refusal = life && end === undefined ? refusalOf(command, this.#views) : undefined;
-    const options: ProposalOptions = { isInternal: true, ...scope.left };
-    return refusal === undefined ? this.replica.propose(command, options) : Promise.reject(refusal);
   }
 }
 

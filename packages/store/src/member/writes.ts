@@ -1,5 +1,5 @@
 import { at, RaftError } from "@quorate/core";
-import { allEnded, checkCallOptions, Envelope, Refusals, Scope } from "@quorate/runtime";
+import { type AppliedOnce, checkCallOptions, Envelope, Line, Scope } from "@quorate/runtime";
 import {
   checkStep,
   formatOf,
@@ -82,8 +82,6 @@ interface Batch {
 
 /** The most steps in an entry. */
 const batchCountMax = 256;
-/** How many batches may wait for their turn. */
-const queuedCountMax = 65_536;
 const nothing: OperationResult = { kind: "transaction", succeeded: true, results: [] };
 
 /**
@@ -102,14 +100,12 @@ export class Writes {
   readonly #views: Views;
   readonly #session: MemberSession;
   readonly #options: CompleteMemberOptions;
-  readonly #refusals: Refusals;
+  /** Keeps the batches in order until the session has them. */
+  readonly #line: Line;
   readonly #writer = new Writer();
   #batch: Batch | undefined;
   /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
   #wasRefused = false;
-  /** While batches wait for their turn, resolves when the last of them has gone on or given up. */
-  #queue: Promise<void> | undefined;
-  #queuedCount = 0;
 
   constructor(
     parts: WriteParts,
@@ -122,8 +118,7 @@ export class Writes {
     this.#views = parts.views;
     this.#session = session;
     this.#options = options;
-    const reason = `${queuedCountMax} writes wait for a leader: try again later`;
-    this.#refusals = new Refusals(options.clock, () => new RaftError("busy", reason));
+    this.#line = new Line(options.clock, "a leader: is a majority of the group running?");
   }
 
   submit(
@@ -152,6 +147,11 @@ export class Writes {
       const count = batch.callers.push({ end, mayGrow: mayGrow(step), ttlMs, resolve, reject });
       if (count === batchCountMax || isAlone) this.#flush();
     });
+  }
+
+  /** Fails the batches that wait for their turn with `error`. Call this when the replica ends. */
+  stop(error: RaftError): void {
+    this.#line.fail(error);
   }
 
   /**
@@ -239,27 +239,19 @@ export class Writes {
 
   async #send(envelope: Envelope, batch: Batch): Promise<void> {
     const { options, scope, callers } = batch;
-    const { idempotency } = options;
-    const { group, groupClock, keyExpiry, overdueKeys } = this.#parts;
+    const { group, groupClock, keyExpiry } = this.#parts;
     const { originCount } = this.#views;
-    if (this.#queue !== undefined || (batch.mayRevive && overdueKeys.mayExist)) {
-      await this.#enqueue(batch);
-    }
-    if (!this.#views.isOpen) await this.#views.untilWritable(scope);
-    if (idempotency?.kind === "command" && originCount !== this.#views.originCount) {
-      throw foreignSession();
-    }
-    if (!this.#views.uses(batch.format)) await this.#checkFormat(batch);
-    // A write that its caller may repeat must have the same bytes each time.
-    const reading = batch.hasTtl && idempotency === undefined ? groupClock.reading() : undefined;
-    if (reading !== undefined) prependReading(reading, envelope);
-    const {
-      index,
-      isReplay,
-      result: bytes,
-    } = await (idempotency === undefined
-      ? this.#session.propose(envelope, scope, batch.demand === "reserved")
-      : this.#session.proposeNamed(envelope, idempotency, scope));
+    let reading: Step | undefined;
+    const propose = (): Promise<AppliedOnce> => {
+      // A write that its caller may repeat must have the same bytes each time.
+      if (batch.hasTtl && options.idempotency === undefined) reading = groupClock.reading();
+      if (reading !== undefined) prependReading(reading, envelope);
+      return this.#propose(envelope, batch, originCount);
+    };
+    const proposing = this.#isReady(batch)
+      ? propose()
+      : this.#line.run(scope, (turn) => this.#prepare(batch, turn), propose);
+    const { index, isReplay, result: bytes } = await proposing;
     if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
       await this.#views.untilApplied(index, scope);
@@ -288,22 +280,36 @@ export class Writes {
     return { succeeded, value, lease, isNewLease, leftMs };
   }
 
-  /** Waits for the turn of `batch`, and lets no later batch overtake it meanwhile. */
-  #enqueue(batch: Batch): Promise<void> {
-    if (this.#queuedCount >= queuedCountMax) return this.#refusals.next();
-    this.#queuedCount += 1;
-    const turn = this.#untilTurn(batch);
-    this.#queue = allEnded([this.#queue, turn]).then(() => {
-      this.#queuedCount -= 1;
-      if (this.#queuedCount === 0) this.#queue = undefined;
-    });
-    return turn;
+  /** Whether `batch` can go to the session at once. */
+  #isReady({ format, mayRevive }: Batch): boolean {
+    if (!this.#line.isOpen || !this.#views.isOpen || !this.#views.uses(format)) return false;
+    return !mayRevive || !this.#parts.overdueKeys.mayExist;
   }
 
-  async #untilTurn({ scope, mayRevive }: Batch): Promise<void> {
-    const what = "a leader: is a majority of the group running?";
-    if (this.#queue !== undefined) await scope.wait(what, this.#queue);
+  /** Waits until `batch` can go to the session. Only the batch whose `turn` it is asks the leader. */
+  async #prepare(batch: Batch, turn: () => Promise<void>): Promise<void> {
+    const { scope, format, mayRevive } = batch;
+    if (!this.#views.isOpen) await this.#views.untilWritable(scope);
+    if (!this.#views.uses(format)) await this.#checkFormat(batch);
+    await turn();
     if (mayRevive) await this.#parts.overdueKeys.untilGone(scope);
+  }
+
+  /** `originCount` is what the member's count was when the batch was sent. */
+  #propose(envelope: Envelope, batch: Batch, originCount: number): Promise<AppliedOnce> {
+    const { scope, demand } = batch;
+    const { idempotency } = batch.options;
+    const isOrdered = !batch.isOfClients;
+    if (idempotency === undefined) {
+      return this.#session.propose(envelope, scope, {
+        isEssential: demand === "reserved",
+        isOrdered,
+      });
+    }
+    if (idempotency.kind === "command" && originCount !== this.#views.originCount) {
+      throw foreignSession();
+    }
+    return this.#session.proposeNamed(envelope, idempotency, scope, isOrdered);
   }
 
   /**

@@ -1,0 +1,143 @@
+import { none, type RaftError, type Term } from "@quorate/core";
+import type { CoreView } from "../api/core.ts";
+import type { Clock } from "../api/ports.ts";
+import { LazySet } from "../time/lazy-collections.ts";
+import type { AppendedProposals } from "./appended.ts";
+import type { RequestId } from "./forwarding.ts";
+import { leaderLoss, passedError, type Proposal } from "./proposal.ts";
+
+/** How long to wait for a leader that has fallen silent, in milliseconds. */
+const silenceMsMax = 500;
+
+/** The commands that have been handed over, and what can be done with a command. */
+export interface WaitingDeps {
+  readonly node: CoreView;
+  readonly clock: Pick<Clock, "now">;
+  readonly proposed: AppendedProposals;
+  readonly forwarded: ReadonlyMap<RequestId, Proposal>;
+  /** Tries to hand over a waiting command. */
+  dispatch(proposal: Proposal): void;
+  /** Gives up the present attempt at a command. */
+  lose(proposal: Proposal, loss: RaftError): void;
+  refuse(proposal: Proposal, error: RaftError): void;
+}
+
+/**
+ * The commands that wait to be handed over. Those of this replica's users form one queue, in the order of
+ * their `sequence`: none is handed over while an earlier one waits or may come back, and a command that
+ * comes back takes its old place. If a later one has gone ahead nevertheless, the command fails.
+ *
+ * A leader that is leaving sends back the commands that reach it too late, and one that has failed loses
+ * them. So once a command has come back, or the term has changed, the queue *awaits returns*: until all
+ * commands are answered, or their leader is silent.
+ */
+export class WaitingProposals {
+  readonly #deps: WaitingDeps;
+  readonly #proposals = new LazySet<Proposal>();
+  /** Whether a command that waits holds up the later ones. */
+  #isBlocked = false;
+  #awaitsReturns = false;
+  #silentSince = -Infinity;
+  /** The latest term that this object has seen. */
+  #term: Term = none;
+  /** The `sequence` of the latest command of the queue that was applied. */
+  #appliedSequence = 0;
+
+  constructor(deps: WaitingDeps) {
+    this.#deps = deps;
+  }
+
+  get awaitsReturns(): boolean {
+    return this.#awaitsReturns;
+  }
+
+  all(): readonly Proposal[] {
+    return [...this.#proposals];
+  }
+
+  /** Adds `proposal`, unless it waits already. If it `blocks`, later commands wait behind it. */
+  add(proposal: Proposal, blocks: boolean): void {
+    if (this.#proposals.size === 0) this.#isBlocked = false;
+    this.#proposals.add(proposal);
+    this.#isBlocked ||= blocks;
+  }
+
+  delete(proposal: Proposal): void {
+    if (this.#proposals.size > 0) this.#proposals.delete(proposal);
+  }
+
+  /** Whether `proposal` must wait for an earlier command. */
+  isBehind({ hasPlace }: Proposal): boolean {
+    if (this.#deps.node.term !== this.#term) this.#onNewTerm();
+    return hasPlace && (this.#awaitsReturns || (this.#isBlocked && this.#proposals.size > 0));
+  }
+
+  /** The leader has answered, or has owed no answer until now. */
+  restartSilence(): void {
+    this.#silentSince = this.#deps.clock.now();
+  }
+
+  /** `proposal` was refused or lost, and is about to wait again. */
+  onReturned(proposal: Proposal): void {
+    proposal.hasComeBack = true;
+    this.#awaitsReturns = true;
+  }
+
+  onApplied({ hasPlace, sequence }: Proposal): void {
+    if (hasPlace && sequence > this.#appliedSequence) this.#appliedSequence = sequence;
+  }
+
+  /** Hands over the commands in their order, each unless an earlier one has to go on waiting. */
+  retry(): void {
+    const deps = this.#deps;
+    if (deps.node.term !== this.#term) this.#onNewTerm();
+    else if (this.#awaitsReturns) this.#reviewReturns();
+    if (deps.node.leader === none || this.#proposals.size === 0) return;
+    let aheadSequence = this.#appliedSequence;
+    for (const { hasPlace, sequence } of [...deps.proposed.pending(), ...deps.forwarded.values()]) {
+      if (hasPlace) aheadSequence = Math.max(aheadSequence, sequence);
+    }
+    this.#isBlocked = false;
+    for (const proposal of [...this.#proposals].sort((a, b) => a.sequence - b.sequence)) {
+      if (!this.#proposals.has(proposal)) continue;
+      // Only another attempt can tell the result of a command that may have been applied.
+      const mayFail = proposal.hasPlace && proposal.hasComeBack && !proposal.mayHaveApplied;
+      if (this.isBehind(proposal)) this.#isBlocked = true;
+      else if (!mayFail || proposal.sequence > aheadSequence) deps.dispatch(proposal);
+      else deps.refuse(proposal, passedError(proposal, deps.node.leader));
+    }
+  }
+
+  #onNewTerm(): void {
+    this.#term = this.#deps.node.term;
+    for (const proposal of this.#deps.proposed.pending()) {
+      if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;
+      // The log may free the buffer of an entry that the next leader cuts off.
+      proposal.command = new Uint8Array(proposal.command);
+      this.restartSilence();
+    }
+    this.#awaitsReturns = true;
+    this.#reviewReturns();
+  }
+
+  /** Ends the wait for returns, unless an answer is still to be expected. */
+  #reviewReturns(): void {
+    const deps = this.#deps;
+    const inLog = deps.proposed.pending().filter((one) => this.#isRepeatableFromEarlierTerm(one));
+    const pending = [...inLog, ...deps.forwarded.values()];
+    const isSilent = deps.clock.now() - this.#silentSince >= silenceMsMax;
+    if (!isSilent && pending.some(({ hasPlace }) => hasPlace)) return;
+    for (const proposal of pending) {
+      const { place } = proposal;
+      if ("term" in place && this.#isRepeatableFromEarlierTerm(proposal)) {
+        deps.lose(proposal, leaderLoss(place, deps.node.leader));
+      }
+    }
+    deps.proposed.prune();
+    this.#awaitsReturns = false;
+  }
+
+  #isRepeatableFromEarlierTerm({ onRepeat, place }: Proposal): boolean {
+    return onRepeat !== undefined && "term" in place && place.term < this.#term;
+  }
+}
