@@ -37,3 +37,15 @@ test("a scenario says what it expects, and how the run went can be read", async 
 longTest("a snapshot whose chunks overtake each other arrives in time", async () => {
   await expect(simulateWhole(790_683_535_504)).resolves.toBeDefined();
 });
+
+longTest("the proposals of a replica keep their order through faults", async () => {
+  await expect(simulateWhole(270, { service: "registers" })).resolves.toBeDefined();
+});
+
+longTest("the writes of a store keep their order through faults", async () => {
+  await expect(simulateWhole(23, { service: "store" })).resolves.toBeDefined();
+});
+
+longTest("a store that closes with many writes in line leaves no timer", async () => {
+  await expect(simulateWhole(127, { service: "store" })).resolves.toBeDefined();
+});

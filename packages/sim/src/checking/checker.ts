@@ -42,7 +42,8 @@ export type InvariantNumber =
   | "I27"
   | "I28"
   | "I29"
-  | "I30";
+  | "I30"
+  | "I31";
 
 /** The error that a checker throws when an invariant does not hold. */
 export class Violation extends Error {

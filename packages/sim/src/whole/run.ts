@@ -7,6 +7,7 @@ import { checkExplanations } from "./checks/explanations.ts";
 import { Nemesis } from "./faults/nemesis.ts";
 import { checkOperations } from "./checks/operations-verdict.ts";
 import { usPerMs } from "./ports/timeline.ts";
+import { checkCallOrder } from "./checkers/call-order.ts";
 import { checkCalls } from "./checkers/verdict.ts";
 import { demandWholeLiveness } from "./checks/liveness.ts";
 import type { FaultRates, WholePlan } from "./plan/plan.ts";
@@ -79,6 +80,7 @@ async function play<Query, Answer>(
   checkExplanations(world);
   if (world.service !== undefined) world.service.check();
   else await checkCalls(app, world.log.clientCommands, world.callers.records);
+  if (world.plan.keepsOrder === 1) checkCallOrder(world.callers.records);
   checkOperations(world.founders, world.ids, world.group, world.operators.records);
   await check?.(world);
 }

@@ -57,13 +57,28 @@ function withSetup<T>(plan: WholePlan, use: <Query, Answer>(setup: Setup<Query, 
 
 /** The plan that `simulateWhole` runs for a seed. */
 export function planOf(seed: number, service: WholeService = "registers"): WholePlan {
-  if (service === "store") return withShareOfDefaults(drawStorePlan(seed));
-  return withShareOfDefaults(
-    hasOnlyPartitions(seed) ? drawPartitionPlan(seed) : drawWholePlan(seed),
-  );
+  const drawRegisters = hasOnlyPartitions(seed) ? drawPartitionPlan : drawWholePlan;
+  const plan = withShareOfDefaults(service === "store" ? drawStorePlan(seed) : drawRegisters(seed));
+  return { ...plan, keepsOrder: seed % 13 === 10 ? 1 : 0 };
 }
 
 function faultRatesOf(plan: WholePlan): FaultRates {
+  const rates = drawRatesOf(plan);
+  return plan.keepsOrder === 1 ? withOrderKept(plan, rates) : rates;
+}
+
+/** No frame is late or repeated. Leaders are often replaced while their answers are held up. */
+function withOrderKept(plan: WholePlan, rates: FaultRates): FaultRates {
+  const inOrder = { ...rates, latePerMille: 0, duplicatePerMille: 0 };
+  if (plan.store !== 0 || hasOnlyPartitions(plan.seed)) return inOrder;
+  return {
+    ...inOrder,
+    faults: [...rates.faults, "pause-leader", "pause-leader", "clog", "clog"],
+    operations: [...rates.operations, "transfer"],
+  };
+}
+
+function drawRatesOf(plan: WholePlan): FaultRates {
   if (plan.store !== 0) return drawStoreFaultRates(plan);
   return hasOnlyPartitions(plan.seed) ? drawPartitionRates(plan) : drawFaultRates(plan);
 }

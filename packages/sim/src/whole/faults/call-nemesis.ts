@@ -3,7 +3,7 @@ import type { Draw } from "../../engine/draw.ts";
 import { type App, callOf } from "../apps/app.ts";
 import type { AppCall, CallRecord } from "../apps/call.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
-import type { FaultRates } from "../plan/plan.ts";
+import { electionMsOf, type FaultRates } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { Chooser } from "./chooser.ts";
 import type { FaultTargets } from "./fault-nemesis.ts";
@@ -14,7 +14,7 @@ export interface CallTargets<Query, Answer> extends FaultTargets {
   host(node: NodeId): { readonly replica: object | undefined };
 }
 
-/** Draws the calls of clients, each of which makes one call at a time. */
+/** Draws the calls of clients. Each makes one call at a time, and some make only one. */
 export class CallNemesis<Query, Answer> {
   readonly #world: CallTargets<Query, Answer>;
   readonly #faultRates: FaultRates;
@@ -37,6 +37,21 @@ export class CallNemesis<Query, Answer> {
   /** Starts all clients. They go on for as long as they are told that their calls have ended. */
   begin(): void {
     for (let client = 1; client <= this.#faultRates.clients; client++) this.#callLater(client);
+    const { keepsOrder, store } = this.#world.plan;
+    if (keepsOrder === 1 && store === 0) this.#writeWithoutWaiting();
+  }
+
+  /** Keeps making writes at all nodes, whether or not the earlier ones have ended. */
+  #writeWithoutWaiting(): void {
+    const draw = this.#draw;
+    const delay = 1 + draw.below(Math.ceil(electionMsOf(this.#world.plan) / 8) * usPerMs);
+    this.#chooser.after(delay, () => {
+      const node = draw.pick(this.#world.born);
+      for (let count = draw.pick([1, 1, 3]); count > 0; count--) {
+        this.callOnce(node, 0, ({ kind }) => kind === "write");
+      }
+      this.#writeWithoutWaiting();
+    });
   }
 
   #callLater(client: number): void {

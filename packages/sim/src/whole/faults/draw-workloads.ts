@@ -12,6 +12,7 @@ import {
   jobWorkloadNumber,
   limiterNumberMin,
   mirrorWorkloadNumber,
+  pipelinerNumberMin,
 } from "../plan/store-plan.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WholeWorld } from "../world/world.ts";
@@ -32,6 +33,7 @@ export function drawWorkloads<Query, Answer>(world: WholeWorld<Query, Answer>, a
     else drawCoordination(world, after);
     if (plan.seed % 7 === 3) drawCounters(world, after);
     if (!hasUsers(plan)) drawExpiringKeys(world, after);
+    if (plan.keepsOrder === 1) drawPipeliners(world, after);
   }
   for (const node of world.ids.filter((id) => isHeld(plan, id))) {
     after((plan.heldMs + draw.below(3 * electionMs)) * usPerMs, () => {
@@ -56,6 +58,15 @@ function drawCounters<Query, Answer>(world: WholeWorld<Query, Answer>, after: Af
   for (let count = 0; count < 30; count++) {
     const delay = 1 + draw.below(plan.lengthMs * usPerMs);
     after(delay, () => workloadStart(world, draw, counterNumberMin + count));
+  }
+}
+
+function drawPipeliners<Query, Answer>(world: WholeWorld<Query, Answer>, after: After): void {
+  const { plan } = world;
+  const draw = new Draw(plan.seed, 64);
+  for (let count = 0; count < 15; count++) {
+    const delay = 1 + draw.below(plan.lengthMs * usPerMs);
+    after(delay, () => workloadStart(world, draw, pipelinerNumberMin + count));
   }
 }
 

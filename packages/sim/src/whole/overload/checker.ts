@@ -1,5 +1,6 @@
-import type { LogIndex, NodeId, Term } from "@quorate/core";
+import type { NodeId, Term } from "@quorate/core";
 import { Violation } from "../../checking/checker.ts";
+import { checkCallOrder } from "../checkers/call-order.ts";
 import { checkStatuses } from "../checks/explanations.ts";
 import type { WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
@@ -96,7 +97,7 @@ export class LoadChecker {
     if (this.#longest.ms > callTimeoutMs) {
       this.#fail("queue-not-bounded", "a queue has held more than can be served within a timeout");
     }
-    this.#checkOrder();
+    checkCallOrder(this.#callsOf("write"));
     this.#checkReports();
   }
 
@@ -179,18 +180,6 @@ export class LoadChecker {
     const seen = [...new Set(late.flatMap(({ names }) => names))].join(" ");
     const what = `the ${wanted} is reported in ${length} of ${late.length} steps, of [${seen}]`;
     this.#fail("not-reported", what);
-  }
-
-  #checkOrder(): void {
-    const lastIndexes = new Map<NodeId, LogIndex>();
-    for (const write of this.#callsOf("write")) {
-      const { node, ending } = write;
-      if (ending.kind !== "applied") continue;
-      if (ending.index < (lastIndexes.get(node) ?? 0)) {
-        throw new Violation("contract", `a write passed an earlier one: ${describeCall(write)}`);
-      }
-      lastIndexes.set(node, ending.index);
-    }
   }
 
   #demandAll(stall: WholeStall, calls: readonly AnyCall[]): void {

@@ -68,6 +68,8 @@ export interface WholePlan extends StorePlan {
   // The world without faults.
   /** The maximum time that a frame travels. */
   readonly frameUsMax: number;
+  /** 1 if the frames of a link arrive in their order or not at all, and clients do not wait. @internal */
+  readonly keepsOrder: number;
   /** The maximum duration of a write or a sync. */
   readonly diskUsMax: number;
   /** The maximum time that a state machine takes to apply entries or to answer; 0 for no time at all. */
@@ -217,6 +219,9 @@ export type OperationName = (typeof operationNames)[number];
 /** The operations that may remove a node. */
 const removing: ReadonlySet<OperationName> = new Set(["shrink", "replace", "set"]);
 
+/** What only some kinds of runs change. */
+const undrawn = { keepsOrder: 0, saveUs: 0 } as const;
+
 /** Draws the plan of a seed. */
 export function drawWholePlan(seed: number): WholePlan {
   const draw = new Draw(seed, 11);
@@ -276,7 +281,7 @@ export function drawWholePlan(seed: number): WholePlan {
     frameUsMax: draw.pick([200, 2000, 2000, Math.floor(electionMs * 100)]),
     diskUsMax: draw.pick([200, 2000, 10_000, Math.floor(electionMs * 100)]),
     applyUsMax: draw.pick([0, 0, 0, 500, Math.floor(electionMs * 300)]),
-    saveUs: 0,
+    ...undrawn,
     copiesOnWrite: new Draw(seed, 24).pick([0, 0, 0, 1]),
     deferUs: draw.pick([1, 20, 500]),
     connectMs: draw.pick([1, 10, 50]),
@@ -408,6 +413,7 @@ export const calmWholePlan: WholePlan = {
   durableMachine: 0,
   digestEveryCount: neverDigest,
   frameUsMax: 200,
+  keepsOrder: 0,
   diskUsMax: 500,
   applyUsMax: 0,
   saveUs: 0,

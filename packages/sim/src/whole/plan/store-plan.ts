@@ -56,6 +56,9 @@ export const expiryNumberMin = 5000;
 /** Workloads from this number on call rate limits with a tolerance until the world is healed. */
 export const limiterNumberMin = 6000;
 
+/** Workloads from this number on make writes that they do not await. */
+export const pipelinerNumberMin = 7000;
+
 /**
  * Whether a run is for rate limits with a tolerance. It has no other workloads, since those delete any key
  * and revoke any lease, also the records on which the bound relies. Runs with shorter ticks would end

@@ -24,6 +24,7 @@ import { checkPlainCall } from "./checkers/plain.ts";
 import { checkStatus, verifyInTurn } from "./checkers/status.ts";
 import { Visitors } from "./checkers/visitors.ts";
 import { WallSpread } from "./checkers/wall-spread.ts";
+import { WriteOrderChecker } from "./checkers/write-order.ts";
 import { WriteChecker } from "./checkers/writes.ts";
 import { CheckedStore } from "./clients/checked-store.ts";
 import { Client, outcomeOf } from "./clients/client.ts";
@@ -40,6 +41,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
   readonly world: WholeWorld<KvQuery, KvAnswer>;
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
+  readonly order: WriteOrderChecker | undefined;
   readonly leases: LeaseChecker;
   readonly visitors: Visitors;
   /** The processes that clients can reach. */
@@ -62,6 +64,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
       fastestMs: this.#fastest.now(),
     }));
     this.writes = new WriteChecker(this.reference);
+    this.order = plan.keepsOrder === 1 ? new WriteOrderChecker() : undefined;
     this.leases = new LeaseChecker(this.reference, this.#walls);
     this.visitors = new Visitors(this.reference, {
       seed: plan.seed,

@@ -116,6 +116,7 @@ export class WholeWorld<Query, Answer> {
     this.connectUs = plan.connectMs * usPerMs;
     this.lookupUs = plan.lookupMs * usPerMs;
     this.network = new FrameNetwork(this.timeline, this);
+    if (plan.keepsOrder === 1) keepOrder(this.network, this.ids);
     this.network.buffers.detaches = plan.seed % 2 === 0;
     this.log = new OneLog(app, (error) => this.broken(error));
     this.otherLog = new OneLog(app, (error) => this.broken(error));
@@ -413,3 +414,12 @@ const endings: readonly CallRecord<unknown, unknown>["ending"]["kind"][] = [
   "failed",
   "unknown",
 ];
+
+/** Gives every link a speed, with which its frames arrive in their order. */
+function keepOrder(network: FrameNetwork, ids: readonly NodeId[]): void {
+  for (const from of ids) {
+    for (const to of ids.filter((id) => id !== from)) {
+      network.setSpeed({ from, to }, { bytesPerSecond: Infinity, distanceUs: 0 });
+    }
+  }
+}

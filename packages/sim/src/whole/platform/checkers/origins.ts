@@ -6,6 +6,7 @@ import { GroupChecker } from "../../checkers/group-checker.ts";
 import { type Append, checkAppends, RateLimitChecker } from "../../store/checkers/counters.ts";
 import { LeaseChecker } from "../../store/checkers/leases.ts";
 import type { Visitors } from "../../store/checkers/visitors.ts";
+import { WriteOrderChecker } from "../../store/checkers/write-order.ts";
 import { WriteChecker } from "../../store/checkers/writes.ts";
 import type { StoreCheckers } from "../../store/clients/context.ts";
 import { ReferenceStore, type Step } from "../../store/model/reference-store.ts";
@@ -33,6 +34,7 @@ export class Group implements StoreCheckers {
   readonly replicas: GroupChecker = new GroupChecker();
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
+  readonly order: WriteOrderChecker = new WriteOrderChecker();
   /** Checks what calls are told about leases. When a lease may expire is left to `expiry`. */
   readonly leases: LeaseChecker;
   readonly expiry: ExpiryChecker;

@@ -231,16 +231,23 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
     options: RawWriteOptions,
     make: () => Promise<T>,
   ): Promise<T> {
-    const { writes, leases } = this.#context;
+    const { writes, order, leases } = this.#context;
     const { idempotency } = options;
     const write = writes.called(
       { ...request, caller: this.caller },
       idempotency?.kind === "once" ? idempotency.key : undefined,
     );
+    let checkOrder: ((written: T) => void) | undefined;
+    const makeInOrder = (): Promise<T> => {
+      // The calls of a member's clients have no order among one another.
+      if (this.caller === undefined) checkOrder = order?.called(this.member, write.name);
+      return make();
+    };
     const check = (told: T | RaftError, called: Called): void => {
       writes.ended(write, told);
       // What is repeated lasts from an earlier call.
       if (told instanceof RaftError || (idempotency !== undefined && told.isReplay)) return;
+      checkOrder?.(told);
       if (request.kind === "grant") leases.assured(called, request.id, request.ttlMs);
       const { result } = told;
       if (result === undefined) return;
@@ -262,6 +269,12 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
         }
       }
     };
-    return this.connection.call({ what: request, isProposal: true, options, make, check });
+    return this.connection.call({
+      what: request,
+      isProposal: true,
+      options,
+      make: makeInOrder,
+      check,
+    });
   }
 }

@@ -6,6 +6,7 @@ import type { WholePlan } from "../../plan/plan.ts";
 import type { Life, Timeline } from "../../ports/timeline.ts";
 import type { LeaseChecker } from "../checkers/leases.ts";
 import type { Visitors } from "../checkers/visitors.ts";
+import type { WriteOrderChecker } from "../checkers/write-order.ts";
 import type { WriteChecker } from "../checkers/writes.ts";
 import type { ReferenceStore } from "../model/reference-store.ts";
 
@@ -13,6 +14,8 @@ import type { ReferenceStore } from "../model/reference-store.ts";
 export interface StoreCheckers {
   readonly reference: ReferenceStore;
   readonly writes: WriteChecker;
+  /** Undefined if the network may reorder frames. */
+  readonly order: WriteOrderChecker | undefined;
   readonly leases: LeaseChecker;
 }
 

@@ -9,6 +9,7 @@ import {
   jobWorkloadNumber,
   limiterNumberMin,
   mirrorWorkloadNumber,
+  pipelinerNumberMin,
 } from "../../plan/store-plan.ts";
 import { administer } from "./administrator.ts";
 import { type Client, outcomeOf } from "./client.ts";
@@ -17,6 +18,7 @@ import { useCounters } from "./counter.ts";
 import { useExpiringKeys } from "./expirer.ts";
 import { limitVisitors } from "./limiter.ts";
 import { keepMirror } from "./mirror.ts";
+import { writeWithoutWaiting } from "./pipeliner.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 
@@ -52,6 +54,9 @@ const workloadStream = 3_000_000;
 /** The workload with this number in the world of `seed`, and the source of its choices. */
 export function workloadOf(seed: number, number: number): Workload & { readonly draw: Draw } {
   const draw = new Draw(seed, workloadStream + number);
+  if (number >= pipelinerNumberMin) {
+    return { label: "write without waiting", weight: 0, run: writeWithoutWaiting, draw };
+  }
   if (number >= limiterNumberMin) {
     return { label: "limit visitors", weight: 0, run: limitVisitors, draw };
   }
