@@ -36,6 +36,7 @@ import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
 import { slowLinkMutants } from "./slow-link-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
+import { orderMutants } from "./order-mutants.ts";
 import { overloadMutants } from "./overload-mutants.ts";
 import { stateMachineMutants } from "./state-machine-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
@@ -82,6 +83,7 @@ export const catalogue: readonly Mutant[] = [
   ...followerReadMutants,
   ...writeMutants,
   ...sessionMutants,
+  ...orderMutants,
   ...versionMutants,
   ...transferMutants,
   ...leaseMutants,

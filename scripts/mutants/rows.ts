@@ -145,6 +145,7 @@ const clients: readonly Row[] = [
   row("L14", "another command at the same index answers the client"),
   row("L15", "a command is logged that a member lacks"),
   row("L16", "a command is refused that every working member has"),
+  row("L17", "a command passes an earlier one of the same caller"),
 ];
 
 const store: readonly Row[] = [
