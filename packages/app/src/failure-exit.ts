@@ -1,12 +1,20 @@
 // A member that has failed does not start again by itself, while its process would go on answering the
 // probes of its platform. So a failure that the application does not handle ends the process.
 import { beforeClose, type RunningMember } from "@quorate/coordinate";
-import { inSection, RaftError, shortened } from "@quorate/core";
+import { inSection, processWide, RaftError, shortened } from "@quorate/core";
 import { booleanOf, environmentVariable, printWarning, UnfakedClock } from "@quorate/node";
 import { isPassive, whenAborted } from "@quorate/runtime";
 
 /** How long the application has to close a store that has failed, in milliseconds. */
 const failureGraceMs = 15_000;
+
+/** For each store whose failure would end the process, what it does when another store is being opened. */
+const onOpening = processWide("failureExits", () => new Set<() => void>());
+
+/** A program that opens a store after another has failed handles that failure, even without closing it. */
+export function noteOpening(): void {
+  for (const listener of onOpening) listener();
+}
 
 /** When a failure ends the process, unless the store is closed in time. */
 export type ExitPolicy = "always" | "unless-subscribed" | "never";
@@ -27,11 +35,12 @@ export function exitPolicyOf(isOfGroup: boolean): ExitPolicy {
 }
 
 /**
- * Ends the process with status 1 if the member fails, and the application neither closes the store nor,
- * where `policy` lets that count, listens to the events of its replica. Call this before the application
- * has the store.
+ * Ends the process with status 1 if the member fails, and the application neither closes the store, nor
+ * opens another, nor, where `policy` lets that count, listens to the events of its replica. Call this before
+ * the application has the store.
  */
 export function exitAtFailure(
+  store: { close(): Promise<void> },
   running: Pick<RunningMember, "member" | "replica" | "stopped">,
   policy: ExitPolicy,
 ): void {
@@ -42,23 +51,32 @@ export function exitAtFailure(
   let cancel: (() => void) | undefined;
   const onHandled = (): void => {
     isHandled = true;
+    onOpening.delete(onOtherStore);
     cancel?.();
   };
-  const close = replica.close.bind(replica);
+  const onOtherStore = (): void => {
+    if (replica.status().state === "failed") onHandled();
+  };
+  onOpening.add(onOtherStore);
   beforeClose(member, onHandled);
-  replica.close = () => {
-    onHandled();
-    return close();
-  };
-  /** Says why the process ends, if the member has stopped by a failure, and was not removed or closed. */
+  // The hook runs only once the work under the store's locks has ended, which may take seconds.
+  for (const closable of [store, replica]) {
+    const close = closable.close.bind(closable);
+    closable.close = () => {
+      onHandled();
+      return close();
+    };
+  }
+  /** Says why the process ends, if the member has stopped by a failure, and nobody listens by now. */
   const reportFailure = (): boolean => {
-    cancel?.();
+    onHandled();
+    if (policy === "unless-subscribed" && listenerCount() > 0) return false;
     const { state, failure } = replica.status();
     if (state === "failed") printWarning(exitWarning(failure));
     return state === "failed";
   };
   const onStopped = (): void => {
-    if (isHandled || (policy === "unless-subscribed" && listenerCount() > 0)) return;
+    if (isHandled) return;
     // A process that only ran jobs has nothing left to do, and must not look as if it had finished.
     const onIdle = (): void => {
       if (reportFailure()) process.exitCode ??= 1;

@@ -15,7 +15,7 @@ import {
 } from "@quorate/node";
 import type { Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember, StoreStatus } from "@quorate/store";
-import { exitAtFailure, exitPolicyOf } from "./failure-exit.ts";
+import { exitAtFailure, exitPolicyOf, noteOpening } from "./failure-exit.ts";
 import { MemberListener } from "./scripts/listener.ts";
 import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
@@ -123,13 +123,14 @@ async function openOver(
   const ports = { platform, warn, applicationId };
   const run = wantsThread(options, isOfService) ? runOnThread : runHere;
   const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
+  noteOpening();
   const running = await run(options, ports);
   const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;
   const processes =
     ownDirectory === undefined ? undefined : () => memberProcesses(replica, ownDirectory);
   const store = await storeOverMember({ platform, processes }, running);
   // A script reaches its store through a client, which outlasts the member that stands in.
-  if (options.isStandIn !== true) exitAtFailure(running, exitPolicy);
+  if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
   show(member, { replica, overview, warn, stopped, currentDirectory });
   const parts = { raw: member, replica, status: () => storeStatusOf(member) };
   return { store: Object.assign(store, parts), running };

@@ -29,7 +29,7 @@ const serving = setInterval(() => {}, 1000);
 
 // The agent `thread-faults.mjs` listens for the event. With the limit, the system refuses every write to the log.
 if (has("thread")) process.emit("fault", "throw");
-else execFileSync("prlimit", [`--pid=${process.pid}`, "--fsize=0"]);
+else execFileSync("prlimit", [`--pid=${process.pid}`, "--fsize=0:"]);
 for (let count = 0; store.replica.status().state !== "failed"; count++) {
   if (count === 1200) throw new Error("the store does not fail");
   store.put("key", "value").catch(() => {});
@@ -38,6 +38,13 @@ for (let count = 0; store.replica.status().state !== "failed"; count++) {
 say("failed");
 if (has("closes")) await store.close().catch(() => {});
 if (has("closesReplica")) await store.replica.close().catch(() => {});
+if (has("listensLate")) await delay(2000).then(() => store.replica.subscribe(() => {}));
+if (has("reopens")) {
+  execFileSync("prlimit", [`--pid=${process.pid}`, "--fsize=unlimited:"]);
+  const again = await openStore({ discover: "local", dataDir: "other" });
+  await again.put("key", "value", { timeoutMs: 120_000 });
+  await again.close();
+}
 if (!has("job")) {
   await delay(25_000);
   say("outlived");

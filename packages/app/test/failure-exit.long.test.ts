@@ -55,6 +55,8 @@ describe.concurrent("a process whose store has failed", { timeout: 360_000 }, ()
     ["default closes", local],
     ["default closesReplica", threadless],
     ["default listens", local],
+    ["default listensLate", local],
+    ["instance reopens", {}],
     ["default listens", threadless],
     ["default thread listens", local],
     ["default", { ...local, QUORATE_EXITS_AT_FAILURE: "0" }],
