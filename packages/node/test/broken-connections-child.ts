@@ -1,5 +1,5 @@
 // Makes every call of a target in S3 to each of some servers, which all fail. It prints the calls that did
-// not fail as they should, and at its end how many connections are still open.
+// not fail as they should, and then "closed" as soon as no connection is open.
 //
 // Arguments: a file with the servers as JSON, and a file beside the client for S3.
 import { readFileSync } from "node:fs";
@@ -52,15 +52,19 @@ async function surprisesAt(server: BrokenServer): Promise<string[]> {
   );
 }
 
+function hasConnections(): boolean {
+  // Otherwise the report would look up the names of addresses.
+  Object.assign(process.report, { excludeNetwork: true });
+  const { libuv } = process.report.getReport() as { libuv: readonly { type: string }[] };
+  return libuv.some(({ type }) => type === "tcp");
+}
+
 const calls: Promise<string[]>[] = [];
 for (const server of JSON.parse(readFileSync(serversFile, "utf8")) as BrokenServer[]) {
   calls.push(surprisesAt(server));
   await sleep(20);
 }
 console.log(`surprises: ${JSON.stringify((await Promise.all(calls)).flat())}`);
-process.once("beforeExit", () => {
-  // Otherwise the report would look up the names of addresses.
-  Object.assign(process.report, { excludeNetwork: true });
-  const { libuv } = process.report.getReport() as { libuv: readonly { type: string }[] };
-  console.log(`open: ${libuv.filter(({ type }) => type === "tcp").length}`);
-});
+// The tunnel of an aborted request may be sound. It then stays in the pool for a while.
+while (hasConnections()) await sleep(1000);
+console.log("closed");

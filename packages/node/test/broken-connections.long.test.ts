@@ -48,6 +48,6 @@ test.for(setups)(
     });
     expect(await program.printed(/^surprises: (.*)\n/m, 600_000)).toBe("[]");
     expect(servers.filter(({ wasReached }) => !wasReached)).toEqual([]);
-    expect(await program.printed(/^open: (\d+)\n/m, 300_000)).toBe("0");
+    await program.printed(/^(closed)$/m, 300_000);
   },
 );
