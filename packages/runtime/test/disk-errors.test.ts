@@ -36,6 +36,7 @@ async function writeUntilStuck(cluster: Cluster, leader: Member): Promise<Watche
     const write = cluster.propose(leader, long, 60_000);
     await cluster.run(20);
     if (!write.isSettled) return write;
+    expect(write.code).toBe("resolved");
   }
 }
 
