@@ -36,7 +36,7 @@ export interface FailingTest extends Fault {
 export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
   {
     service: "overload",
-    seeds: [1267, 4149],
+    seeds: [1267, 4149, 1_227_516],
     failure: /capacity-not-used: .*"at":"follower".* 0\.[67]\d of the capacity/,
     cause:
       "With round trips of 300 ms and syncs of 100 ms, callers at a follower get less than three quarters " +
@@ -44,15 +44,7 @@ export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
   },
   {
     service: "overload",
-    seeds: [6246],
-    failure: /outcomes-not-known: .*"at":"follower"/,
-    cause:
-      "With round trips of 300 ms, a leader appends commands that have used up their time in the window " +
-      "of a link.",
-  },
-  {
-    service: "overload",
-    seeds: [3322, 6024, 6330],
+    seeds: [3322, 6024],
     failure:
       /write-not-applied: .* failed busy, with {"load":"(burst|waiting-callers)","factor":1,/,
     cause:
