@@ -49,3 +49,7 @@ longTest("the writes of a store keep their order through faults", async () => {
 longTest("a store that closes with many writes in line leaves no timer", async () => {
   await expect(simulateWhole(127, { service: "store" })).resolves.toBeDefined();
 });
+
+longTest("a call that waits for a paused process gets its place when it arrives", async () => {
+  await expect(simulateWhole(491, { service: "registers" })).resolves.toBeDefined();
+});

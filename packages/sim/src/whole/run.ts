@@ -80,7 +80,7 @@ async function play<Query, Answer>(
   checkExplanations(world);
   if (world.service !== undefined) world.service.check();
   else await checkCalls(app, world.log.clientCommands, world.callers.records);
-  if (world.plan.keepsOrder === 1) checkCallOrder(world.callers.records);
+  if (world.plan.keepsOrder === 1) checkCallOrder(world.callers.arrivedWrites);
   checkOperations(world.founders, world.ids, world.group, world.operators.records);
   await check?.(world);
 }

@@ -71,6 +71,8 @@ export class CallerSignal implements AbortSignalLike {
 
 /** Makes the calls of all clients, and records their outcomes. */
 export class Callers<Query, Answer> {
+  /** The writes in the order in which they reached their replicas. A pause can delay some of them. */
+  readonly arrivedWrites: CallRecord<Query, Answer>[] = [];
   readonly #world: CallersWorld<Query, Answer>;
   readonly #records: CallRecord<Query, Answer>[] = [];
   readonly #pending = new Set<CallRecord<Query, Answer>>();
@@ -161,6 +163,7 @@ export class Callers<Query, Answer> {
     const { coverage } = this.#world;
     const isLeader = replica.status().role === "leader";
     if (call.kind === "write") {
+      this.arrivedWrites.push(record);
       if (!isLeader) coverage.count("write-at-follower");
       (propose?.(replica) ?? replica.propose(call.command, options)).then(
         ({ index, result }: Applied) =>
