@@ -12,7 +12,7 @@ import {
 import { Backups } from "./backups.ts";
 import { Departure } from "./departure.ts";
 import { ReplicaFacade } from "./facade.ts";
-import { ignorePassingDiskError } from "@quorate/wal";
+import { guardedDisk, ignorePassingDiskError } from "@quorate/wal";
 import { Folder } from "./folder.ts";
 import type { Member } from "./member.ts";
 import { Notices } from "./notices.ts";
@@ -95,9 +95,11 @@ export class Instance<Query, Answer> {
   #state: State<Query, Answer> = { kind: "opening" };
 
   /** Starts the instance. Throws `invalid_options` if an option is wrong. */
-  constructor(options: InstanceOptions<Query, Answer>) {
-    const { clock, random, endpoint, warn, callTimeoutMs = 5000 } = options;
-    const { policy, zone, host, onForming } = (this.#settings = validateInstanceOptions(options));
+  constructor(given: InstanceOptions<Query, Answer>) {
+    const { clock, random, endpoint, warn, callTimeoutMs = 5000 } = given;
+    const { policy, zone, host, onForming } = (this.#settings = validateInstanceOptions(given));
+    // The state file shares its directory with the log.
+    const options = { ...given, disk: guardedDisk(given.disk) };
     const scope = (this.#scope = new Scope(clock, this.#stopped));
     const member = (): Member<Query, Answer> | undefined => this.#replicas.member;
     const common = { clock, policy, member, onBroken: (error: unknown) => this.#fail(error) };

@@ -156,3 +156,21 @@ longTest("the table of members stays small, and no id is given twice", async () 
   const { members, removed } = replicaOf(all[0]).members.list();
   expect([members.map(({ id }) => id), removed.length]).toEqual([[41, 42, 43], 32]);
 });
+
+test("the log trusts no sync of the directory after one of its instance has failed", async () => {
+  const world = new World();
+  const [, , last] = await world.joined(3);
+  assert(last !== undefined, "there are three instances");
+  const disk = world.kill(last.pid).main;
+  // This file appears while the log is being opened, so the instance drops it once it has joined.
+  const old = "0000000000000001.wal.removed";
+  const calls: string[] = [];
+  disk.intercept = ({ kind, name }) => {
+    if (name.endsWith(".wal") && calls.length === 0) disk.writeFile(old, Uint8Array.of(1));
+    if (name === old || (kind === "sync-directory" && calls.length > 0)) calls.push(kind);
+    return kind === "sync-directory" && calls.length === 2 ? "fail" : undefined;
+  };
+  world.add(1, { disk });
+  await world.run(10_000);
+  expect(calls).toEqual(["remove", "sync-directory"]);
+});

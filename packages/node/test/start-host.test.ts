@@ -128,6 +128,40 @@ test("a removal is finished after a crash, and logs beyond the descriptors are r
   expect((await readdir(dirname(left))).toSorted()).toEqual(["b", "c"]);
 });
 
+describe("a host does not repeat a failed sync", () => {
+  async function opened() {
+    needs("POSIX files");
+    const dataDir = await temporaryDirectory();
+    const disks = await openHostDisks(dataDir, 1024);
+    const disk = await disks.open("old");
+    await (await disk.create("file")).close();
+    const fsync = vi.spyOn(fs, "fsync");
+    onTestFinished(() => fsync.mockRestore());
+    fsync.mockImplementationOnce((_, done) => done(new Error("EIO")));
+    return { disks, disk, folder: join(dataDir, "host-logs") };
+  }
+
+  test("to create a directory", async () => {
+    const { disks } = await opened();
+    await expect(disks.open("new")).rejects.toThrow("EIO");
+    await expect(disks.open("new")).rejects.toThrow("EIO");
+    expect(await (await disks.open("old")).list()).toEqual(["file"]);
+  });
+
+  test("to remove a directory", async () => {
+    const { disks, folder } = await opened();
+    await expect(disks.remove("old")).rejects.toThrow("EIO");
+    await expect(disks.remove("old")).rejects.toThrow("EIO");
+    expect(await readdir(join(folder, ".removed-old"))).toEqual(["file"]);
+  });
+
+  test("for a copy that it opens again", async () => {
+    const { disks, disk } = await opened();
+    await expect(disk.syncDirectory()).rejects.toThrow("EIO");
+    await expect((await disks.open("old")).syncDirectory()).rejects.toThrow("EIO");
+  });
+});
+
 describe("the disk of a copy", () => {
   async function newDisk(busyDisks: BusyDisks, writeCount: number) {
     const directory = await temporaryDirectory();

@@ -1,7 +1,8 @@
 // @module-tag long
 import { RaftError } from "@quorate/core";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { sampled, sized } from "../../../scripts/suite/effort.ts";
+import { markDiverged } from "../src/files/divergence-mark.ts";
 import { isPassingDiskError } from "../src/files/failure.ts";
 import { type DiskFile, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
@@ -75,6 +76,7 @@ const crashedSyncCount = 3;
  */
 async function outlasts({ number, count, manner }: Burst, recycles: boolean): Promise<boolean> {
   const disk = new MemoryDisk({ delaysRemovals: true });
+  disk.isStrict = true;
   const log = new Harness(disk);
   const crashes: Harness[] = [];
   const crash = (): void => {
@@ -233,4 +235,57 @@ describe("a file that somebody has deleted", () => {
     await expect(snapshots.read(stored)).rejects.toMatchObject({ code: "corrupt" });
     await expect(wal.read(1)).rejects.toMatchObject({ code: "corrupt" });
   });
+});
+
+describe("after a snapshot's sync of the directory has failed", () => {
+  async function opened(): Promise<Harness> {
+    const log = new Harness(new MemoryDisk());
+    log.disk.isStrict = true;
+    await log.open();
+    await log.run([{ append: [10], term: 1, isCommitted: true }]);
+    return log;
+  }
+
+  const failed = { code: "storage_failed" };
+  const longBatch = { append: [5000] };
+
+  test("no batch is acknowledged in a new segment, whose name may be lost", async () => {
+    const log = await opened();
+    log.disk.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
+    await expect(storeSnapshot(log.snapshots, { term: 1, index: 1 })).rejects.toMatchObject(failed);
+    log.disk.intercept = undefined;
+    await log.run([longBatch]).catch((error: unknown) => expect(error).toMatchObject(failed));
+    const left = log.disk.afterPowerLoss(() => false);
+    expect((await openWal(left, walOptions)).wal.lastIndex).toBe(log.wal.lastIndex);
+  });
+
+  test("the log does not trust a sync that has succeeded before the failure was told", async () => {
+    const log = await opened();
+    let [isBegun, tell] = [false, (): void => {}];
+    log.disk.syncDirectory = async () => {
+      if (isBegun) return void setImmediate(tell);
+      isBegun = true;
+      await new Promise<void>((resolve) => (tell = resolve));
+      throw new RaftError("storage_failed", "input/output error");
+    };
+    const storing = storeSnapshot(log.snapshots, { term: 1, index: 1 }).catch(() => "failed");
+    await vi.waitUntil(() => isBegun);
+    await expect(log.run([longBatch])).rejects.toMatchObject(failed);
+    expect(await storing).toBe("failed");
+  });
+
+  test("a program can open the log again on the same disk", async () => {
+    const { disk, snapshots, wal } = await opened();
+    disk.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
+    await expect(storeSnapshot(snapshots, { term: 1, index: 1 })).rejects.toMatchObject(failed);
+    disk.intercept = undefined;
+    await Promise.all([wal.close(), snapshots.close()]);
+    expect((await openWal(disk, walOptions)).wal.lastIndex).toBe(1);
+  });
+});
+
+test("a failed sync of the mark of divergence does not pass", async () => {
+  const disk = new MemoryDisk();
+  disk.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
+  expect(await markDiverged(disk, "why").catch(isPassingDiskError)).toBe(false);
 });

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { assert, RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import { allEnded, type Disk } from "@quorate/runtime";
-import { isPlainName, syncNames } from "@quorate/wal";
+import { guardedDisk, isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
@@ -54,14 +54,15 @@ interface Found {
 /** A directory for each log. */
 export class HostDisks implements Disks {
   readonly #path: string;
-  readonly #folder: NodeDisk;
+  readonly #folder: Disk;
   readonly #descriptorCount: number;
   readonly #logCountMax: number;
   readonly #busyDisks: BusyDisks;
   readonly #isLocal: boolean;
   /** The directories that were there at the start, and have not been opened or removed since. */
   readonly #found: Set<string>;
-  readonly #opened = new Map<string, NodeDisk>();
+  /** A copy may be opened again, so its guarded disk is kept. */
+  readonly #opened = new Map<string, { readonly disk: NodeDisk; readonly guarded: Disk }>();
   /** The directories whose names may not be durable yet. */
   readonly #unsynced = new Set<string>();
   /** The latest sync of the folder, which never rejects, and the one that waits for it. */
@@ -72,7 +73,7 @@ export class HostDisks implements Disks {
     this.#path = path;
     this.#isLocal = found.isLocal;
     this.#found = new Set(found.names);
-    this.#folder = folder;
+    this.#folder = guardedDisk(folder);
     this.#descriptorCount = descriptorCount;
     const busyCount = Math.floor((descriptorCount * busyShare) / descriptorsPerBusyLog);
     this.#busyDisks = new BusyDisks(new GuestClock(), Math.min(busyCountMax, busyCount));
@@ -95,11 +96,13 @@ export class HostDisks implements Disks {
       );
     }
     const path = this.pathOf(name);
-    const disk = this.#opened.get(name) ?? this.#newDisk(path);
-    this.#opened.set(name, disk);
+    const known = this.#opened.get(name);
+    const disk = known?.disk ?? this.#newDisk(path);
+    const guarded = known?.guarded ?? guardedDisk(disk);
+    this.#opened.set(name, { disk, guarded });
     const isMade = !this.#found.delete(name) && (await this.#make(path));
     if (disk instanceof GroupDisk) disk.onOpened(isMade);
-    return disk;
+    return guarded;
   }
 
   async remove(name: string): Promise<void> {
@@ -146,12 +149,15 @@ export class HostDisks implements Disks {
     return isMade;
   }
 
-  /** Syncs the folder. All callers that ask while a sync is in progress share the next one. */
+  /**
+   * Syncs the folder. All callers that ask while a sync is in progress share the next one. After one has
+   * failed, all fail, so no directory is created or emptied until the host starts again.
+   */
   #syncFolder(): Promise<void> {
     if (this.#nextSync !== undefined) return this.#nextSync;
     const sync = this.#syncing.then(() => {
       this.#nextSync = undefined;
-      return syncNames(this.#folder);
+      return this.#folder.syncDirectory();
     });
     this.#nextSync = sync;
     this.#syncing = allEnded([sync]);

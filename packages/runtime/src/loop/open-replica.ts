@@ -7,7 +7,7 @@ import {
   snapshotAtStart,
   type Storage,
 } from "@quorate/core";
-import { type OpenedWal, openWal, type WalOptions, type WalStart } from "@quorate/wal";
+import { guardedDisk, type OpenedWal, openWal, type WalOptions, type WalStart } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
 import { checkWanted } from "../options/abort-signal.ts";
 import { newNode } from "../flight/recorded-node.ts";
@@ -140,9 +140,10 @@ export async function openHostedReplica<Query, Answer>(
 
 /** The rooms only pass queries and answers on, so they do not carry the types of those. */
 function open<Query, Answer>(options: LoopOptions<Query, Answer>): Promise<Replica<Query, Answer>>;
-async function open(options: LoopOptions): Promise<Replica<unknown, unknown>> {
-  const { signal } = options;
+async function open(given: LoopOptions): Promise<Replica<unknown, unknown>> {
+  const { signal } = given;
   checkWanted(signal);
+  const options = { ...given, disk: guardedDisk(given.disk) };
   const disk = new StartDisk(options.disk, signal);
   // Reading an evicted entry may open the segment that is being appended to.
   const complete = disk.opensTwice ? options : { ...options, logTailBytes: Infinity };

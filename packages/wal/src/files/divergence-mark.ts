@@ -1,5 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { Disk, ReadableDisk } from "./disk.ts";
+import { syncNames } from "./failure.ts";
 
 /**
  * The name of the file that marks a directory as diverged: see `markDiverged`. Only the existence
@@ -25,7 +26,7 @@ export async function markDiverged(disk: Disk, text: string): Promise<void> {
     await file.writeSynced(0, [Uint8Array.from(text, (character) => character.charCodeAt(0))]);
   } finally {
     await file.close();
-    await disk.syncDirectory();
+    await syncNames(disk);
   }
 }
 

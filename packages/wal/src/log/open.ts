@@ -13,6 +13,7 @@ import {
 import { logRemedy, remedied } from "../files/damage.ts";
 import type { Disk } from "../files/disk.ts";
 import { syncNames } from "../files/failure.ts";
+import { guardedDisk } from "../files/guarded-disk.ts";
 import { divergedError } from "../files/divergence-mark.ts";
 import {
   DiskSnapshotStore,
@@ -158,6 +159,11 @@ const segmentBytesMax = 1024 * 1024 * 1024;
  * The content of snapshots is not read here; it is verified when it is read.
  */
 export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWal> {
+  // The log, the snapshots and the reserve share the directory, and so the failure of its sync.
+  return await openGuarded(guardedDisk(disk), options);
+}
+
+async function openGuarded(disk: Disk, options: WalOptions): Promise<OpenedWal> {
   const lengths = validateOptions(options);
   const { identity, start, now, keepsVersion3 = () => false } = options;
   const { log, found, reset } = await find(disk, options);

@@ -18,6 +18,7 @@ import {
 } from "../segments/batch.ts";
 import type { Damage, MissingEntries, BatchPosition } from "./damage-kinds.ts";
 import type { Disk } from "../files/disk.ts";
+import { syncNames } from "../files/failure.ts";
 import { fileSeed } from "../files/header.ts";
 import type { LogShape } from "../log/shape.ts";
 import { rewriteSegment, type SegmentPart } from "./rewrite-segment.ts";
@@ -183,7 +184,7 @@ async function beginAfter(gap: Gap, rest: SegmentPart): Promise<true> {
   await rewriteSegment(disk, next.segment, [rest]);
   for (const { name } of segments.slice(0, segments.indexOf(next.segment))) {
     await disk.remove(name);
-    await disk.syncDirectory();
+    await syncNames(disk);
   }
   return true;
 }

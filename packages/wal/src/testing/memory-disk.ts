@@ -82,7 +82,8 @@ export class MemoryDisk implements Disk {
   /** @internal */
   readonly opensTwice: boolean = true;
   /**
-   * Whether a call that breaks the contract of `Disk` fails an assertion. The simulator and our harnesses set
+   * Whether a call that breaks the contract of `Disk` fails an assertion, and whether a sync of the directory
+   * that follows a failed one succeeds without making any name durable. The simulator and our harnesses set
    * this. It is no default, since the tests of users may make such calls.
    *
    * @internal
@@ -91,6 +92,8 @@ export class MemoryDisk implements Disk {
   readonly #delaysRemovals: boolean;
   #operationCount = 0;
   #isDead = false;
+  /** Set on a strict disk once a sync of the directory has failed. The next process starts without it. */
+  #ignoresSyncOfNames = false;
   readonly #names = new Map<string, MemoryFile>();
   readonly #durableNames = new Map<string, MemoryFile>();
   #nameChanges: NameChange[] = [];
@@ -224,9 +227,13 @@ export class MemoryDisk implements Disk {
   }
 
   async syncDirectory(): Promise<void> {
-    this.#operate("sync-directory", "", () => {
+    const sync = (): void => {
+      if (this.#ignoresSyncOfNames) return;
       for (const change of this.#nameChanges) applyTo(this.#durableNames, change);
       this.#nameChanges = [];
+    };
+    this.#operate("sync-directory", "", sync, () => {
+      this.#ignoresSyncOfNames = this.isStrict;
     });
   }
 

@@ -1,5 +1,6 @@
 import type { Disks } from "@quorate/host";
 import { allEnded, type Disk } from "@quorate/runtime";
+import { guardedDisk } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import type { Boot, Crash } from "../computers/computer.ts";
@@ -65,6 +66,8 @@ export class TimedDisks implements Disks {
   readonly #timed: (memory: MemoryDisk) => TimedDisk;
   readonly #broken: (error: unknown) => void;
   readonly #root: TimedDisk;
+  /** Syncs the root. As on a real host, all syncs fail once one has. */
+  readonly #guardedRoot: Disk;
   readonly #opened = new Map<string, TimedDisk>();
 
   constructor(
@@ -80,6 +83,7 @@ export class TimedDisks implements Disks {
       diskDeps.latency(call, ++callCount, bytes);
     this.#timed = (memory) => new TimedDisk(memory, timeline, life, { ...diskDeps, latency });
     this.#root = this.#timed(directories.root);
+    this.#guardedRoot = guardedDisk(this.#root);
   }
 
   /** How many calls are in progress, and how many files are open. */
@@ -104,7 +108,7 @@ export class TimedDisks implements Disks {
       this.#directories.empty(name);
       await (await this.#root.create(name)).close();
     }
-    await this.#root.syncDirectory();
+    await this.#guardedRoot.syncDirectory();
     const disk = this.#timed(this.#directories.contentsOf(name));
     this.#opened.set(name, disk);
     return disk;
@@ -113,7 +117,7 @@ export class TimedDisks implements Disks {
   async remove(name: string): Promise<void> {
     this.#checkUnused(name, "removed");
     if ((await this.#root.list()).includes(name)) await this.#root.remove(name);
-    await this.#root.syncDirectory();
+    await this.#guardedRoot.syncDirectory();
   }
 
   get #all(): readonly TimedDisk[] {
