@@ -48,6 +48,17 @@ describe.for([false, true])("the writes of a store (with a thread: %s)", (hasThr
     await expectAllInOrder();
   });
 
+  test("may repeat an earlier write by its idempotency key while the leader crashes", async () => {
+    const { group, store, leaderId } = await open(hasThread);
+    const first = await group.done(store.put("key", 1, { idempotencyKey: "a" }));
+    await group.done(store.put("other", 1));
+    group.clockOf(leaderId).pause();
+    const again = store.put("key", 1, { idempotencyKey: "a" }).catch(expected);
+    await group.run(50);
+    group.kill(leaderId);
+    expect(await group.done(again)).toEqual(first);
+  });
+
   test("keep their order when the leader falls silent, whatever their timeouts", async () => {
     const { group, leaderId, put, expectAllInOrder } = await open(hasThread);
     group.clockOf(leaderId).pause();

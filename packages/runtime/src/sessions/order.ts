@@ -22,6 +22,11 @@ export class EffectOrder {
   #lastSucceeded = 0;
   #lastInDoubt = 0;
 
+  /** The index of the latest success, or `none`. A command that begins now takes effect after it. */
+  get lastIndex(): LogIndex {
+    return this.#recent.at(-1)?.index ?? this.#forgotten.index;
+  }
+
   /** Whether a command behind `place` has succeeded. */
   isPassed(place: number): boolean {
     return place < this.#lastSucceeded;

@@ -213,11 +213,15 @@ export class ReplicaSession implements Submitter {
   proposeInOrder(command: Uint8Array, scope: Scope): Promise<Applied> {
     const start = async (): Promise<Applied> => {
       const turn = this.#enter({ isOrdered: true });
+      const earlierIndex = this.#order.lastIndex;
       try {
         const { applied, result, isRepeated } = await submit(this, () => command, scope, turn);
         const outcome = appliedOnce(applied.index, result);
-        // A replay of the only attempt shows the effect of an earlier call with the same key.
-        const isOwn = outcome !== undefined && (isRepeated || !outcome.isReplay);
+        // A replay shows the effect of an earlier call with the same key, unless an attempt of this call
+        // can have caused it.
+        const isOwn =
+          outcome !== undefined &&
+          (!outcome.isReplay || (isRepeated && outcome.index > earlierIndex));
         if (isOwn) this.#confirm(turn, outcome);
         return applied;
       } finally {
