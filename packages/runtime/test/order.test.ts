@@ -36,6 +36,22 @@ test("a command that comes back after a later one has succeeded has no effect", 
   expect(first.error).toMatchObject({ code: "unavailable", outcome: "not-applied" });
 });
 
+test("a command that reaches its leader only in a later term does not follow later commands", async () => {
+  const cluster = await Cluster.ready(3);
+  const { leader } = cluster;
+  const [writer, next] = [at(cluster.followers, 0), at(cluster.followers, 1)];
+  cluster.links.holds = ({ from, to }) => from === writer.id && to === leader.id;
+  const first = cluster.propose(writer, "first");
+  await cluster.done(leader.replica.transferLeadership(next.id));
+  await cluster.write(writer, "second");
+  await cluster.done(next.replica.transferLeadership(leader.id));
+  await cluster.run(50);
+  cluster.links.holds = undefined;
+  await cluster.untilSettled([first]);
+  expect(await cluster.read(writer)).toEqual(["second"]);
+  expect(first.error.outcome).toBe("not-applied");
+});
+
 test("a command does not pass an earlier one that the network had no room for", async () => {
   const cluster = await Cluster.ready(3);
   const writer = at(cluster.followers, 0);

@@ -139,7 +139,7 @@ export class Calls {
     if (!forwarding.isNew(peer, "call", requestId)) return;
     // If the answer is lost, the peer's deadline settles the call.
     const reply: CallReply = (result) => this.#deps.send(peer, encodeReply(requestId, result));
-    const refusal = forwarding.refusalOfTerm(frame.term);
+    const refusal = forwarding.refusalOfTerm(frame.term, this.#deps.node.term);
     if (refusal !== undefined) return reply(refusal);
     const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);

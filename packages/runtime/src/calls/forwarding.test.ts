@@ -70,8 +70,8 @@ test("Forwarding keeps the requests of each peer apart, until it is told to forg
   expect(areNew()).toEqual([true, false]);
 });
 
-test("Forwarding.refusalOfTerm refuses only the terms of earlier runs", () => {
-  const forwarding = new Forwarding(newNetwork(true).network, new SeededRandom(1), 5);
-  const codes = [undefined, 4, 5, 6].map((term) => forwarding.refusalOfTerm(term)?.code);
-  expect(codes).toEqual([undefined, "not_leader", "not_leader", undefined]);
+test("a request for the leader of an earlier term is refused", () => {
+  const forwarding = new Forwarding(newNetwork(true).network, new SeededRandom(1));
+  const codes = [4, 5, 6, undefined].map((term) => forwarding.refusalOfTerm(term, 5)?.code);
+  expect(codes).toEqual(["not_leader", undefined, undefined, undefined]);
 });

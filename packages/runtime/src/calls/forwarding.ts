@@ -18,17 +18,14 @@ export type RequestId = number;
 export class Forwarding {
   readonly #network: Network;
   #lastRequestId: RequestId;
-  readonly #startTerm: Term;
   /** Calls overtake commands that wait for a link, and must not make those commands look old. */
   readonly #seen = {
     forward: new LazyMap<NodeId, SeenRequests>(),
     call: new LazyMap<NodeId, SeenRequests>(),
   };
 
-  /** `startTerm` is the term that this replica has found on its disk. */
-  constructor(network: Network, random: Random, startTerm: Term = none) {
+  constructor(network: Network, random: Random) {
     this.#network = network;
-    this.#startTerm = startTerm;
     // Ids start anywhere in [0, 2^52), so that an answer to an earlier run matches nothing.
     this.#lastRequestId = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
   }
@@ -56,13 +53,14 @@ export class Forwarding {
   }
 
   /**
-   * Returns the refusal of a request for the leader of `term`, if that leader was an earlier run of this
-   * replica, which may have taken the request already. The refusal cannot mislead the sender, which gave up
+   * Returns the refusal of a request for the leader of `term`, if this replica is in a later one. The sender
+   * may have given later commands to a leader in between, which this one must not follow. Or an earlier run
+   * of this replica has taken the request already. The refusal cannot mislead the sender then, which gave up
    * all its requests to that run when it lost the connection.
    */
-  refusalOfTerm(term: Term | undefined): RaftError | undefined {
-    if (term === undefined || term > this.#startTerm) return undefined;
-    return new RaftError("not_leader", `the leader of term ${term} has restarted`);
+  refusalOfTerm(term: Term | undefined, currentTerm: Term): RaftError | undefined {
+    if (term === undefined || term >= currentTerm) return undefined;
+    return new RaftError("not_leader", `the request was meant for the leader of term ${term}`);
   }
 
   /** Forgets the requests of `peer`, which is no longer a member and will be ignored from now on. */

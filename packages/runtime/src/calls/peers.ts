@@ -32,7 +32,7 @@ export class PeerCalls {
       node,
       clock,
       deadlines: new Deadlines(clock, loop.resume),
-      forwarding: new Forwarding(network, random, node.term),
+      forwarding: new Forwarding(network, random),
       retryMs,
       refusal: loop.refusalOf,
       send: (to, chunks) => loop.maySend() && network.send(to, chunks),

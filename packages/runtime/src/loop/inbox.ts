@@ -260,7 +260,7 @@ export class Inbox {
       if (this.#base.loop.maySend()) forwarding.answer(from, requestId, result);
       if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
     };
-    const refusal = forwarding.refusalOfTerm(term);
+    const refusal = forwarding.refusalOfTerm(term, this.#base.node.term);
     if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
     else reply(refusal);
   }
