@@ -19,5 +19,6 @@ const commands = {
     return { revisions, version: (await store.get("document", patient)).value.version };
   },
 };
-process.on("message", async (name) => process.send(await commands[name]()));
+const answer = async (name) => process.send(await commands[name]());
+process.on("message", (name) => void answer(name));
 process.send("ready");

@@ -7,7 +7,7 @@ import {
   MemoryGroup,
   type MemoryProcess,
 } from "../../runtime/test/memory-group.ts";
-import { type Host, type HostSettings, openHost } from "../src/index.ts";
+import { type Disks, type Host, type HostSettings, openHost } from "../src/index.ts";
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
@@ -46,7 +46,7 @@ export const words = { stateMachine: (): Words => new Words() };
 /** Hosts with the ids from 1, and an election timeout of 1,000 ms. Hosts beyond the first ones join. */
 export class Cluster extends MemoryGroup<
   Host,
-  [settings?: Partial<HostSettings> & { network?: Network }]
+  [settings?: Partial<HostSettings> & { network?: Network; disks?: Disks }]
 > {
   /** What `onError` was told, after the id of the host. */
   readonly errors: string[] = [];

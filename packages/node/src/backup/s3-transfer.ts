@@ -2,8 +2,8 @@ import { Readable } from "node:stream";
 import { type Clock, Scope, type Timer } from "@quorate/runtime";
 
 /**
- * How long a request may take, or a stream may wait for its next chunk to be sent, in milliseconds. The
- * caller has given up long before. Older clients no longer notice silence once an answer has begun.
+ * How long a request may take, or a stream may wait for its next chunk to be sent, in milliseconds.
+ * Older clients no longer notice silence once an answer has begun.
  */
 const stallMs = 60_000;
 
