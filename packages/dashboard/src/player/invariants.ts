@@ -30,6 +30,7 @@ const names: readonly string[] = [
   "Growth Across Origins",
   "One Group Acknowledges",
   "Tolerance Bounded",
+  "Writes in Order",
 ];
 
 /** The name of a failure, and that of its invariant if it is one: `I7 One Vote per Term`. */
