@@ -92,7 +92,7 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/snapshots/writer.ts",
-        find: "      await this.#file?.sync();\n      await this.#closeFile();\n",
+        find: "      await this.#sync();\n      await this.#closeFile();\n",
         replace: "      await this.#closeFile();\n",
       },
     ],

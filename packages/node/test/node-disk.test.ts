@@ -1,15 +1,18 @@
 import fs from "node:fs";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { getSystemErrorName } from "node:util";
 import { AssertionError, RaftError } from "@quorate/core";
+import { ManualClock } from "@quorate/runtime/testing";
+import { FatalDiskError, isPassingDiskError, NoRoomToSyncError, openWal } from "@quorate/wal";
 import { diskConformance } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { takesDirectWrites } from "../src/disk/direct.ts";
 import { dropBytes, NodeDisk, openFile, openNodeDisk } from "../src/disk/disk.ts";
+import { BusyDisks, GroupDisk } from "../src/host/group-disk.ts";
 import { storageError, syncError } from "../src/system/storage-error.ts";
 import { temporaryDirectory } from "./processes.ts";
 
@@ -151,9 +154,43 @@ test("dropBytes leaves what a short write did not take", () => {
 
 test("a sync of a directory that cannot be opened says that it has not begun", async () => {
   needs("POSIX files");
-  const disk = new NodeDisk(join(await temporaryDirectory(), "missing"));
+  const disk = new NodeDisk(await temporaryDirectory());
+  const open = vi.spyOn(fs, "open");
+  onTestFinished(() => open.mockRestore());
+  open.mockImplementationOnce((...args: unknown[]) => {
+    (args.at(-1) as (error: Error) => void)(Object.assign(new Error("told"), { code: "EMFILE" }));
+  });
   await expect(disk.syncDirectory()).rejects.toMatchObject({ outcome: "not-applied" });
   expect(syncError("directory", new Error("EIO")).outcome).toBe("unknown");
+});
+
+test("a directory that is gone is no passing error, unlike a file that is", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const busyDisks = new BusyDisks(new ManualClock(), 0);
+  const missing = join(directory, "missing");
+  for (const disk of [new NodeDisk(missing), new GroupDisk(missing, busyDisks, true)]) {
+    await expect(disk.list()).rejects.toBeInstanceOf(FatalDiskError);
+    await expect(disk.create("a")).rejects.toBeInstanceOf(FatalDiskError);
+    await expect(disk.syncDirectory()).rejects.toBeInstanceOf(FatalDiskError);
+  }
+  expect(await new NodeDisk(directory).open("a").catch(isPassingDiskError)).toBe(true);
+});
+
+test("a log ends once it finds its directory deleted, and does not wait for a segment", async () => {
+  needs("POSIX files");
+  const directory = join(await temporaryDirectory(), "data");
+  const { wal } = await openWal(await openNodeDisk(directory), {
+    identity: { clusterId: "test", nodeId: 1 },
+    incarnation: new Uint8Array(16).fill(1),
+    segmentBytes: 4096,
+  });
+  onTestFinished(() => wal.close());
+  await rm(directory, { recursive: true });
+  const entries = [{ term: 1, index: 1, kind: "command", data: new Uint8Array(5000) } as const];
+  const hardState = { ...wal.hardState, term: 1 };
+  const untilRetry = (): Promise<void> => Promise.reject(new Error("the append waits"));
+  await expect(wal.append({ entries, hardState }, { untilRetry })).rejects.toThrow("ENOENT");
 });
 
 test("only a want of room is a full disk, and a failed sync never is", () => {
@@ -165,6 +202,8 @@ test("only a want of room is a full disk, and a failed sync never is", () => {
     "storage_failed: cannot write f: EIO: told",
   );
   expect(syncError("f", system("ENOSPC")).code).toBe("storage_failed");
+  expect(syncError("f", system("EDQUOT"))).toBeInstanceOf(NoRoomToSyncError);
+  expect(syncError("f", system("EIO"))).not.toBeInstanceOf(NoRoomToSyncError);
   expect(storageError("write f", system("EIO")).cause).toBeInstanceOf(Error);
 });
 

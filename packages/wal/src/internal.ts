@@ -3,7 +3,13 @@ export * from "./index.ts";
 
 export { isPlainName } from "./files/disk.ts";
 export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
-export { ignorePassingDiskError, isPassingDiskError, syncNames } from "./files/failure.ts";
+export {
+  FatalDiskError,
+  ignorePassingDiskError,
+  isPassingDiskError,
+  NoRoomToSyncError,
+  syncNames,
+} from "./files/failure.ts";
 export { guardedDisk } from "./files/guarded-disk.ts";
 export { parseFileName } from "./files/name.ts";
 export { SerialQueue } from "./files/serial-queue.ts";

@@ -3,7 +3,7 @@ import { RaftError } from "@quorate/core";
 import { describe, expect, test, vi } from "vitest";
 import { sampled, sized } from "../../../scripts/suite/effort.ts";
 import { markDiverged } from "../src/files/divergence-mark.ts";
-import { isPassingDiskError } from "../src/files/failure.ts";
+import { FatalDiskError, isPassingDiskError, NoRoomToSyncError } from "../src/files/failure.ts";
 import { type DiskFile, openWal } from "../src/index.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import {
@@ -288,4 +288,44 @@ test("a failed sync of the mark of divergence does not pass", async () => {
   const disk = new MemoryDisk();
   disk.intercept = ({ kind }) => (kind === "sync-directory" ? "fail" : undefined);
   expect(await markDiverged(disk, "why").catch(isPassingDiskError)).toBe(false);
+});
+
+describe("a sync that finds no room", () => {
+  /** A log whose next sync of a file with `part` in its name fails. */
+  async function refusing(part: string) {
+    const disk = new MemoryDisk();
+    const opened = await openWal(disk, { ...walOptions, reserveBytes: 3000 });
+    disk.intercept = ({ kind, name }) => {
+      if (kind !== "sync" || !name.includes(part)) return undefined;
+      disk.intercept = undefined;
+      throw new NoRoomToSyncError("no space left", undefined);
+    };
+    const append = (bytes: number): Promise<void> =>
+      opened.wal.append({
+        entries: [{ term: 1, index: 1, kind: "command", data: new Uint8Array(bytes) }],
+        hardState: { ...opened.wal.hardState, term: 1 },
+      });
+    const unfinished = async () => (await disk.list()).filter((name) => name.endsWith(".tmp"));
+    return { ...opened, append, unfinished };
+  }
+
+  test("is a full disk for a new segment", async () => {
+    const { append, unfinished } = await refusing(".wal");
+    await expect(append(5000)).rejects.toMatchObject({ code: "disk_full" });
+    expect(await unfinished()).toEqual([]);
+    await append(5000);
+  });
+
+  test("is a full disk for a snapshot, and frees the reserve for the next one", async () => {
+    const { snapshots, reserve, unfinished } = await refusing(".snap");
+    const storing = storeSnapshot(snapshots, { term: 1, index: 1 });
+    await expect(storing).rejects.toMatchObject({ code: "disk_full" });
+    expect([reserve.isWhole, ...(await unfinished())]).toEqual([false]);
+    await storeSnapshot(snapshots, { term: 1, index: 1 });
+  });
+
+  test("ends the log if it is that of a batch", async () => {
+    const { append } = await refusing(".wal");
+    await expect(append(10)).rejects.toBeInstanceOf(FatalDiskError);
+  });
 });

@@ -4,7 +4,7 @@ import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { isPlainName, parseFileName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
-import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
+import { fatalIfGone, storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
@@ -58,13 +58,15 @@ export class NodeDisk implements Disk {
       dataCalls(),
       "readdir",
       [this.#directory, { withFileTypes: true }],
-      (error) => storageError(`list ${this.#directory}`, error),
+      (error) => fatalIfGone(storageError(`list ${this.#directory}`, error)),
     );
     return found.filter((file) => file.isFile() && isPlainName(file.name)).map((file) => file.name);
   }
 
   async create(name: string): Promise<DiskFile> {
-    return this.#open(name, "wx+", "create");
+    return this.#open(name, "wx+", "create").catch((error: unknown) => {
+      throw fatalIfGone(error);
+    });
   }
 
   async open(name: string): Promise<DiskFile> {

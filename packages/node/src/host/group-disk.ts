@@ -6,6 +6,7 @@ import { assert, ignoreError } from "@quorate/core";
 import { allEnded, type Clock, type DiskFile } from "@quorate/runtime";
 import { isPlainName } from "@quorate/wal";
 import { NodeDisk, openFile } from "../disk/disk.ts";
+import { fatalIfGone } from "../system/storage-error.ts";
 import { openLocalFile, syncLocalDirectory } from "./local-directory.ts";
 
 /** A disk is busy after this many synced writes within `busyMs`, until it makes none for `restMs`. */
@@ -91,7 +92,11 @@ export class GroupDisk extends NodeDisk {
   }
 
   override create(name: string): Promise<DiskFile> {
-    return this.#open(name, "wx+", "create").finally(this.#onChanged);
+    return this.#open(name, "wx+", "create")
+      .catch((error: unknown) => {
+        throw fatalIfGone(error);
+      })
+      .finally(this.#onChanged);
   }
 
   override open(name: string): Promise<DiskFile> {

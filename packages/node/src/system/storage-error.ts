@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { isError, messageOf, punctuated, RaftError } from "@quorate/core";
+import { FatalDiskError, NoRoomToSyncError } from "@quorate/wal";
 import { systemCode } from "./system-code.ts";
 
 /**
@@ -7,10 +8,8 @@ import { systemCode } from "./system-code.ts";
  * may pass; otherwise `storage_failed`. `doing` completes the sentence "cannot …".
  */
 export function storageError(doing: string, cause: unknown): RaftError {
-  const code = systemCode(cause);
-  const full = code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(cause);
   const message = `cannot ${doing}: ${explained(cause)}`;
-  return new RaftError(full ? "disk_full" : "storage_failed", message, { cause });
+  return new RaftError(isOutOfRoom(cause) ? "disk_full" : "storage_failed", message, { cause });
 }
 
 /**
@@ -18,7 +17,10 @@ export function storageError(doing: string, cause: unknown): RaftError {
  * dropped the pages that it could not write, and freeing space does not bring them back.
  */
 export function syncError(path: string, cause: unknown): RaftError {
-  return new RaftError("storage_failed", `cannot sync ${path}: ${explained(cause)}`, { cause });
+  const message = `cannot sync ${path}: ${explained(cause)}`;
+  return isOutOfRoom(cause)
+    ? new NoRoomToSyncError(message, cause)
+    : new RaftError("storage_failed", message, { cause });
 }
 
 /**
@@ -27,7 +29,21 @@ export function syncError(path: string, cause: unknown): RaftError {
  */
 export function unbegunSyncError(path: string, cause: unknown): RaftError {
   const message = `cannot sync ${path}: ${explained(cause)}`;
-  return new RaftError("storage_failed", message, { cause, outcome: "not-applied" });
+  return fatalIfGone(new RaftError("storage_failed", message, { cause, outcome: "not-applied" }));
+}
+
+/**
+ * Judges the `error` of a call that needs only a directory to exist, as listing it or creating a file does.
+ * If the directory is gone, the log has gone with it, and waiting would only hide that.
+ */
+export function fatalIfGone<Failure>(error: Failure): Failure | FatalDiskError {
+  const isGone = error instanceof RaftError && systemCode(error.cause) === "ENOENT";
+  return isGone ? new FatalDiskError(error, "the directory is gone") : error;
+}
+
+function isOutOfRoom(error: unknown): boolean {
+  const code = systemCode(error);
+  return code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(error);
 }
 
 const remedies: ReadonlyMap<string, string> = new Map([

@@ -2,7 +2,10 @@
 import { hasCode, RaftError } from "@quorate/core";
 import type { Disk } from "./disk.ts";
 
-/** A failure after which it is unknown what the log has on the disk. Only a restart can find that out. */
+/**
+ * A failure that no further attempt of this process can mend. Mostly it is unknown afterwards what the log
+ * has on the disk, and only a restart can find that out.
+ */
 export class FatalDiskError extends RaftError {
   /** Takes the message of `error` if that is a `storage_failed`. Otherwise `what` says what has failed. */
   constructor(error: unknown, what: string) {
@@ -11,6 +14,22 @@ export class FatalDiskError extends RaftError {
       cause: isCoded ? error.cause : error,
     });
   }
+}
+
+/**
+ * A sync of a file that has failed for want of room, as on NFS or under some quotas. Its code is not
+ * `disk_full`, since the file has lost its unsynced bytes, and more room does not bring them back.
+ */
+export class NoRoomToSyncError extends RaftError {
+  constructor(message: string, cause: unknown) {
+    super("storage_failed", message, { cause });
+  }
+}
+
+/** What `error` means for a file that is discarded after it: a sync without room is then just a full disk. */
+export function errorOfDiscarded(error: unknown): unknown {
+  if (!(error instanceof NoRoomToSyncError)) return error;
+  return new RaftError("disk_full", error.reason, { cause: error.cause });
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Disk, DiskFile } from "./disk.ts";
-import { syncNames } from "./failure.ts";
+import { errorOfDiscarded, syncNames } from "./failure.ts";
 import { temporaryName } from "./name.ts";
 import { removeFile } from "./removal.ts";
 import { closeUnneeded } from "./with-file.ts";
@@ -27,7 +27,7 @@ export async function makeFile(
     await disk.rename(temporary, name);
   } catch (error) {
     await discard(disk, file, temporary);
-    throw error;
+    throw errorOfDiscarded(error);
   }
   try {
     await syncNames(disk);

@@ -1,7 +1,7 @@
 import { assert, ignoreError, isDiskFull, RaftError, viewOf } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { Disk, DiskFile } from "../files/disk.ts";
-import { FatalDiskError, syncNames } from "../files/failure.ts";
+import { errorOfDiscarded, FatalDiskError, syncNames } from "../files/failure.ts";
 import type { FileHeader } from "../files/header.ts";
 import { temporaryName } from "../files/name.ts";
 import type { Leftovers } from "../files/removal.ts";
@@ -150,7 +150,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
       if (this.#blockStart > 0) await this.#append([this.#blocks.subarray(0, this.#blockStart)]);
       const content = { contentBytes: this.#written, checksum: this.#checksum };
       await this.#append([encodeSnapshotTrailer(content, this.#seed)]);
-      await this.#file?.sync();
+      await this.#sync();
       await this.#closeFile();
       await this.#rename();
       const stored: StoredSnapshot = { ...this.#metadata, ...content };
@@ -251,8 +251,16 @@ export class FileSnapshotWriter implements SnapshotWriter {
 
   async #syncIfDue(): Promise<void> {
     if (this.#end - this.#syncedEnd < syncBytes) return;
-    await this.#file?.sync();
+    await this.#sync();
     this.#syncedEnd = this.#end;
+  }
+
+  /** A failed sync is never repeated. If it has lacked room, `lend` frees some for the next snapshot. */
+  async #sync(): Promise<void> {
+    const syncing = this.#file?.sync().catch((error: unknown) => {
+      throw errorOfDiscarded(error);
+    });
+    if (syncing !== undefined) await this.#deps.lend(() => syncing);
   }
 
   /** Gives the file, which is complete and synced, its name. */
