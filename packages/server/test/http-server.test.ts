@@ -202,6 +202,18 @@ test("healthz fails with the replica, and readyz without a leader too", async ()
   });
 });
 
+test("readyz fails while the log cannot be written, although reads succeed", async () => {
+  const task = { peer: undefined, failureCount: 9, reason: "EROFS", forMs: 5000 };
+  http.replica.state = { failingTasks: [{ ...task, name: "compact-log" }] };
+  expect((await http.send("GET", "/readyz")).status).toBe(200);
+  http.replica.state = { failingTasks: [{ ...task, name: "write-log" }] };
+  expect(await errorOf(await http.send("GET", "/readyz"))).toMatchObject({
+    status: 503,
+    message: "the log cannot be written: EROFS",
+  });
+  expect((await http.send("GET", "/healthz")).status).toBe(200);
+});
+
 test("readyz answers what a read with the same consistency finds out", async () => {
   http.replica.readError = new RaftError("deadline_exceeded", "");
   expect(await errorOf(await http.send("GET", "/readyz"))).toEqual({

@@ -42,7 +42,7 @@ export class Readiness {
   }
 
   async #read(consistency: Consistency): Promise<HttpAnswer> {
-    const { state, leader, electionTimeoutMs, forming } = this.#replica.status();
+    const { state, leader, electionTimeoutMs, forming, failingTasks } = this.#replica.status();
     if (forming?.isLeaving === true) throw notReady("this instance is leaving its group");
     if (consistency !== "local") {
       if (forming?.waitsFor !== undefined) {
@@ -50,6 +50,9 @@ export class Readiness {
         throw new ApiError("unavailable", `this instance is ${phase}: ${waitsFor}`, { waitsFor });
       }
       if (state !== "running") throw notReady(`the replica is ${state}`);
+      // Reads go on succeeding while no write can be stored.
+      const writing = failingTasks?.find(({ name }) => name === "write-log");
+      if (writing !== undefined) throw notReady(`the log cannot be written: ${writing.reason}`);
       if (leader === none) throw notReady("no leader is known");
     }
     const timeoutMs = Math.max(timeoutMsMin, electionTimeoutMs);
