@@ -3,6 +3,7 @@ import type { Replica } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Host } from "../src/index.ts";
+import { partsOf } from "../src/open/host.ts";
 import { Cluster, found, Words, words } from "./cluster.ts";
 
 /** Hosts with `count` shards, each of which has the word "a". */
@@ -212,4 +213,18 @@ longTest("a drain and a removal wait for a long restore, unless they have a time
   const calls = [members.drain(1, { timeoutMs: 70_000 }), members.drain(1), members.remove(1)];
   const ends = await cluster.done(Promise.allSettled(calls));
   expect(ends.map(({ status }) => status)).toEqual(["rejected", "fulfilled", "fulfilled"]);
+});
+
+longTest("a host whose disk keeps failing asks for copies ever more rarely", async () => {
+  const { cluster } = await withShards(1, 1, 2);
+  const host = await cluster.start(2, { groups: () => words });
+  const submit = vi.spyOn(partsOf(host).catalog, "submit");
+  const open = vi.spyOn(cluster.disksOf(2), "open");
+  open.mockRejectedValue(new RaftError("storage_failed", "read-only file system"));
+  await cluster.done(cluster.node(1).members.add({ id: 2, address: "" }));
+  await cluster.run(200_000);
+  // The pauses last 20, 40, 80 and 160 seconds.
+  expect(submit.mock.calls.filter(([{ kind }]) => kind === "decline")).toHaveLength(4);
+  open.mockRestore();
+  await cluster.until(() => cluster.copyCounts.join() === "1,1");
 });

@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { StateMachine } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
+import { isPassingDiskError } from "@quorate/wal";
 import { diskConformance } from "@quorate/wal/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
@@ -123,6 +124,7 @@ test("a removal is finished after a crash, and logs beyond the descriptors are r
   expect(existsSync(left)).toBe(false);
   for (const name of ["a", "b", "a"]) await disks.open(name);
   await expect(disks.open("c")).rejects.toThrow("enough for 2 logs: raise the limit");
+  expect(await disks.open("c").catch(isPassingDiskError)).toBe(false);
   for (const name of ["a", "a"]) await disks.remove(name);
   await disks.open("c");
   expect((await readdir(dirname(left))).toSorted()).toEqual(["b", "c"]);

@@ -109,8 +109,9 @@ export class Copies {
       if (waitsFor === "machine") void group.review();
       else if (waitsFor === "program") this.#onUnclaimed(group, timeouts);
       else if (timeouts < waitTimeouts) continue;
-      else if (waitsFor === "disk") group.retry();
-      else if (waitsFor === "predecessor") {
+      else if (waitsFor === "disk") {
+        if (timeouts >= waitTimeouts * group.pauseFactor) group.retry();
+      } else if (waitsFor === "predecessor") {
         warnings.note("held", name, (groups) => heldBack(host, groups));
       } else if (catalog.isCurrent) {
         warnings.note("unreplaced", name, (groups) => unreplaced(host, groups));

@@ -84,6 +84,12 @@ export class HostedGroup implements GroupPlace {
   failure: Error | undefined;
   /** What it is among `waiting` for. */
   waitsFor: "program" | "replacement" | "disk" | "machine" | "predecessor" | undefined;
+  /**
+   * How many times the usual pause passes before a failed copy is tried again. A passing error may well be
+   * permanent, and each copy that is accepted and declined again is work for all hosts. So it doubles with
+   * each such copy, until one opens.
+   */
+  pauseFactor = 1;
   readonly #deps: GroupDeps;
   readonly #listeners = new Set<() => void>();
   /** The copy that `#machine`, `#open` and `failure` belong to. */
@@ -318,6 +324,7 @@ export class HostedGroup implements GroupPlace {
       this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;
     }
+    this.pauseFactor = 1;
     this.#open.replica.subscribe((event) => this.#onEvent(event));
     this.#open.follow(this.record);
     this.#tell();
@@ -402,6 +409,7 @@ export class HostedGroup implements GroupPlace {
     this.#wait(mayPass ? "disk" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.
     if (this.record?.move?.to === node || this.#is("new")) {
+      if (!this.#isUnfit && isPassingDiskError(error)) this.pauseFactor *= 2;
       this.#isUnfit = true;
       void catalog.submit({ kind: "decline", group: this.id, host }, () => this.#isUnfit);
     }

@@ -1,9 +1,9 @@
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { assert, RaftError } from "@quorate/core";
+import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import { allEnded, type Disk } from "@quorate/runtime";
-import { guardedDisk, isPlainName } from "@quorate/wal";
+import { FatalDiskError, guardedDisk, isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
@@ -89,8 +89,8 @@ export class HostDisks implements Disks {
   async open(name: string): Promise<Disk> {
     // Otherwise any log, also one that has run for long, would fail when it next needs a file.
     if (this.#opened.size >= this.#logCountMax && !this.#opened.has(name)) {
-      throw new RaftError(
-        "storage_failed",
+      throw new FatalDiskError(
+        undefined,
         `this process may have ${this.#descriptorCount} files open, which is enough for ` +
           `${this.#logCountMax} logs: raise the limit (ulimit -n, LimitNOFILE), or add hosts`,
       );
