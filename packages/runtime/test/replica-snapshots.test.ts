@@ -3,6 +3,7 @@ import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
+import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf } from "./journal.ts";
 import { DurableLedger, type DurableLedgerDisk, Ledger } from "./ledger.ts";
 
@@ -376,10 +377,10 @@ test.each([
   "on a disk with $room room, a log keeps compacted files: $keeps",
   async ({ freeBytes, keeps }) => {
     const cluster = new Cluster(1, { ...small, segmentBytes: 2048 });
-    const { disk, memory } = await cluster.start(1, new MemoryDisk(), {
-      stateMachine: new Ledger(),
-    });
+    const memory = new MemoryDisk();
+    const disk = new HoldingDisk(memory);
     disk.freeBytes = () => Promise.resolve(freeBytes);
+    await cluster.start(1, memory, { stateMachine: new Ledger(), disk });
     const rename = vi.spyOn(memory, "rename");
     await cluster.untilLed();
     for (let number = 0; number < 12; number++) {
