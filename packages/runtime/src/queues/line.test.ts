@@ -57,3 +57,10 @@ test("fail rejects the calls that wait", async () => {
   line.fail(new RaftError("closed", "the end"));
   await expect(turn).rejects.toMatchObject({ code: "closed" });
 });
+
+test("a line that has stopped lets no later call wait", async () => {
+  const { line, scope } = newLine();
+  line.hold(line.enter());
+  line.stop(new RaftError("closed", "the end"));
+  await expect(line.turn(line.enter(), scope)).rejects.toThrow("the end");
+});

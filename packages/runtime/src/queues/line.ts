@@ -21,6 +21,7 @@ export class Line {
   /** The calls that wait for their turn, by their places. */
   #waiters: Map<number, WaitQueue> | undefined;
   #refusals: Refusals | undefined;
+  #end: RaftError | undefined;
 
   /** `what` is what the first call waits for, in words that complete "waited 5000 ms for …". */
   constructor(clock: Pick<Clock, "setTimer">, what: string) {
@@ -59,6 +60,7 @@ export class Line {
     if (this.#held.length > heldCountMax && this.isBehind(place)) return this.#refuse();
     this.hold(place);
     if (!this.isBehind(place)) return;
+    if (this.#end !== undefined) throw this.#end;
     const waiters = this.#waiters?.get(place) ?? new WaitQueue();
     (this.#waiters ??= new Map()).set(place, waiters);
     await scope.until(this.#what, waiters, () => true);
@@ -102,6 +104,12 @@ export class Line {
   /** Rejects every wait for a turn with `error`. */
   fail(error: unknown): void {
     for (const waiters of this.#waiters?.values() ?? []) waiters.fail(error);
+  }
+
+  /** Like `fail`, and also rejects every later call that would have to wait. */
+  stop(error: RaftError): void {
+    this.#end = error;
+    this.fail(error);
   }
 
   #refuse(): Promise<never> {

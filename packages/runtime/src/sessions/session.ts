@@ -247,6 +247,7 @@ export class ReplicaSession implements Submitter {
   /** Fails waiting and later commands with `error`, and leaves no timer. Call this when the replica ends. */
   stop(error: RaftError): void {
     this.#end = error;
+    this.#line.stop(error);
     this.#fail(error);
     this.closing.abort();
   }

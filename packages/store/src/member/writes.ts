@@ -151,7 +151,7 @@ export class Writes {
 
   /** Fails the batches that wait for their turn with `error`. Call this when the replica ends. */
   stop(error: RaftError): void {
-    this.#line.fail(error);
+    this.#line.stop(error);
   }
 
   /**

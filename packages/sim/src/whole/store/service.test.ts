@@ -90,6 +90,10 @@ longTest("a node that closes while many writes wait for a leader leaves no timer
   await expect(simulateWhole(708_235_739_293, { service: "store" })).resolves.toBeDefined();
 });
 
+longTest("a write that begins while its node closes leaves no timer", async () => {
+  await expect(simulateWhole(262_753_661_491, { service: "store" })).resolves.toBeDefined();
+});
+
 longTest("a proposal is not late if its process is paused in the turn of the call", async () => {
   await expect(simulateWhole(583_981_127_905, { service: "store" })).resolves.toBeDefined();
 });
