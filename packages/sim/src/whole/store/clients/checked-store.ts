@@ -239,8 +239,9 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
     );
     let checkOrder: ((written: T) => void) | undefined;
     const makeInOrder = (): Promise<T> => {
-      // The calls of a member's clients have no order among one another.
-      if (this.caller === undefined) checkOrder = order?.called(this.member, write.name);
+      // The calls of a member's clients have no order among one another. Nor have they any with the calls
+      // of its application, which may first have to cross to the member's thread.
+      if (this.caller === undefined) checkOrder = order?.called(this.#calls, write.name);
       return make();
     };
     const check = (told: T | RaftError, called: Called): void => {
