@@ -56,9 +56,13 @@ test.each([
 ])("after its vote took %i ticks to sync, a candidate waits at least %i", (syncTicks, least) => {
   const node = candidate(syncTicks);
   expectTimeoutFrom(node, least);
+});
+
+test("a node whose next sync is fast has the configured timeout again", () => {
+  const node = candidate(20);
   passTimeout(node);
   expect(node.term).toBe(2);
-  expectTimeoutFrom(node, least);
+  expectTimeoutFrom(node, timeout);
 });
 
 test("a node that has only learned of a term does not campaign while that term is being synced", () => {
@@ -143,12 +147,14 @@ test("a leader that was slow to be elected checks its quorum after the configure
 });
 
 test.each([
-  ["keeps", 0, 60],
+  ["keeps", 0, 27],
   ["gives up", 1, timeout],
 ])(
   "a node %s its longer timeout if its last leader has committed %i entries",
   (_, count, least) => {
-    const node = candidate(20);
+    const node = candidate(0);
+    pass(node, 9);
+    node.step(vote(3, 1));
     const entries = [newEntry({ term: 2, index: 1 }, "no-op")];
     const append = { kind: "append-entries", from: 2, to: 1, term: 2, prev: origin } as const;
     node.step({ ...append, entries, commitIndex: count });
@@ -162,7 +168,7 @@ test.each([
 test("a copy and an image keep the longer timeout", () => {
   const node = candidate(20);
   for (const other of [node.copy(), RaftNode.fromImage(node.image())]) {
-    passTimeout(other);
+    other.campaign();
     expectTimeoutFrom(other, 60);
   }
 });

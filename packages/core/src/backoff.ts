@@ -12,7 +12,8 @@ import { type Backoff, hasCommittedInTerm, leaderOf, type RaftState } from "./st
 
 /** The backoff of a node that has seen no slow vote. */
 export const noBackoff: Backoff = {
-  leastTicks: 0,
+  forVotesTicks: 0,
+  forSyncTicks: 0,
   syncTicks: 0,
   endedTerms: undefined,
   refusals: new Map(),
@@ -56,11 +57,17 @@ export function tickBackoff(state: RaftState): void {
   if (least > before || least > state.electionTimeoutTicks) drawElectionTimeout(state);
 }
 
-/** A new term or vote has become durable. The timeout keeps the length that this sync has given it. */
+/**
+ * A new term or vote has become durable. Only this sync counts from now on, so a node whose disk has recovered
+ * does not go on waiting much longer than its rivals.
+ */
 export function noteSynced(state: RaftState): void {
   const { backoff } = state;
-  if (backoff === undefined || backoff.syncTicks === 0) return;
-  state.backoff = { ...backoff, leastTicks: leastTimeoutOf(state), syncTicks: 0 };
+  if (backoff === undefined || backoff.syncTicks + backoff.forSyncTicks === 0) return;
+  const before = leastTimeoutOf(state);
+  const forSyncTicks = Math.min(before, syncsPerElection * backoff.syncTicks);
+  state.backoff = { ...backoff, forSyncTicks, syncTicks: 0 };
+  if (leastTimeoutOf(state) < before) drawElectionTimeout(state);
 }
 
 /** The election timer has fired. If the term has no leader, this node gives up on its election. */
@@ -86,7 +93,7 @@ export function noteVote(state: RaftState, message: RequestVote | RequestVoteRes
   const needed = timeoutForVote(state, backoff, term);
   if (needed <= leastTimeoutOf(state)) return;
   // The timeout doubles again only after the longer one has proved too short as well.
-  state.backoff = { ...backoff, leastTicks: needed, syncTicks: 0, endedTerms: undefined };
+  state.backoff = { ...backoff, forVotesTicks: needed, endedTerms: undefined };
   drawElectionTimeout(state);
 }
 
@@ -103,7 +110,11 @@ function timeoutForVote(state: RaftState, { endedTerms }: Backoff, term: Term): 
 
 /** The shortest timeout of a node that has no leader. */
 function leastTimeoutOf({ options, backoff = noBackoff }: RaftState): Ticks {
-  const settled = Math.max(options.electionTimeoutTicks, backoff.leastTicks);
+  const settled = Math.max(
+    options.electionTimeoutTicks,
+    backoff.forVotesTicks,
+    backoff.forSyncTicks,
+  );
   const forSync = Math.min(syncsPerElection * backoff.syncTicks, syncGrowthMax * settled);
   return Math.max(settled, forSync);
 }

@@ -148,7 +148,8 @@ test.each(Object.entries(decisive))("fingerprint tells a different %s", (_, chan
 const temporal: Record<string, Change> = {
   electionElapsedTicks: (state) => (state.electionElapsedTicks += 1),
   electionTimeoutTicks: (state) => (state.electionTimeoutTicks += 1),
-  leastTicks: (state) => (state.backoff = { ...noBackoff, leastTicks: 30 }),
+  forVotesTicks: (state) => (state.backoff = { ...noBackoff, forVotesTicks: 30 }),
+  forSyncTicks: (state) => (state.backoff = { ...noBackoff, forSyncTicks: 30 }),
   syncTicks: (state) => (state.backoff = { ...noBackoff, syncTicks: 1 }),
   endedTerms: (state) => (state.backoff = { ...noBackoff, endedTerms: { first: 1, last: 1 } }),
   refusals: (state) => (state.backoff = { ...noBackoff, refusals: new Map([[2, 1]]) }),

@@ -303,9 +303,10 @@ function timeText(state: RaftState, name: Namer): string {
 
 function backoffText({ backoff }: RaftState, name: Namer): string {
   if (backoff === undefined) return "";
-  const { leastTicks, syncTicks, endedTerms, refusals } = backoff;
+  const { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals } = backoff;
   const ended = `${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
-  return `${leastTicks}/${syncTicks}/${ended}/${byName(refusals, name, (term) => `:${term}`)}`;
+  const ticks = `${forVotesTicks}/${forSyncTicks}/${syncTicks}`;
+  return `${ticks}/${ended}/${byName(refusals, name, (term) => `:${term}`)}`;
 }
 
 /**

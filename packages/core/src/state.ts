@@ -144,8 +144,10 @@ export interface Doubt {
 
 /** How much longer a node without a leader waits between campaigns. It is never changed. @internal */
 export interface Backoff {
-  /** The shortest election timeout that earlier syncs and late votes call for, or 0. */
-  readonly leastTicks: Ticks;
+  /** The shortest election timeout that late votes call for, or 0. */
+  readonly forVotesTicks: Ticks;
+  /** The shortest election timeout that the last sync of a term or vote calls for, or 0. */
+  readonly forSyncTicks: Ticks;
   /** For how long the present term or vote has waited for the disk, or 0 if both are durable. */
   readonly syncTicks: Ticks;
   /** The terms whose elections this node's timer has ended, since a vote last lengthened the timeout. */

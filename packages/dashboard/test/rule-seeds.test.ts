@@ -11,7 +11,7 @@ import { StepCollector } from "./step-collector.ts";
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 /** The first four runs together meet every rule that is checked. */
-const seeds = sized([2, 3, 9, 13], [1, 2, 3, 4, 5, 9, 13, 101, 104], upTo(200));
+const seeds = sized([2, 3, 9, 73], [1, 2, 3, 4, 5, 9, 73, 101, 104], upTo(200));
 
 /** The answers that a rule says will be sent, and those that it leaves open. */
 const promised: Readonly<Record<string, string>> = {

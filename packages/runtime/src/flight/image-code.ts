@@ -78,7 +78,8 @@ function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
     }
   }
   if (backoff !== undefined) {
-    stream.number(backoff.leastTicks);
+    stream.number(backoff.forVotesTicks);
+    stream.number(backoff.forSyncTicks);
     stream.number(backoff.syncTicks);
     stream.number(backoff.endedTerms?.first ?? none);
     stream.number(backoff.endedTerms?.last ?? none);
@@ -106,11 +107,15 @@ function readDoubt(stream: FlightReader): NodeImage["doubt"] {
 }
 
 function readBackoff(stream: FlightReader): NodeImage["backoff"] {
-  const [leastTicks, syncTicks] = [stream.number(), stream.number()];
+  const [forVotesTicks, forSyncTicks, syncTicks] = [
+    stream.number(),
+    stream.number(),
+    stream.number(),
+  ];
   const [first, last] = [stream.number(), stream.number()];
   const endedTerms = first === none ? undefined : { first, last };
   const refusals = new Map(stream.list(() => [stream.number(), stream.number()] as const));
-  return { leastTicks, syncTicks, endedTerms, refusals };
+  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals };
 }
 
 /** The numeric fields, in the order in which they are written. */
