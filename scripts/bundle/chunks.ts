@@ -15,7 +15,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(time\/(all-ended|scope|context)|call-queue|queues\/line|sequence-window|network\/names|model\/keys)\./,
+    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys)\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":

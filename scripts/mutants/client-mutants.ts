@@ -231,8 +231,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/forwarding.ts",
-        find: "term >= currentTerm",
-        replace: "term >= currentTerm - 1",
+        find: "term >= ownTerm",
+        replace: "term >= ownTerm - 1",
       },
     ],
     why: "A leader that has restarted carries out a request that it took in its last term before.",

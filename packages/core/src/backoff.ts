@@ -58,8 +58,8 @@ export function tickBackoff(state: RaftState): void {
 }
 
 /**
- * A new term or vote has become durable. Only this sync counts from now on, so a node whose disk has recovered
- * does not go on waiting much longer than its rivals.
+ * A new term or vote has become durable. Only this sync counts from now on, so a node whose disk has
+ * recovered does not go on waiting much longer than its rivals.
  */
 export function noteSynced(state: RaftState): void {
   const { backoff } = state;

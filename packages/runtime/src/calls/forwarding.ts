@@ -58,8 +58,8 @@ export class Forwarding {
    * of this replica has taken the request already. The refusal cannot mislead the sender then, which gave up
    * all its requests to that run when it lost the connection.
    */
-  refusalOfTerm(term: Term | undefined, currentTerm: Term): RaftError | undefined {
-    if (term === undefined || term >= currentTerm) return undefined;
+  refusalOfTerm(term: Term | undefined, ownTerm: Term): RaftError | undefined {
+    if (term === undefined || term >= ownTerm) return undefined;
     return new RaftError("not_leader", `the request was meant for the leader of term ${term}`);
   }
 
