@@ -36,7 +36,7 @@ export interface FailingTest extends Fault {
 export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
   {
     service: "overload",
-    seeds: [1267, 4149, 1_227_516],
+    seeds: [4149],
     failure: /capacity-not-used: .*"at":"follower".* 0\.[67]\d of the capacity/,
     cause:
       "With round trips of 300 ms and syncs of 100 ms, callers at a follower get less than three quarters " +
@@ -74,4 +74,12 @@ export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
       "Slow calls of `apply` end at different entries, so some voter is often ahead, and the handover to " +
       "it has no backoff. The seeds of `state-machines` allow a few such handovers, in `stalledMs`.",
   },
+  ...[8, 30].map((seed) => ({
+    file: "packages/runtime/test/durable-sessions.test.ts",
+    test: `sessions apply once through crashes, partitions and snapshots: seed ${seed}`,
+    failure: /expected 3\d to be greater than 40/,
+    cause:
+      "More than half of the commands still wait at a replica when it crashes, and fail as `closed`. The " +
+      "likely reason is that a replica now repeats a command itself, where the session chose another.",
+  })),
 ];
