@@ -232,7 +232,7 @@ export const writeMutants: readonly Mutant[] = [
       {
         file: "packages/runtime/src/calls/forwarding.ts",
         find: "term >= ownTerm",
-        replace: "term >= ownTerm - 1",
+        replace: "term >= 0",
       },
     ],
     why: "A leader that has restarted carries out a request that it took in its last term before.",
