@@ -6,9 +6,18 @@ export type { BufferPort } from "./api/buffers.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";
+export {
+  blockedPeerHint,
+  errorOfPeer,
+  namesWrongRecipient,
+  nodeWithOtherLog,
+  noMemory,
+  subcodeOfPeer,
+} from "./api/peer-texts.ts";
 export { isPromiseLike } from "./api/state-machine.ts";
 export { shortListOf, statusShape } from "./api/status-shape.ts";
 export type { FormatStatus } from "./api/status.ts";
+export { type Subcode, subcodeOf, withSubcode } from "./api/subcode.ts";
 export { encodeReply, methods } from "./calls/calls.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { backUpTo } from "./disk/backups.ts";
@@ -55,7 +64,6 @@ export {
   type LinkHealth,
   pieceBytesMax,
   probeBytesMin,
-  blockedPeerHint,
 } from "./network/link-probe.ts";
 export { frameBytesMaxDefault, requiredFrameBytes } from "./options/frames.ts";
 export { Names } from "./network/names.ts";
@@ -118,7 +126,7 @@ export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue, leftShareMin } from "./queues/call-queue.ts";
 export { Line } from "./queues/line.ts";
 export type { SharedPath } from "./queues/window.ts";
-export { isMemoryRefusal, noMemory, overloadError, Refusals } from "./time/refusals.ts";
+export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";

@@ -1,5 +1,11 @@
 import type { Entry } from "@quorate/core";
-import { exactlyOnce, explain, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
+import {
+  exactlyOnce,
+  explain,
+  type MemorySnapshots,
+  type StateMachine,
+  subcodeOf,
+} from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, type Watched } from "./cluster.ts";
@@ -74,6 +80,14 @@ test.each([
   const { cluster, member } = await alone(machine, { stateMachine: wrap(machine) });
   await cluster.write(member, "a");
   expect(await cluster.read(member)).toEqual(["a"]);
+  await cluster.close();
+});
+
+test("a refusal for lack of memory has its subcode at the leader and at a follower", async () => {
+  const cluster = await Cluster.ready(3, { memoryBytesMax: 20_000 });
+  for (const member of [cluster.leader, ...cluster.followers]) {
+    expect(subcodeOf((await fill(cluster, member)).error)).toBe("no_memory");
+  }
   await cluster.close();
 });
 

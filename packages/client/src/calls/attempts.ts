@@ -4,8 +4,8 @@ import {
   backoffMs,
   type CallOptions,
   leftShareMin,
-  isMemoryRefusal,
   type Scope,
+  subcodeOfPeer,
   whenAborted,
 } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
@@ -213,7 +213,8 @@ export class RequestAttempts {
     const isCutShort = error.code === "no_answer" && this.#scope.isOverdue(1);
     if (isCutShort && this.#failed !== undefined) return;
     const isWrite = request.isRepeatable === true && !isRead(request) && request.lane !== "urgent";
-    this.#isBusy = isWrite && error.code === "busy" && !isMemoryRefusal(error.code, error.message);
+    const lacksMemory = subcodeOfPeer(error.code, error.message) === "no_memory";
+    this.#isBusy = isWrite && error.code === "busy" && !lacksMemory;
     // A request to a stopping node may be cut off, and then its outcome is unknown.
     const isLeaving = error.code === "closed" || error.code === "removed";
     const isNamed = error.message.startsWith(endpoint.origin);

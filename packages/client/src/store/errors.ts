@@ -1,4 +1,5 @@
 import { type ErrorCode, isErrorCode, RaftError } from "@quorate/core";
+import { errorOfPeer } from "@quorate/runtime";
 import { CompactedError } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 
@@ -40,7 +41,7 @@ function translate(cause: ApiError): RaftError {
   }
   const known = isErrorCode(code) ? code : codes.get(code);
   const fallback = outcome === "unknown" ? "deadline_exceeded" : "unavailable";
-  return new RaftError(known ?? fallback, message, { outcome, cause });
+  return errorOfPeer(known ?? fallback, message, { outcome, cause });
 }
 
 /** The error of a call to a store that is closed. */

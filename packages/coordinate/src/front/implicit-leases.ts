@@ -1,5 +1,5 @@
 import { ignoreError, RaftError } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
+import { type Clock, subcodeOf } from "@quorate/runtime";
 import type { ByteString, RawStore } from "@quorate/store";
 
 /** How often a group that has refused is asked again, in milliseconds. It may be upgraded meanwhile. */
@@ -39,7 +39,7 @@ export class ImplicitLeaseSupport {
    */
   wasRefused(error: unknown, isNamed = false): boolean {
     if (!(error instanceof RaftError)) return false;
-    const isUnknownField = error.code === "invalid_argument" && error.reason.includes("ttlMs");
+    const isUnknownField = subcodeOf(error) === "unknown_ttl";
     if (!isUnknownField && error.code !== "unsupported_version") return false;
     this.#askedAt = this.#clock.now();
     return isNamed || error.outcome === "not-applied";

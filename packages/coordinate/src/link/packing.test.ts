@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { subcodeOf, withSubcode } from "@quorate/runtime";
 import { AccessError, CompactedError, operationCountMax } from "@quorate/store";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -93,6 +94,11 @@ test("the cause of an error keeps its name, its code and its stack, even in a ci
   const { name, message, stack } = cause;
   expect(copy?.cause).toMatchObject({ name, message, stack, code: "ENOSPC" });
   expect(copy?.cause).not.toHaveProperty("socket");
+});
+
+test("an error keeps its subcode", () => {
+  const errors = [withSubcode("no_memory", new RaftError("busy", "a")), new RaftError("busy", "a")];
+  expect(crossed(...errors).map(subcodeOf)).toEqual(["no_memory", undefined]);
 });
 
 test("inherited fields and the getters of a class arrive as fields", () => {

@@ -2,6 +2,7 @@
 // A flat list of primitive values takes a tenth of that, and fits any channel. Packing also copies a
 // call's arguments at once, and unpacking creates objects of the receiver's realm, which Jest needs.
 import { isError, type Presentation, presentationOf, presented, RaftError } from "@quorate/core";
+import { type Subcode, subcodeOf, withSubcode } from "@quorate/runtime";
 import {
   AccessError,
   type AccessErrorCode,
@@ -290,10 +291,11 @@ export class Unpacker {
 
 /** An error as plain data, from which the other side of a link creates an error of the same class. */
 type ErrorFields = { readonly cause?: unknown } & (
-  | ({ readonly kind: "raft"; readonly presentation: Presentation | undefined } & Pick<
-      RaftError,
-      "code" | "reason" | "leader" | "outcome"
-    >)
+  | ({
+      readonly kind: "raft";
+      readonly subcode: Subcode | undefined;
+      readonly presentation: Presentation | undefined;
+    } & Pick<RaftError, "code" | "reason" | "leader" | "outcome">)
   | ({ readonly kind: "compacted" } & Pick<CompactedError, "compactedRevision" | "wasRestored">)
   | { readonly kind: "access"; readonly flaw: AccessErrorCode }
   /** `own` has the other fields with primitive values, such as the `code` of a system error. */
@@ -321,7 +323,8 @@ function ownFieldsOf(error: Error): ErrorFields {
   }
   if (error instanceof RaftError) {
     const { code, reason, leader, outcome } = error;
-    return { kind: "raft", code, reason, leader, outcome, presentation: presentationOf(error) };
+    const hidden = { subcode: subcodeOf(error), presentation: presentationOf(error) };
+    return { kind: "raft", code, reason, leader, outcome, ...hidden };
   }
   const own = Object.fromEntries(Object.entries(error).filter(([, value]) => isPrimitive(value)));
   return { kind: "other", own, name: error.name, message: error.message, stack: error.stack ?? "" };
@@ -336,8 +339,9 @@ function errorOf(fields: ErrorFields): Error {
     return new CompactedError(fields.compactedRevision, fields.wasRestored);
   }
   if (fields.kind === "raft") {
-    const { code, reason, leader, outcome, presentation } = fields;
-    return presented(new RaftError(code, reason, { leader, outcome, ...options }), presentation);
+    const { code, reason, leader, outcome, subcode, presentation } = fields;
+    const error = new RaftError(code, reason, { leader, outcome, ...options });
+    return presented(withSubcode(subcode, error), presentation);
   }
   const { own, name, message, stack } = fields;
   const error = Object.assign(new Error(message, options), own, { stack });

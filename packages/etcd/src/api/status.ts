@@ -1,5 +1,5 @@
 import { type ErrorCode, messageOf, RaftError } from "@quorate/core";
-import { isMemoryRefusal } from "@quorate/runtime";
+import { subcodeOf } from "@quorate/runtime";
 import { AccessError, type AccessErrorCode } from "@quorate/store";
 import { Code, EtcdError, etcdError, type EtcdErrorName } from "./errors.ts";
 
@@ -63,7 +63,7 @@ export function statusOf(thrown: unknown): EtcdError {
     return new EtcdError(Code.internal, messageOf(thrown));
   }
   // The words "too many requests" would hide the cause, and what helps.
-  if (isMemoryRefusal(thrown.code, thrown.reason)) {
+  if (subcodeOf(thrown) === "no_memory") {
     return new EtcdError(Code.resourceExhausted, `etcdserver: ${thrown.reason}`);
   }
   const name = byCode[thrown.code];

@@ -1,6 +1,6 @@
 // The advice of a replica, put right for a host: that has no command line, and places its copies itself.
 import { type NodeId, none, presentationOf, presented, RaftError } from "@quorate/core";
-import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import { type Finding, nodeWithOtherLog, type ReplicaStatus } from "@quorate/runtime";
 
 /** How a host that cannot go on with its data is replaced. `old` stands for its id. */
 function replacement(old: string): string {
@@ -56,10 +56,9 @@ export function errorForHosts<Thrown>(error: Thrown): Thrown | RaftError {
 export function emptiedHosts({ id, last, apart, peers }: ReplicaStatus): NodeId[] {
   const isRefusedFounder = apart.some(({ origin }) => origin?.founders.includes(id));
   if (last.index === none && isRefusedFounder) return [id];
-  const named = peers.flatMap(({ connected, lostReason = "" }) => {
-    const [, host] =
-      /node (\d+) has a different log from the one it had before/.exec(lostReason) ?? [];
-    return connected || host === undefined ? [] : [Number(host)];
+  const named = peers.flatMap(({ connected, lostReason }) => {
+    const host = nodeWithOtherLog(lostReason);
+    return connected || host === undefined ? [] : [host];
   });
   return [...new Set(named)];
 }

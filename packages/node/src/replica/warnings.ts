@@ -15,6 +15,7 @@ import {
   type Finding,
   type FindingCode,
   findingKey,
+  namesWrongRecipient,
   type Replica,
   type ReplicaEvent,
   type ReplicaStatus,
@@ -284,5 +285,5 @@ function warningOf(finding: Finding, code: ErrorCode, cause?: unknown): RaftErro
 }
 
 function textOf({ message, remedy }: Finding): string {
-  return `${message} ${message.includes("wrong_recipient") ? idsRemedy : remedy}`.trimEnd();
+  return `${message} ${namesWrongRecipient(message) ? idsRemedy : remedy}`.trimEnd();
 }

@@ -1,6 +1,6 @@
 import { none } from "@quorate/core";
 import { expect, test } from "vitest";
-import { noMemory } from "../time/refusals.ts";
+import { noMemory } from "../api/peer-texts.ts";
 import {
   Admission,
   type AdmissionDeps,

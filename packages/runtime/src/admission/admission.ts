@@ -11,7 +11,7 @@ import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
 import type { BatchSize } from "../state/batch-size.ts";
 import type { ApplyCalls } from "../state/pace.ts";
-import { isMemoryRefusal } from "../time/refusals.ts";
+import { subcodeOfPeer } from "../api/peer-texts.ts";
 import { HeldCommands, type Hold, type Queued } from "./held.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 import { Window, type WindowTimes } from "./window.ts";
@@ -255,7 +255,7 @@ export class Admission<Command extends Candidate> {
     if (!result.ok && result.code === "busy") {
       this.#unrefusedMs = 0;
       // Sending less does not cure a lack of memory.
-      if (!isMemoryRefusal(result.code, result.message)) this.window?.onRefused();
+      if (subcodeOfPeer(result.code, result.message) !== "no_memory") this.window?.onRefused();
     }
     this.window?.onDone(result.requestId, this.#isOverloaded());
   }

@@ -7,13 +7,14 @@ import {
   type RaftNode,
 } from "@quorate/core";
 import type { SnapshotStore } from "@quorate/wal";
+import { noMemory } from "../api/peer-texts.ts";
 import type { MemoryUse } from "../api/status.ts";
 import type { CompleteMemoryOptions } from "../options/memory.ts";
 import type { Shortening, Snapshotter } from "../snapshots/snapshotter.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import type { Clock } from "../api/ports.ts";
+import { withSubcode } from "../api/subcode.ts";
 import { guarded } from "../time/guarded.ts";
-import { noMemory } from "../time/refusals.ts";
 
 /** The limit on memory, and the state machine that it applies to. */
 export interface MemoryGuardOptions extends CompleteMemoryOptions {
@@ -199,7 +200,7 @@ export class MemoryGuard {
   delay(): RaftError {
     const shortening = this.#parts.snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
-    return new RaftError("busy", `${noMemory} yet: ${this.#sizes()}, and ${cause}`);
+    return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
 
   /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
@@ -217,7 +218,7 @@ export class MemoryGuard {
       stateMachine.snapshots === undefined
         ? "give the state machine snapshots, without which the log only grows"
         : "delete data that you no longer need";
-    return new RaftError("busy", `${noMemory}: ${cause}; ${remedy}, or give the nodes more memory`);
+    return memoryError(`${noMemory}: ${cause}; ${remedy}, or give the nodes more memory`);
   }
 
   #sizes(): string {
@@ -288,4 +289,8 @@ export class MemoryGuard {
     const laterBytes = this.#parts.snapshotter.bytesAfter(newest?.snapshot.index ?? none);
     return (newest?.contentBytes ?? 0) + laterBytes;
   }
+}
+
+function memoryError(reason: string): RaftError {
+  return withSubcode("no_memory", new RaftError("busy", reason));
 }

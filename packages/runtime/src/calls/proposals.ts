@@ -26,6 +26,7 @@ import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import type { CoreOf } from "../api/core.ts";
+import { errorOfPeer } from "../api/peer-texts.ts";
 
 /** How long refused commands wait. */
 export interface ProposalLimits {
@@ -221,7 +222,7 @@ export class Proposals {
       this.#settle(proposal, { index: result.index, result: result.result });
       return;
     }
-    const error = new RaftError(result.code, result.message, { leader: result.leader });
+    const error = errorOfPeer(result.code, result.message, { leader: result.leader });
     if (retryable.has(result.code)) {
       proposal.lastRefusal = error;
       this.#takeBack(proposal);

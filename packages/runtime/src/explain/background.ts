@@ -1,6 +1,7 @@
 import { none, punctuated } from "@quorate/core";
 import type { FailingTask, TaskName } from "../api/background.ts";
 import type { Finding, FindingCode } from "../api/finding.ts";
+import { beginsWithCode, pinWait } from "../api/peer-texts.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { contactOf, counted, span } from "./words.ts";
 
@@ -107,12 +108,12 @@ function isExplained(
     return status.leader === none || codes.some((code) => standstills.has(code));
   }
   if (failureCount === 0) {
-    if (reason.startsWith("`pin`")) return codes.includes("apply_stalled");
+    if (reason === pinWait) return codes.includes("apply_stalled");
     return codes.includes("disk_stuck") || codes.includes("thread_pool_full");
   }
-  if (peer === undefined) return reason.startsWith("disk_full") && codes.includes("disk_full");
+  if (peer === undefined) return beginsWithCode(reason, "disk_full") && codes.includes("disk_full");
   // A busy receiver is restoring an earlier snapshot, and says so itself if that takes too long.
-  return reason.startsWith("busy") || contactOf(status, peer)?.connected !== true;
+  return beginsWithCode(reason, "busy") || contactOf(status, peer)?.connected !== true;
 }
 
 function findingOf(

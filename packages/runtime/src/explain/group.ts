@@ -6,7 +6,6 @@ import {
   counted,
   joinRemedy,
   majoritiesOf,
-  namesRefusal,
   nodes,
   refusalRemedy,
   shortOrigin,
@@ -15,6 +14,7 @@ import {
 import { type Finding, findingKey, type FindingCode, ranked } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import type { GroupOrigin } from "../api/observations.ts";
+import { namesRefusal } from "../api/peer-texts.ts";
 
 /** What one node reported about itself, reduced to what an overview of the group needs. */
 export interface GroupStatus extends Pick<

@@ -5,6 +5,7 @@ import { explainStateMachine } from "./state-machine.ts";
 import { explainThreadPool } from "./thread-pool.ts";
 import { contactOf, counted, nodes, spareVoters, span, votersIn } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
+import { beginsWithCode, namesOtherHistory } from "../api/peer-texts.ts";
 
 /** Why a replica has ended; undefined if it has not. */
 export function explainEnd({ id, state, failure }: ReplicaStatus): Finding | undefined {
@@ -39,23 +40,23 @@ export function explainEnd({ id, state, failure }: ReplicaStatus): Finding | und
 }
 
 function remedyOf(id: NodeId, failure = ""): string {
-  if (failure.includes("different histories")) {
+  if (namesOtherHistory(failure)) {
     return (
       `A disk was lost and came back under its old id, or two groups were mixed. Keep the directory of ` +
       `node ${id}: what it has may be missing in the group. Compare the two with quorate log inspect, and ` +
       `then replace node ${id}.`
     );
   }
-  if (failure.startsWith("diverged")) {
+  if (beginsWithCode(failure, "diverged")) {
     return (
       `Its state machine is not deterministic, or its memory or disk is damaged: replace node ${id}, ` +
       `and compare the states before you trust either.`
     );
   }
-  if (failure.startsWith("log_lost")) {
+  if (beginsWithCode(failure, "log_lost")) {
     return `Its disk lost writes, or was put back to an older state: replace node ${id}.`;
   }
-  if (failure.startsWith("invalid_change")) {
+  if (beginsWithCode(failure, "invalid_change")) {
     return (
       `It was first started with other members than its group: replace node ${id} with one that has a new ` +
       `id and an empty data directory, and that joins.`

@@ -1,6 +1,7 @@
 import { type ConfState, membersOf, type NodeId, quorum } from "@quorate/core";
 import type { InstanceView } from "../api/forming.ts";
 import type { PeerContact } from "../api/observations.ts";
+import { namesRefusal } from "../api/peer-texts.ts";
 import type { ReplicaStatus, SnapshotSending } from "../api/status.ts";
 import { sizeAdvice } from "../options/frames.ts";
 import { usualSilenceMs } from "../time/idle.ts";
@@ -71,14 +72,6 @@ export function contactOf({ peers }: ReplicaStatus, peer: NodeId): PeerContact |
 export function lost({ forMs, lostReason }: PeerContact): string {
   const why = lostReason === undefined ? "" : `: ${lostReason}`;
   return `not connected for ${span(forMs)}${why}`;
-}
-
-/**
- * Whether `text` gives a refusal as the reason for a missing connection. Both nodes then run and reach
- * each other. A status has that reason only as text, which begins with the code of the error.
- */
-export function namesRefusal(text = ""): boolean {
-  return /(?:^|: )(?:wrong_identity|unauthenticated|unsupported_version): /.test(text);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type ConfState, isMember, membersOf, type NodeId } from "@quorate/core";
 import type { PeerContact } from "../api/observations.ts";
+import { namesBlockedPeer } from "../api/peer-texts.ts";
 import type { Clock } from "../api/ports.ts";
-import { blockedPeerHint } from "./link-probe.ts";
 
 /** A node that this one is, was, or tries to be connected to. */
 interface Contact {
@@ -40,8 +40,7 @@ export class Contacts {
 
   /** Whether `peer` is connected, or its system still accepts connections for it. */
   seemsRunning(peer: NodeId): boolean {
-    const reason = this.#contacts.get(peer)?.lostReason ?? "";
-    return this.isConnected(peer) || reason.includes(blockedPeerHint);
+    return this.isConnected(peer) || namesBlockedPeer(this.#contacts.get(peer)?.lostReason);
   }
 
   /** For how long nothing has arrived from `peer`, in milliseconds; `Infinity` if nothing ever has. */

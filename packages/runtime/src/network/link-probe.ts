@@ -122,9 +122,3 @@ export class LinkProbe {
     return this.#isNarrow && isIdle && nowMs >= this.#narrowUntilMs ? "worth-a-try" : "works";
   }
 }
-
-/**
- * Part of the reason for a failed attempt to connect, if the peer's system accepted the connection and
- * nothing answered. This is how a replica tells a blocked process from one that has ended.
- */
-export const blockedPeerHint = "the peer's process may be blocked";

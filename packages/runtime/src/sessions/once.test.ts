@@ -2,7 +2,7 @@ import { at, newEntry, RaftError } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import { noMemory } from "../time/refusals.ts";
+import { noMemory } from "../api/peer-texts.ts";
 import { decodeSessionCommand } from "./command.ts";
 import { exactlyOnce } from "./exactly-once.ts";
 import { proposeWithKey } from "./once.ts";

@@ -1,10 +1,11 @@
 import { ignoreError, RaftError } from "@quorate/core";
+import { subcodeOfPeer } from "../api/peer-texts.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions } from "../api/replica.ts";
+import { subcodeOf } from "../api/subcode.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { invalid } from "../options/call.ts";
-import { isMemoryRefusal } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { encodeSessionCommand, stampOf } from "./command.ts";
 import { onceKeyBytesMax } from "./limits.ts";
@@ -113,7 +114,8 @@ async function closeSession(submitter: Submitter, session: number, scope: Scope)
 
 function lacksMemory(error: unknown): boolean {
   if (!(error instanceof RaftError) || error.outcome !== "not-applied") return false;
-  return isMemoryRefusal(error.code, error.reason);
+  // A user's proposer may stand for a replica in another process, and create the error anew.
+  return (subcodeOf(error) ?? subcodeOfPeer(error.code, error.reason)) === "no_memory";
 }
 
 /**

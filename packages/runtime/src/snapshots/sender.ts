@@ -30,6 +30,7 @@ import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
+import { pinWait } from "../api/peer-texts.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
 /** What the sender of snapshots works with. */
@@ -325,7 +326,7 @@ export class SnapshotSender {
     const task = this.#deps.background.task("send-snapshot", peer);
     const watch: Watch = (what, step) => task.watch(what, this.#options.snapshotStallMs, step);
     const pinning = orFailed(() => snapshots.pin());
-    const pinned = await watch("`pin` to return", pinning);
+    const pinned = await watch(pinWait, pinning);
     const pause = async (): Promise<void> => {
       await new Promise<void>((resolve) => this.#deps.clock.defer(resolve));
       if (!isWanted()) throw new RaftError("closed", "the snapshot is no longer being sent");

@@ -1,9 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 
-/** How the message of every refusal for lack of memory begins. */
-export const noMemory = "there is no memory for this command";
-
 /** How long a refusal is delayed at most, in milliseconds. */
 const delayMs = 10;
 
@@ -39,9 +36,4 @@ export class Refusals {
       });
     }));
   }
-}
-
-/** Whether a command was refused with this `code` and `reason` because the leader lacks memory. */
-export function isMemoryRefusal(code: string, reason: string): boolean {
-  return code === "busy" && reason.startsWith(noMemory);
 }

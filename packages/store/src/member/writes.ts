@@ -1,5 +1,12 @@
 import { at, RaftError } from "@quorate/core";
-import { type AppliedOnce, checkCallOptions, Envelope, Line, Scope } from "@quorate/runtime";
+import {
+  type AppliedOnce,
+  checkCallOptions,
+  Envelope,
+  Line,
+  Scope,
+  subcodeOf,
+} from "@quorate/runtime";
 import {
   checkStep,
   formatOf,
@@ -330,7 +337,11 @@ function keepsValue(step: Step): boolean {
 }
 
 function isMemoryRefusal(error: unknown): boolean {
-  return error instanceof RaftError && error.code === "busy" && error.outcome === "not-applied";
+  return (
+    error instanceof RaftError &&
+    error.outcome === "not-applied" &&
+    subcodeOf(error) === "no_memory"
+  );
 }
 
 /** Puts a reading of the clock, at most 49 bytes, before a command's steps, and gives it that format. */

@@ -1,0 +1,26 @@
+import { RaftError } from "@quorate/core";
+
+/**
+ * What tells an error from others with the same code, where Quorate itself reacts to the difference. It is
+ * not published, and neither frames nor HTTP have a field for it: `errorOfPeer` supplies it for those.
+ */
+export type Subcode =
+  /** With `busy`: the leader lacks memory for the command. Sending less does not help. */
+  | "no_memory"
+  /** With `invalid_argument`: a server does not accept the `ttlMs` of a put. */
+  | "unknown_ttl";
+
+/** All copies of the library in a process use the same key. */
+const key: unique symbol = Symbol.for("quorate.subcode");
+
+/** Attaches `subcode` to `error` as a hidden property, and returns the error. */
+export function withSubcode(subcode: Subcode | undefined, error: RaftError): RaftError {
+  return subcode === undefined ? error : Object.defineProperty(error, key, { value: subcode });
+}
+
+/** What `withSubcode` has attached to `error`, if anything. */
+export function subcodeOf(error: unknown): Subcode | undefined {
+  if (!(error instanceof RaftError)) return undefined;
+  const holder: RaftError & { readonly [key]?: Subcode } = error;
+  return holder[key];
+}
