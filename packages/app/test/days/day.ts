@@ -1,0 +1,128 @@
+// What an ordinary day consists of. docs/internals/ordinary-days.md explains the check.
+
+/** The machines and links of a day. All members have the same. */
+export interface Equipment {
+  readonly roundTripMs: number;
+  /** The rate of the link between two members, in each direction. */
+  readonly linkMbitPerSecond: number;
+  readonly syncMs: number;
+  readonly diskMBPerSecond: number;
+  /** What each call of `apply` costs, and what each of its commands adds. A store ignores both. */
+  readonly callMs: number;
+  readonly commandMs: number;
+  /** Whether `apply` blocks the event loop for that time. */
+  readonly blocks?: boolean;
+  /** What a call of `apply` costs in addition if it has a slow command. It never blocks for that. */
+  readonly slowMs?: number;
+  /** For how long a process may run in each period of 100 ms. Other work of the process uses it all up. */
+  readonly quotaMs?: number;
+}
+
+/** How the calls of a load arrive. */
+export type Arrival =
+  /** At random moments, whatever becomes of earlier calls. */
+  | { readonly kind: "steady"; readonly perSecond: number }
+  /** From callers that each wait for one call before they make the next. */
+  | { readonly kind: "loop"; readonly callerCount: number }
+  /** All at once. */
+  | { readonly kind: "burst" };
+
+/** Calls of one kind. */
+export type Load = Arrival & {
+  readonly count: number;
+  readonly bytes: number;
+  readonly timeoutMs: number;
+  /** Where the calls are made. The roles are those at the start of the phase. */
+  readonly at: "leader" | "follower" | "all";
+  /** How long after the start of its phase the load begins. */
+  readonly afterMs?: number;
+  /** Whether its commands are slow on all members. */
+  readonly isSlow?: boolean;
+  /** Whether its timeout may be too short for any group, so that its failures say nothing about the day. */
+  readonly isHasty?: boolean;
+  /** Whether none of its calls may fail, even if the releases need more time, or fail too. */
+  readonly mustSucceed?: boolean;
+};
+
+/** Something that may fail the calls which meet it. */
+export interface Incident {
+  /**
+   * A member is closed or killed, and starts again. Or one of its links is silent, and then delivers what
+   * it has held. Or that link loses its connections, and what was on its way.
+   */
+  readonly kind: "close" | "kill" | "silence" | "cut";
+  readonly at: "leader" | "follower";
+  readonly afterMs: number;
+  readonly forMs: number;
+}
+
+/** Loads that run side by side. The phase ends when all their calls have ended. */
+export interface Phase {
+  /** How long the group is idle before the phase. */
+  readonly idleMs: number;
+  readonly loads: readonly Load[];
+  readonly incident?: Incident;
+}
+
+/** A day in the life of a group that is well. */
+export interface Day extends Equipment {
+  /** Decides the arrivals, the jitter and the random numbers of the members. */
+  readonly seed: number;
+  /** What the members run, and so what a call is: `propose`, that of a session or a shard, or `put`. */
+  readonly service: "replica" | "sessions" | "store" | "hosts";
+  readonly memberCount: number;
+  /** How many groups hosts run. */
+  readonly shardCount?: number;
+  /** The priorities of the members from 1 on, in descending order. */
+  readonly priorities?: readonly number[];
+  readonly phases: readonly Phase[];
+}
+
+/** How long a single small write at the leader of an idle group takes, without jitter. */
+export function roundMsOf(day: Omit<Day, "phases">): number {
+  const applyMs = day.service === "store" ? 0 : day.callMs + day.commandMs;
+  return (day.memberCount > 1 ? day.roundTripMs : 0) + day.syncMs + applyMs;
+}
+
+/** The group and its equipment, in words. */
+export function describeGroup(day: Day): string {
+  const shards = day.shardCount === undefined ? "" : ` with ${day.shardCount} shards`;
+  const apply =
+    `apply ${day.blocks === true ? "blocks for" : "takes"} ${day.callMs} ms for each call and ` +
+    `${day.commandMs} ms for each command`;
+  return [
+    `${day.service}${shards}, ${day.memberCount} members`,
+    `round trips of ${day.roundTripMs} ms at ${day.linkMbitPerSecond} Mbit/s`,
+    `syncs of ${day.syncMs} ms at ${day.diskMBPerSecond} MB/s`,
+    ...(day.service === "store" ? [] : [apply]),
+    ...(day.slowMs === undefined ? [] : [`a slow call takes ${day.slowMs} ms more`]),
+    ...(day.quotaMs === undefined ? [] : [`processes run for ${day.quotaMs} ms of every 100`]),
+    ...(day.priorities === undefined ? [] : [`priorities ${day.priorities.join(", ")}`]),
+  ].join("; ");
+}
+
+/** A load, in words. */
+export function describeLoad(load: Load): string {
+  const calls = `${load.count} ${load.isSlow === true ? "slow " : ""}calls of ${load.bytes} bytes`;
+  const place = { leader: "the leader", follower: "a follower", all: "all members" }[load.at];
+  const after = load.afterMs === undefined ? "" : `, after ${load.afterMs} ms`;
+  return `${calls} ${describeArrival(load)} at ${place}, timeout ${load.timeoutMs} ms${after}`;
+}
+
+function describeArrival(arrival: Arrival): string {
+  if (arrival.kind === "burst") return "in a burst";
+  if (arrival.kind === "loop") return `from ${arrival.callerCount} waiting callers`;
+  return `at ${arrival.perSecond} a second`;
+}
+
+/** An incident, in words. */
+export function describeIncident({ kind, at, afterMs, forMs }: Incident): string {
+  const member = at === "leader" ? "the leader" : "a follower";
+  const what = {
+    close: `${member} is closed`,
+    kill: `${member} is killed`,
+    silence: `a link of ${member} is silent`,
+    cut: `a link of ${member} is cut`,
+  }[kind];
+  return `after ${afterMs} ms, ${what} for ${forMs} ms`;
+}

@@ -1,0 +1,106 @@
+import type { Day, Load } from "./day.ts";
+
+const alone = {
+  seed: 1,
+  service: "replica",
+  memberCount: 1,
+  roundTripMs: 1,
+  linkMbitPerSecond: 1000,
+  syncMs: 2,
+  diskMBPerSecond: 500,
+  callMs: 0,
+  commandMs: 0,
+} as const;
+const three = { ...alone, memberCount: 3 };
+
+const small = { bytes: 16, timeoutMs: 5000, at: "leader" } as const;
+const slow = { ...small, kind: "burst", timeoutMs: 30_000, isSlow: true } as const;
+
+function steady(perSecond: number, seconds: number): Load {
+  return { ...small, kind: "steady", perSecond, count: perSecond * seconds };
+}
+
+function burst(count: number, bytes: number): Load {
+  return { ...small, kind: "burst", count, bytes };
+}
+
+/** Days on which the admission of 0.7.0 does harm. */
+export const admissionDays: Readonly<Record<string, Day>> = {
+  "burst-after-slow-calls": {
+    ...alone,
+    callMs: 20,
+    slowMs: 4480,
+    phases: [
+      { idleMs: 0, loads: [{ ...slow, count: 1 }] },
+      { idleMs: 0, loads: [{ ...slow, count: 2 }] },
+      { idleMs: 10_000, loads: [burst(100, 16)] },
+    ],
+  },
+  "short-timeouts-at-a-database": {
+    ...alone,
+    callMs: 40,
+    phases: [
+      { idleMs: 0, loads: [steady(100, 2)] },
+      { idleMs: 0, loads: [{ ...steady(100, 10), timeoutMs: 130 }] },
+    ],
+  },
+  "first-import-with-slow-syncs": {
+    ...alone,
+    syncMs: 300,
+    phases: [
+      { idleMs: 0, loads: [{ ...small, kind: "loop", callerCount: 1, count: 5 }] },
+      { idleMs: 0, loads: [{ ...burst(100, 100_000), mustSucceed: true }] },
+    ],
+  },
+  "first-burst-at-a-distant-follower": {
+    ...three,
+    roundTripMs: 150,
+    phases: [{ idleMs: 0, loads: [{ ...burst(120, 100_000), at: "follower", timeoutMs: 2000 }] }],
+  },
+  "a-few-hasty-callers": {
+    ...alone,
+    callMs: 40,
+    phases: [
+      { idleMs: 0, loads: [steady(50, 15), { ...steady(10, 15), timeoutMs: 10, isHasty: true }] },
+    ],
+  },
+  "first-burst-at-a-database": {
+    ...alone,
+    callMs: 1200,
+    phases: [{ idleMs: 0, loads: [{ ...burst(100, 16), mustSucceed: true }] }],
+  },
+};
+
+/** Days on which the leadership of 0.7.0 does harm. */
+export const leadershipDays: Readonly<Record<string, Day>> = {
+  "hosts-after-a-silent-link": {
+    ...three,
+    service: "hosts",
+    shardCount: 12,
+    phases: [
+      {
+        idleMs: 3000,
+        loads: [{ ...steady(60, 15), at: "all" }],
+        incident: { kind: "silence", at: "leader", afterMs: 3000, forMs: 4000 },
+      },
+    ],
+  },
+  "preferred-member-after-its-replay": {
+    ...three,
+    commandMs: 5,
+    priorities: [10],
+    phases: [
+      { idleMs: 0, loads: [{ ...small, kind: "loop", callerCount: 5, count: 5000 }] },
+      {
+        idleMs: 60_000,
+        loads: [],
+        incident: { kind: "close", at: "leader", afterMs: 0, forMs: 2000 },
+      },
+    ],
+  },
+  "slow-database-everywhere": {
+    ...three,
+    callMs: 1500,
+    phases: [{ idleMs: 0, loads: [{ ...steady(5, 120), at: "all" }] }],
+  },
+};

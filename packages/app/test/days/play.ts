@@ -1,0 +1,125 @@
+import type { NodeId } from "@quorate/core";
+import type { Finding } from "@quorate/runtime";
+import { Draw } from "../../../sim/src/engine/draw.ts";
+import { type Call, makeCalls, type Stage } from "./callers.ts";
+import { type Day, type Phase, roundMsOf } from "./day.ts";
+import { type Election, Group } from "./group.ts";
+import type { Build } from "./releases.ts";
+import { VirtualTime } from "./time.ts";
+
+/** A stretch of a day. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A stretch in which leadership may move: from the start or an incident, until it has come to rest. */
+export interface Unrest extends Span {
+  readonly end: "rested" | "not-placed" | "restless";
+  /** How many groups each member led at its end. */
+  readonly shares: readonly number[];
+}
+
+/** A finding that a member has had for a number of seconds in a row. */
+export interface Sighting extends Pick<Finding, "code" | "message"> {
+  readonly atMs: number;
+  readonly member: NodeId;
+  readonly seconds: number;
+}
+
+/** What has happened on a day. */
+export interface Course {
+  /** The phases, each with the calls of each of its loads. */
+  readonly phases: readonly (Span & { readonly loads: readonly (readonly Call[])[] })[];
+  readonly calls: readonly Call[];
+  /** Each incident, with the time that the group may take to get over it. */
+  readonly incidents: readonly Span[];
+  readonly unrests: readonly Unrest[];
+  readonly elections: readonly Election[];
+  readonly sightings: readonly Sighting[];
+}
+
+/** How long leadership may take to return to a preferred member, or to be spread over hosts. */
+export const placedWithinMs = 60_000;
+
+/** Leadership has come to rest once it has stayed where it belongs for this long. */
+const restMs = 10_000;
+
+/** Plays `day` on `build`. The same day and build always give the same course. */
+export function play(build: Build, day: Day): Promise<Course> {
+  const time = new VirtualTime();
+  const stage = { day, time, group: new Group(build, day, time), calls: [] };
+  return time.run(new Player(stage).play());
+}
+
+class Player {
+  readonly #stage: Stage;
+  readonly #incidents: Span[] = [];
+  readonly #unrests: Unrest[] = [];
+  readonly #sightings: Sighting[] = [];
+  #loadCount = 0;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+  }
+
+  async play(): Promise<Course> {
+    const { day, time, group, calls } = this.#stage;
+    await group.start();
+    this.#watch(new Map());
+    await this.#untilRest(0);
+    const phases = [];
+    for (const phase of day.phases) phases.push(await this.#playPhase(phase));
+    // A finding or a handover can follow the load that has caused it.
+    await time.sleep(3000);
+    const [incidents, unrests, sightings] = [this.#incidents, this.#unrests, this.#sightings];
+    return { phases, calls, incidents, unrests, elections: group.elections, sightings };
+  }
+
+  async #playPhase({ idleMs, loads, incident }: Phase): Promise<Course["phases"][number]> {
+    const { day, time, group } = this.#stage;
+    await time.sleep(idleMs);
+    const fromMs = time.now();
+    const calls = Promise.all(
+      loads.map((load) => makeCalls(this.#stage, load, new Draw(day.seed, ++this.#loadCount))),
+    );
+    if (incident !== undefined) {
+      await time.sleep(incident.afterMs);
+      await group.suffer(incident);
+      // An election can take two timeouts of up to 2 s, and then the calls that have waited need their turn.
+      await time.sleep(4000 + 4 * roundMsOf(day));
+      this.#incidents.push({ fromMs: fromMs + incident.afterMs, toMs: time.now() });
+      await this.#untilRest(fromMs + incident.afterMs);
+    }
+    return { fromMs, loads: await calls, toMs: time.now() };
+  }
+
+  async #untilRest(fromMs: number): Promise<void> {
+    const { day, time, group } = this.#stage;
+    const deadlineMs = time.now() + placedWithinMs + restMs;
+    const hasPlace = day.priorities !== undefined || day.service === "hosts";
+    const isQuiet = (): boolean =>
+      !hasPlace || time.now() - (group.elections.at(-1)?.atMs ?? 0) >= restMs;
+    const hasRested = (): boolean => isQuiet() && group.isPlaced();
+    while (!hasRested() && time.now() < deadlineMs) await time.sleep(1000);
+    const failure = isQuiet() ? "not-placed" : "restless";
+    const end = hasRested() ? "rested" : failure;
+    this.#unrests.push({ fromMs, toMs: time.now(), end, shares: group.shares() });
+  }
+
+  /** Looks at the findings once a second, as the warnings of a real process do. */
+  #watch(before: ReadonlyMap<string, number>): void {
+    const { time, group } = this.#stage;
+    const counts = new Map<string, number>();
+    for (const [member, running] of group.running) {
+      for (const { code, message } of running.findings()) {
+        if (code !== "overloaded" && code !== "member_slow") continue;
+        const key = `${member} ${code}`;
+        const seconds = (before.get(key) ?? 0) + 1;
+        counts.set(key, seconds);
+        this.#sightings.push({ atMs: time.now(), member, code, message, seconds });
+      }
+    }
+    time.setTimer(1000, () => this.#watch(counts));
+  }
+}

@@ -1,0 +1,46 @@
+import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { releaseOf, unpackRelease } from "../../../../scripts/processes/released.ts";
+import type * as present from "./build.ts";
+
+/** What a day needs of a version of Quorate. */
+export type Build = typeof present;
+
+/** The last release before admission, and the first with it. */
+export const yardsticks = ["0.6.0", "0.7.0"] as const;
+
+/** A release with which the present version is compared. */
+export type Yardstick = (typeof yardsticks)[number];
+
+/**
+ * A packed release exports what `quorate` does. There, only replicas can be opened on ports, so this line
+ * adds the functions beneath `openStore`, `startHost` and `openSession`, by their names in both programs.
+ */
+const moreExports = `
+export const onPorts = {
+  runMember: runMember$1, storeOverMember, openHost, storePlatform, exactlyOnce, explain, openReplica,
+  openSession: openSession$2, decodeData, encodeData,
+};`;
+
+const loaded = new Map<Yardstick, Promise<Build>>();
+
+/** Loads the packed program of a release, once. */
+export function releasedBuild(version: Yardstick): Promise<Build> {
+  const build = loaded.get(version) ?? load(version);
+  loaded.set(version, build);
+  return build;
+}
+
+async function load(version: Yardstick): Promise<Build> {
+  const folder = mkdtempSync(join(tmpdir(), "quorate-days-"));
+  try {
+    const url = unpackRelease(releaseOf(version), folder);
+    appendFileSync(new URL(url), moreExports);
+    // oxlint-disable-next-line typescript/no-unsafe-assignment -- A packed program has no types.
+    const { onPorts }: { onPorts: Build } = await import(url);
+    return onPorts;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,56 @@
+import type { Call } from "./callers.ts";
+import type { Course, Span } from "./play.ts";
+
+/** What became of the calls of one load. Only `exemptCount` counts those that have met an incident. */
+export interface Tally {
+  readonly okCount: number;
+  readonly exemptCount: number;
+  /** How many calls have failed, by the code of their error. */
+  readonly failures: Readonly<Record<string, number>>;
+  /** The mean and the longest time of the calls that have succeeded. */
+  readonly meanMs: number;
+  readonly longestMs: number;
+}
+
+/** The tallies of a day, by phase and load. */
+export type Tallies = readonly (readonly Tally[])[];
+
+/** Whether any part of `call` lies in one of `spans`. */
+export function meets({ beganMs, endedMs }: Call, spans: readonly Span[]): boolean {
+  return spans.some(({ fromMs, toMs }) => beganMs <= toMs && endedMs >= fromMs);
+}
+
+/** Counts the calls of each load. */
+export function talliesOf({ phases, incidents }: Course): Tallies {
+  return phases.map(({ loads }) => loads.map((calls) => tallyOf(calls, incidents)));
+}
+
+function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
+  const judged = calls.filter((call) => !meets(call, incidents));
+  const failures: Record<string, number> = {};
+  let [okCount, sumMs, longestMs] = [0, 0, 0];
+  for (const { failure, beganMs, endedMs } of judged) {
+    if (failure === undefined) {
+      okCount++;
+      sumMs += endedMs - beganMs;
+      longestMs = Math.max(longestMs, endedMs - beganMs);
+    } else failures[failure.code] = (failures[failure.code] ?? 0) + 1;
+  }
+  const exemptCount = calls.length - judged.length;
+  return { okCount, exemptCount, failures, meanMs: sumMs / Math.max(1, okCount), longestMs };
+}
+
+/** Whether a call has failed that is not exempt. */
+export function hasFailures({ failures }: Tally): boolean {
+  return Object.keys(failures).length > 0;
+}
+
+/** A tally, in words. */
+export function describeTally(tally: Tally): string {
+  const { okCount, exemptCount, failures, meanMs, longestMs } = tally;
+  return [
+    `${okCount} ok (mean ${meanMs.toFixed(1)} ms, longest ${longestMs.toFixed(1)} ms)`,
+    ...Object.entries(failures).map(([code, count]) => `${count} ${code}`),
+    ...(exemptCount > 0 ? [`${exemptCount} exempt`] : []),
+  ].join(", ");
+}

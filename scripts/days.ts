@@ -1,0 +1,51 @@
+import { spawnSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { build } from "rolldown";
+import { v8Flags } from "./suite/v8-flags.ts";
+import { root } from "./tree.ts";
+
+// `npm run days`: bundles the check of ordinary days with the source that it judges, and runs it.
+
+const folder = join(root, "packages/app/test/days");
+
+/** These files decide what a release makes of a given day, so its results are kept until one changes. */
+const harness = ["callers", "drive", "group", "links", "member", "play", "tally", "time"];
+
+const { values } = parseArgs({ options: { tree: { type: "string" } }, strict: false });
+const tree = typeof values.tree === "string" ? resolve(values.tree) : root;
+
+// The scripts in the bundle find the repository from the place of their file.
+const file = join(root, `scripts/dist/days-${process.pid}.js`);
+await build({
+  cwd: root,
+  input: join(folder, "main.ts"),
+  platform: "node",
+  tsconfig: false,
+  resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+  checks: { bundlerTimings: false },
+  plugins: [
+    {
+      name: "tree",
+      resolveId: {
+        filter: { id: /^@quorate\// },
+        handler(id) {
+          return this.resolve(id, join(tree, "package.json"));
+        },
+      },
+    },
+  ],
+  output: { file, codeSplitting: false },
+});
+
+const texts = harness.map((name) => readFileSync(join(folder, `${name}.ts`), "utf8"));
+const cache = join(root, "node_modules/.cache/days", hash("sha1", texts.join()));
+mkdirSync(cache, { recursive: true });
+const { status } = spawnSync(process.execPath, [...v8Flags, file, ...process.argv.slice(2)], {
+  stdio: "inherit",
+  env: { ...process.env, DAYS_CACHE: cache },
+});
+rmSync(file);
+process.exitCode = status ?? 1;
