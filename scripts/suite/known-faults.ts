@@ -74,12 +74,4 @@ export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
       "Slow calls of `apply` end at different entries, so some voter is often ahead, and the handover to " +
       "it has no backoff. The seeds of `state-machines` allow a few such handovers, in `stalledMs`.",
   },
-  ...[8, 30].map((seed) => ({
-    file: "packages/runtime/test/durable-sessions.test.ts",
-    test: `sessions apply once through crashes, partitions and snapshots: seed ${seed}`,
-    failure: /expected 3\d to be greater than 40/,
-    cause:
-      "More than half of the commands still wait at a replica when it crashes, and fail as `closed`. The " +
-      "likely reason is that a replica now repeats a command itself, where the session chose another.",
-  })),
 ];

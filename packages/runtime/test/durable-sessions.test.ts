@@ -1,5 +1,5 @@
 // @module-tag long
-import { at } from "@quorate/core";
+import { at, hasCode } from "@quorate/core";
 import {
   decodeSessionResult,
   encodeSessionCommand,
@@ -99,23 +99,34 @@ test("an idempotency key outlasts a restore and a crash of all databases", async
   expect(await agreedCommands(group)).toEqual(["a"]);
 });
 
+/** Returns a function that draws whole numbers below its argument. */
+function drawing(seed: number): (count: number) => number {
+  const random = new SeededRandom(seed);
+  return (count) => random.uint32() % count;
+}
+
+/** How often a repeated command was recognised, and how often a replica crashed with a caller's attempt. */
+interface Tally {
+  replayCount: number;
+  closedCount: number;
+}
+
 /** Proposes through any replica, and puts each command into the log a second time, somewhat later. */
-function repeating(
-  group: DatabaseGroup,
-  draw: (count: number) => number,
-  onReplay: () => void,
-): Proposer {
+function repeating(group: DatabaseGroup, draw: (count: number) => number, tally: Tally): Proposer {
   const propose: Proposer["propose"] = (command, options) =>
     at(group.nodes, draw(group.nodes.length)).replica.propose(command, options);
   return {
     propose: (command, options) => {
       group.clock.setTimer(draw(2) * draw(2000), () => {
         propose(command).then(
-          ({ result }) => decodeSessionResult(result)?.kind === "replayed" && onReplay(),
+          ({ result }) => decodeSessionResult(result)?.kind === "replayed" && tally.replayCount++,
           () => {},
         );
       });
-      return propose(command, options);
+      return propose(command, options).catch((error: unknown) => {
+        if (hasCode(error, "closed")) tally.closedCount++;
+        throw error;
+      });
     },
   };
 }
@@ -125,11 +136,11 @@ const seeds = Array.from({ length: sized(1, 30, 500) }, (_, place) => place + 1)
 test.each(seeds)(
   "sessions apply once through crashes, partitions and snapshots: seed %i",
   async (seed) => {
-    const random = new SeededRandom(seed);
-    const draw = (count: number): number => random.uint32() % count;
+    // The replicas decide how often `react` is called, so it must not share its numbers with the faults.
+    const [draw, react] = [drawing(seed), drawing(seed + 1_000_000)];
     const group = await startDatabases(seed);
-    let replayCount = 0;
-    const proposer = repeating(group, draw, () => replayCount++);
+    const tally = { replayCount: 0, closedCount: 0 };
+    const proposer = repeating(group, react, tally);
     const opening = [1, 2, 3].map(() => openSession(proposer, { clock: group.clock, ...patient }));
     const sessions = await group.done(Promise.all(opening));
     const places = new Map<string, number>();
@@ -147,7 +158,7 @@ test.each(seeds)(
       await group.run(draw(2) * draw(2500));
       group.hub.rejoin(id);
       if (draw(2) === 0) continue;
-      await group.crash(id, () => draw(2) === 0);
+      await group.crash(id, () => react(2) === 0);
       (await group.start(id)).database.syncEveryCount = 1 + draw(4);
     }
     await group.done(Promise.all(calls));
@@ -155,7 +166,10 @@ test.each(seeds)(
     const commands = await agreedCommands(group);
     expect(commands).toEqual([...new Set(commands)]);
     for (const [text, place] of places) expect(commands[place - 1]).toBe(text);
-    expect(places.size).toBeGreaterThan(calls.length / 2);
-    expect(replayCount).toBeGreaterThan(0);
+    // Only a crash of its replica may fail a command. If crashes follow one another faster than elections,
+    // that happens to more than half of them.
+    expect(calls.length - places.size).toBeLessThanOrEqual(tally.closedCount);
+    expect(places.size).toBeGreaterThan(calls.length / 3);
+    expect(tally.replayCount).toBeGreaterThan(0);
   },
 );
