@@ -184,9 +184,10 @@ async function preallocate(file: DiskFile, segment: Segment, pace?: FillPace): P
   pace?.begin();
   await file.write(0, [head, filled(offset).subarray(head.length)]);
   await file.sync();
-  while (offset < size) {
+  for (;;) {
+    // The pace learns from the last chunk too, for the next file.
     const chunkBytes = pace?.next(offset) ?? chunkBytesMax;
-    if (chunkBytes === 0) break;
+    if (chunkBytes === 0 || offset === size) break;
     const length = Math.min(chunkBytes - (offset % chunkBytes), size - offset);
     if (file.fillSynced === undefined) {
       await file.write(offset, [filled(length)]);

@@ -3,18 +3,25 @@ import { expect, test } from "vitest";
 import { openWal } from "../log/open.ts";
 import { MemoryDisk } from "../testing/memory-disk.ts";
 import { FillPace } from "./fill-pace.ts";
+import { pageBytes } from "./segment.ts";
 
 const size = 16 * 1024 * 1024;
 
+let now = 0;
+
+function newPace(): FillPace {
+  return new FillPace(() => now);
+}
+
 /** Fills a file on a disk with these costs. */
-function fill(syncMs: number, bytesPerMs: number, bytesMin = 0) {
-  let now = 0;
-  const pace = new FillPace(() => now, bytesMin);
+function fill(syncMs: number, bytesPerMs: number, bytesMin = 0, pace = newPace()) {
+  now = 0;
+  pace.expect(bytesMin, 0);
   pace.begin();
   now += syncMs;
   const chunkTimes: number[] = [];
-  let bytes = 0;
-  for (let chunk = pace.next(0); chunk > 0 && bytes < size; chunk = pace.next(bytes)) {
+  let bytes = pageBytes;
+  for (let chunk = pace.next(bytes); chunk > 0 && bytes < size; chunk = pace.next(bytes)) {
     chunkTimes.push(syncMs + chunk / bytesPerMs);
     now += syncMs + chunk / bytesPerMs;
     bytes += chunk;
@@ -36,6 +43,22 @@ test("a throttled disk gets short chunks, and a short file unless a long one is 
   expect(ms).toBeLessThan(1100);
   expect(Math.max(...chunkTimes)).toBeLessThan(150);
   expect(fill(3, 2000, size).bytes).toBeGreaterThanOrEqual(size);
+});
+
+test.each([
+  ["quick syncs", 20, 20],
+  ["syncs that wait behind appends", 3, 200],
+])("a disk with %s that is throttled later gets a small chunk first", (_, beforeMs, syncMs) => {
+  const pace = newPace();
+  fill(beforeMs, 500_000, 0, pace);
+  expect(fill(syncMs, 2000, 0, pace).chunkTimes[0]).toBeLessThan(syncMs + 150);
+});
+
+test("a file whose last chunk was late does not pass the size of its chunks on", () => {
+  const pace = newPace();
+  fill(100, 500_000, 0, pace);
+  fill(100, 200, 0, pace);
+  expect(fill(100, 2000, 0, pace).chunkTimes[0]).toBeLessThan(250);
 });
 
 test("a log whose files were cut short takes batches of any length, and opens whole", async () => {

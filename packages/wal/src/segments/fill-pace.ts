@@ -1,4 +1,4 @@
-/** The least that is filled and synced at once, and the size of the first chunk. */
+/** The least that is filled and synced at once, and the size of the first chunk on an unknown disk. */
 const chunkBytesMin = 64 * 1024;
 const firstChunkBytes = 256 * 1024;
 /** The most that is filled and synced at once. */
@@ -10,40 +10,76 @@ const chunkMsMax = 40;
 /** A file gets the time of this many chunks. */
 const chunkCountMax = 25;
 
+/** Growing to the largest chunk takes two extra syncs, which matter if each takes this long. */
+const slowSyncMsMin = 100;
+
 /**
- * Fits the filling of one segment to the rate of the disk. Appends wait behind each chunk, and behind the
- * whole file once they need it. So a throttled disk gets small chunks, and a short file.
+ * Fits the filling of a log's segments to the rate of the disk. Appends wait behind each chunk, and behind
+ * the whole file once they need it. So a throttled disk gets small chunks, and a short file.
+ *
+ * Each chunk costs a sync. Where syncs are quick, every file begins with a small chunk, in case the disk
+ * has been throttled since the last one. Where they are slow, a file goes on with the chunks of the last.
  */
 export class FillPace {
   readonly #now: () => number;
-  readonly #bytesMin: number;
+  #bytesMin = 0;
+  #batchBytes = 0;
   #beganAt = 0;
   #markAt = 0;
-  #chunkMs: number | undefined;
+  /** How far the file was filled at `#markAt`; 0 until its first page is written. */
+  #offset = 0;
+  #chunkMs = chunkMsMax;
   #chunkBytes = firstChunkBytes;
+  /** Whether the latest chunk took longer than it should. */
+  #wasLate = false;
 
-  /** `now` gives the time in milliseconds. The file needs `bytesMin` in any case. */
-  constructor(now: () => number, bytesMin: number) {
+  /** `now` gives the time in milliseconds. */
+  constructor(now: () => number) {
     this.#now = now;
-    this.#bytesMin = bytesMin;
   }
 
-  /** The first page of the file is written next, whose time is that of a sync. */
+  /** The next file needs `bytesMin` in any case, and the log's latest batch has `batchBytes`. */
+  expect(bytesMin: number, batchBytes: number): void {
+    this.#bytesMin = bytesMin;
+    this.#batchBytes = batchBytes;
+  }
+
+  /** The first page of a file is written next, whose time is that of a sync. */
   begin(): void {
     this.#beganAt = this.#markAt = this.#now();
+    this.#offset = 0;
   }
 
   /** The file is filled up to `offset`. Returns the size of the next chunk, or 0 if the file ends here. */
   next(offset: number): number {
     const now = this.#now();
-    const ms = now - this.#markAt;
+    if (this.#offset === 0) this.#onFirstPage(now - this.#markAt);
+    else this.#onChunk(offset - this.#offset, now - this.#markAt);
     this.#markAt = now;
-    if (this.#chunkMs === undefined) this.#chunkMs = Math.max(chunkMsMax, 3 * ms);
-    else if (ms > this.#chunkMs) this.#chunkBytes = Math.max(chunkBytesMin, this.#chunkBytes / 2);
-    else if (2 * ms < this.#chunkMs) {
-      this.#chunkBytes = Math.min(chunkBytesMax, 4 * this.#chunkBytes);
-    }
+    this.#offset = offset;
     const isOver = now - this.#beganAt > chunkCountMax * this.#chunkMs;
     return isOver && offset >= this.#bytesMin ? 0 : this.#chunkBytes;
+  }
+
+  #onFirstPage(syncMs: number): void {
+    const earlierMs = this.#chunkMs;
+    this.#chunkMs = Math.max(chunkMsMax, 3 * syncMs);
+    const isSlow = syncMs >= slowSyncMsMin;
+    // A sync that has become much slower may have waited behind appends, on a disk that is now throttled.
+    const isAsBefore = this.#chunkMs <= 2 * earlierMs && !this.#wasLate;
+    if (!isSlow || !isAsBefore) this.#chunkBytes = firstChunkBytes;
+    // A chunk of about the length of a batch holds appends up about as long as they hold up one another.
+    if (isSlow) this.#growTo(this.#batchBytes);
+  }
+
+  #onChunk(bytes: number, ms: number): void {
+    this.#wasLate = ms > this.#chunkMs;
+    if (this.#wasLate) this.#chunkBytes = Math.max(chunkBytesMin, this.#chunkBytes / 2);
+    else if (2 * ms < this.#chunkMs) this.#growTo(4 * bytes);
+  }
+
+  /** Sizes stay powers of two, so that chunks stay aligned. */
+  #growTo(bytes: number): void {
+    while (this.#chunkBytes < Math.min(bytes, chunkBytesMax)) this.#chunkBytes *= 2;
   }
 }

@@ -76,6 +76,7 @@ export class NextSegment {
   /** See `Wal.limitSegments`. */
   limitBytes: number = Infinity;
   readonly #deps: NextSegmentDeps;
+  readonly #pace: FillPace | undefined;
   #spare: Spare;
   #isShortOfRoom = false;
   /** Whether the last attempt met a passing error. The append that needs the segment makes the next one. */
@@ -84,10 +85,12 @@ export class NextSegment {
   #isMaking = false;
   /** The mean length of recent batches, in bytes. */
   #batchBytes = 0;
+  #latestBatchBytes = 0;
 
   /** `spare` is the next segment, if it exists already. */
   constructor(deps: NextSegmentDeps, spare: OpenSegment | undefined) {
     this.#deps = deps;
+    this.#pace = deps.now && new FillPace(deps.now);
     this.#spare = spare === undefined ? { kind: "none" } : { kind: "ready", next: spare };
   }
 
@@ -103,6 +106,7 @@ export class NextSegment {
 
   /** A batch of `length` bytes is written next. */
   onBatch(length: number): void {
+    this.#latestBatchBytes = length;
     this.#batchBytes += Math.round((length - this.#batchBytes) * latestShare);
   }
 
@@ -127,6 +131,8 @@ export class NextSegment {
 
     const header = this.#header();
     const length = writtenBytes(header, segmentHeaderBytes, batchBytesIn(header, entries, records));
+    // The first batch of a log has no length until now, since that depends on the segment's version.
+    this.#latestBatchBytes = length;
     this.#isMaking = true;
     try {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
@@ -255,7 +261,7 @@ export class NextSegment {
 
   /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
   async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
-    const { disk, kept, leftovers, lengths, now } = this.#deps;
+    const { disk, kept, leftovers, lengths } = this.#deps;
     if (!leftovers.isEmpty) await this.#orFail(leftovers.sweep(), "creating");
     const file =
       kept.bytes === 0 ? undefined : await kept.take(least, Math.max(usual, this.limitBytes));
@@ -263,10 +269,10 @@ export class NextSegment {
       try {
         const isReused = file !== undefined && place === 0;
         const isSparse = header.version !== 3 && this.#staysSparse;
-        const pace = now && new FillPace(now, Math.max(least, lengths.least));
+        this.#pace?.expect(Math.max(least, lengths.least), this.#latestBatchBytes);
         const made = isReused
           ? reuseSegment(disk, header, file)
-          : createSegment(disk, segmentHeaderOf(header, isSparse), size, pace);
+          : createSegment(disk, segmentHeaderOf(header, isSparse), size, this.#pace);
         const next = await this.#unlessFull(header, made);
         this.#isShortOfRoom = !isReused && size < usual;
         this.#hasFailed = false;
