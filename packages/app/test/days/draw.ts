@@ -29,6 +29,7 @@ function drawSetting(seed: number, draw: Draw): Setting {
     service,
     memberCount,
     ...drawEquipment(draw),
+    ...(service === "replica" && draw.chance(30) && { callMs: 1500, blocks: false }),
     ...(service === "hosts" && { shardCount: draw.pick([3, 6, 9]) }),
     ...(hasPriorities && { priorities: draw.pick([[10], [10], [30, 20, 10]]) }),
   };
@@ -48,7 +49,7 @@ function drawEquipment(draw: Draw): Equipment {
   }
   return {
     ...hardware,
-    callMs: draw.chance(20) ? 1500 : draw.pick([0, 0, 1, 5, 20, 40, 100, 250]),
+    callMs: draw.pick([0, 0, 1, 5, 20, 40, 100, 250]),
     commandMs: draw.pick([0, 0, 0, 0.05, 0.5, 2, 5]),
     ...(draw.chance(120) && { quotaMs: draw.pick([25, 50, 75]) }),
   };

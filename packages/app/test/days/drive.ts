@@ -41,6 +41,8 @@ export class Drive implements Disks {
     }
     return {
       opensTwice: true,
+      // Only on a disk with plenty of room does a log leave its next file sparse.
+      freeBytes: async () => 100e9,
       list: async () => [...files.keys()],
       create: async (name) => {
         files.set(name, new SparseFile());

@@ -64,8 +64,7 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
   if (hasFailures(tally) && load.mustSucceed === true) {
     return [{ name: "call-failed", detail: heading }];
   }
-  // No release can be faster than a single write at an idle leader, less the jitter.
-  const mayBeSlow = timeOf(load, tally) > allowedMs(day, load, 0.9 * roundMsOf(day));
+  const mayBeSlow = timeOf(load, tally) > allowedMs(day, load, leastMsOf(day, load));
   if (!hasFailures(tally) && !mayBeSlow) return [];
   for (const version of yardsticks) {
     const released = await trial.released(version);
@@ -102,6 +101,15 @@ function isWhole({ loads }: Phase, tallies: readonly Tally[]): boolean {
 /** A burst is as slow as its last call. */
 function timeOf(load: Load, tally: Tally): number {
   return load.kind === "burst" ? tally.longestMs : tally.meanMs;
+}
+
+/** No release can serve `load` in less time than this, so a load that is nearly as fast needs no comparison. */
+function leastMsOf(day: Day, load: Load): number {
+  const count = load.kind === "burst" && day.shardCount === undefined ? load.count : 1;
+  const applyMs = day.service === "store" ? 0 : (count - 1) * day.commandMs;
+  const linkMs = day.memberCount === 1 ? 0 : (count * load.bytes) / (125 * day.linkMbitPerSecond);
+  // The jitter can save a tenth.
+  return 0.9 * (roundMsOf(day) + Math.max(applyMs, linkMs));
 }
 
 /**

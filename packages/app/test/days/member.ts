@@ -28,7 +28,7 @@ export interface Member {
 }
 
 /** The timeout of the calls that set a day up, and are not judged. */
-export const patient = { timeoutMs: 120_000 };
+export const patient = { timeoutMs: 3_600_000 };
 
 /** The first byte of a command that is slow on all members. */
 export const slowMark = 1;

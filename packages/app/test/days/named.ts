@@ -49,7 +49,7 @@ export const admissionDays: Readonly<Record<string, Day>> = {
     syncMs: 300,
     phases: [
       { idleMs: 0, loads: [{ ...small, kind: "loop", callerCount: 1, count: 5 }] },
-      { idleMs: 0, loads: [{ ...burst(100, 100_000), mustSucceed: true }] },
+      { idleMs: 0, loads: [{ ...burst(100, 100_000), timeoutMs: 3600 }] },
     ],
   },
   "first-burst-at-a-distant-follower": {

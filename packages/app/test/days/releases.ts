@@ -14,10 +14,12 @@ export const yardsticks = ["0.6.0", "0.7.0"] as const;
 export type Yardstick = (typeof yardsticks)[number];
 
 /**
- * A packed release exports what `quorate` does. There, only replicas can be opened on ports, so this line
+ * A packed release exports what `quorate` does. There, only replicas can be opened on ports, so this text
  * adds the functions beneath `openStore`, `startHost` and `openSession`, by their names in both programs.
+ * `init_open` runs the modules of hosts, which `startHost` loads late.
  */
 const moreExports = `
+init_open();
 export const onPorts = {
   runMember: runMember$1, storeOverMember, openHost, storePlatform, exactlyOnce, explain, openReplica,
   openSession: openSession$2, decodeData, encodeData,
