@@ -24,6 +24,14 @@ export interface FailingSeeds extends Fault {
   readonly seeds: readonly number[];
 }
 
+/** Ordinary days on which one cause does harm. */
+export interface FailingDays extends Fault {
+  /** Seeds or names, as `npm run days` takes them. */
+  readonly days: readonly (number | string)[];
+  /** The violations of the other subject are no part of this fault. */
+  readonly subject: "admission" | "leadership";
+}
+
 /** A long test that fails. */
 export interface FailingTest extends Fault {
   /** The path of its file, from the root of the repository. */
@@ -33,7 +41,40 @@ export interface FailingTest extends Fault {
 }
 
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
-export const knownFaults: readonly (FailingSeeds | FailingTest)[] = [
+export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
+  {
+    days: [
+      "burst-after-slow-calls",
+      "short-timeouts-at-a-database",
+      "first-import-with-slow-syncs",
+      "first-burst-at-a-distant-follower",
+      "a-few-hasty-callers",
+      "first-burst-at-a-database",
+      "first-burst-of-a-session",
+    ],
+    subject: "admission",
+    failure: /^(call-failed: .* busy|overload-warned)/,
+    cause:
+      "Admission predicts the fate of a command from earlier rounds, and takes its refusals for an overload.",
+  },
+  {
+    days: ["hosts-after-a-silent-link"],
+    subject: "leadership",
+    failure: /^not-placed/,
+    cause: "After a link between hosts was silent, nearly all leaders stay on the third host.",
+  },
+  {
+    days: ["preferred-member-after-its-replay"],
+    subject: "leadership",
+    failure: /^(member-called-slow: .* slow state machine|not-placed)/,
+    cause: "A member that replays its log counts as slow, and its priority is then ignored.",
+  },
+  {
+    days: ["slow-database-everywhere"],
+    subject: "leadership",
+    failure: /^leader-replaced/,
+    cause: "A leader hands over for a slow call of `apply`, although it is as slow on all members.",
+  },
   {
     service: "overload",
     seeds: [4149],

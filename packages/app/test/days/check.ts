@@ -2,18 +2,18 @@ import { at } from "@quorate/core";
 import * as present from "./build.ts";
 import { type Day, describeGroup, describeIncident, describeLoad } from "./day.ts";
 import { drawDay } from "./draw.ts";
-import { type Compare, judge, seconds, subjects, type Violation } from "./judge.ts";
+import { type Compare, judge, seconds, type Subject, subjects, type Violation } from "./judge.ts";
 import { admissionDays, leadershipDays } from "./named.ts";
 import { type Course, play } from "./play.ts";
-import { releasedBuild, type Yardstick, yardsticks } from "./releases.ts";
+import { type Build, releasedBuild, type Yardstick, yardsticks } from "./releases.ts";
 import { describeTally, meets, type Tallies, talliesOf } from "./tally.ts";
 
 /** How a day is checked. */
 export interface CheckOptions {
   /** The mechanism whose violations count. By default, all count. */
-  readonly only?: (typeof subjects)[Violation["name"]] | undefined;
-  /** A release to judge in place of the present source. */
-  readonly release?: Yardstick | undefined;
+  readonly only?: Subject | undefined;
+  /** What to judge in place of the present source. */
+  readonly build?: Build | undefined;
   /** Stands in for `playReleased`, for example to keep its results. */
   readonly playReleased?: typeof playReleased;
 }
@@ -43,7 +43,7 @@ export async function playReleased(version: Yardstick, day: Day): Promise<Tallie
 
 /** Plays and judges `day`. Rejects if a member fails, or if the day does not end. */
 export async function checkDay(day: Day, options: CheckOptions = {}): Promise<Verdict> {
-  const { only, release } = options;
+  const { only, build = present } = options;
   const known = new Map<Yardstick, Tallies>();
   const compare: Compare = async (version) => {
     const tallies =
@@ -51,7 +51,7 @@ export async function checkDay(day: Day, options: CheckOptions = {}): Promise<Ve
     known.set(version, tallies);
     return tallies;
   };
-  const course = await play(release === undefined ? present : await releasedBuild(release), day);
+  const course = await play(build, day);
   const all = await judge(day, course, compare);
   const violations = all.filter(({ name }) => only === undefined || subjects[name] === only);
   return { day, course, compare, violations };

@@ -18,6 +18,9 @@ export const subjects = {
   restless: "leadership",
 } as const;
 
+/** A mechanism that can do harm. */
+export type Subject = (typeof subjects)[keyof typeof subjects];
+
 /** Harm that a day has shown. */
 export interface Violation {
   readonly name: keyof typeof subjects;

@@ -15,7 +15,7 @@ import {
   playReleased,
 } from "./check.ts";
 import type { Day } from "./day.ts";
-import { type Yardstick, yardsticks } from "./releases.ts";
+import { releasedBuild, type Yardstick, yardsticks } from "./releases.ts";
 import type { Tallies } from "./tally.ts";
 
 const usage = `Usage: npm run days -- [DAYS…] [--new N] [--only admission|leadership] [--jobs N]
@@ -36,7 +36,8 @@ Named days: ${Object.keys(namedDays).join(", ")}`;
 type Key = number | string;
 
 /** What a thread is to do. */
-interface Task extends Pick<CheckOptions, "only" | "release"> {
+interface Task extends Pick<CheckOptions, "only"> {
+  readonly release: Yardstick | undefined;
   readonly keys: readonly Key[];
   readonly isDescribed: boolean;
 }
@@ -62,7 +63,8 @@ async function playCached(version: Yardstick, day: Day): Promise<Tallies> {
 
 async function reportOn(key: Key, { only, release, isDescribed }: Task): Promise<Report> {
   try {
-    const verdict = await checkDay(dayOf(key), { only, release, playReleased: playCached });
+    const build = release === undefined ? undefined : await releasedBuild(release);
+    const verdict = await checkDay(dayOf(key), { only, build, playReleased: playCached });
     const description = isDescribed ? await describeVerdict(verdict) : [];
     return { key, description, violations: describeViolations(verdict.violations) };
   } catch (error) {

@@ -69,9 +69,15 @@ export const admissionDays: Readonly<Record<string, Day>> = {
     callMs: 1200,
     phases: [{ idleMs: 0, loads: [{ ...burst(100, 16), mustSucceed: true }] }],
   },
+  "first-burst-of-a-session": {
+    ...alone,
+    service: "sessions",
+    callMs: 250,
+    phases: [{ idleMs: 0, loads: [{ ...burst(100, 16), mustSucceed: true }] }],
+  },
 };
 
-/** Days on which the leadership of 0.7.0 does harm. */
+/** Days on which leadership is tempted to move, or not to move back. */
 export const leadershipDays: Readonly<Record<string, Day>> = {
   "hosts-after-a-silent-link": {
     ...three,
@@ -97,6 +103,40 @@ export const leadershipDays: Readonly<Record<string, Day>> = {
         incident: { kind: "close", at: "leader", afterMs: 0, forMs: 2000 },
       },
     ],
+  },
+  "follower-restarts-beside-databases": {
+    ...three,
+    callMs: 250,
+    phases: [
+      {
+        idleMs: 0,
+        loads: [{ ...steady(10, 30), at: "leader" }],
+        incident: { kind: "close", at: "follower", afterMs: 10_000, forMs: 2000 },
+      },
+    ],
+  },
+  "short-cut-with-a-priority": {
+    ...three,
+    priorities: [10],
+    phases: [
+      {
+        idleMs: 0,
+        loads: [{ ...steady(10, 30), at: "all", timeoutMs: 500 }],
+        incident: { kind: "silence", at: "leader", afterMs: 2000, forMs: 4000 },
+      },
+    ],
+  },
+  "throttled-processes": {
+    ...three,
+    quotaMs: 25,
+    phases: [{ idleMs: 0, loads: [{ ...steady(10, 60), at: "all" }] }],
+  },
+  "throttled-hosts": {
+    ...three,
+    service: "hosts",
+    shardCount: 6,
+    quotaMs: 25,
+    phases: [{ idleMs: 0, loads: [{ ...steady(20, 40), at: "all" }] }],
   },
   "slow-database-everywhere": {
     ...three,

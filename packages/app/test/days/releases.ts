@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { releaseOf, unpackRelease } from "../../../../scripts/processes/released.ts";
@@ -37,7 +37,10 @@ export function releasedBuild(version: Yardstick): Promise<Build> {
 async function load(version: Yardstick): Promise<Build> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-days-"));
   try {
-    const url = unpackRelease(releaseOf(version), folder);
+    // Vitest would transpile these megabytes in any other folder.
+    const modules = join(folder, "node_modules");
+    mkdirSync(modules);
+    const url = unpackRelease(releaseOf(version), modules);
     appendFileSync(new URL(url), moreExports);
     // oxlint-disable-next-line typescript/no-unsafe-assignment -- A packed program has no types.
     const { onPorts }: { onPorts: Build } = await import(url);
