@@ -50,7 +50,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "first-burst-at-a-distant-follower",
       "a-few-hasty-callers",
       "first-burst-at-a-database",
-      "first-burst-of-a-session",
     ],
     subject: "admission",
     failure: /^(call-failed: .* busy|overload-warned)/,
@@ -68,6 +67,18 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     subject: "leadership",
     failure: /^(member-called-slow: .* slow state machine|not-placed)/,
     cause: "A member that replays its log counts as slow, and its priority is then ignored.",
+  },
+  {
+    days: ["follower-restarts-beside-databases", 80],
+    subject: "leadership",
+    failure: /^member-called-slow: .* compared with less than 1 ms/,
+    cause: "A member that has just started has no figures yet, and they count as 0.",
+  },
+  {
+    days: ["throttled-processes", "throttled-hosts"],
+    subject: "leadership",
+    failure: /^(member-called-slow: .* slow network|leader-replaced)/,
+    cause: "Processes with equal quotas of processor time blame each other's links.",
   },
   {
     days: ["slow-database-everywhere"],

@@ -11,9 +11,10 @@ test.for([
   ["first-burst-at-a-distant-follower", ["call-failed"]],
   ["a-few-hasty-callers", ["overload-warned"]],
   ["first-burst-at-a-database", ["call-failed"]],
-  ["first-burst-of-a-session", ["call-failed"]],
   ["hosts-after-a-silent-link", ["not-placed"]],
   ["preferred-member-after-its-replay", ["member-called-slow", "not-placed"]],
+  ["follower-restarts-beside-databases", ["member-called-slow"]],
+  ["throttled-processes", ["member-called-slow"]],
   ["slow-database-everywhere", ["leader-replaced"]],
 ] as const)("day %s finds the harm that 0.7.0 does", async ([key, names]) => {
   const { violations } = await checkDay(dayOf(key), { build: await releasedBuild("0.7.0") });

@@ -12,6 +12,8 @@ export interface Equipment {
   readonly commandMs: number;
   /** Whether `apply` blocks the event loop for that time. */
   readonly blocks?: boolean;
+  /** Whether the state machine of a plain replica outlasts its process, so that a restart replays nothing. */
+  readonly isDurable?: boolean;
   /** What a call of `apply` costs in addition if it has a slow command. It never blocks for that. */
   readonly slowMs?: number;
   /** For how long a process may run in each period of 100 ms. Other work of the process uses it all up. */
@@ -95,6 +97,7 @@ export function describeGroup(day: Day): string {
     `round trips of ${day.roundTripMs} ms at ${day.linkMbitPerSecond} Mbit/s`,
     `syncs of ${day.syncMs} ms at ${day.diskMBPerSecond} MB/s`,
     ...(day.service === "store" ? [] : [apply]),
+    ...(day.isDurable === true ? ["its state is durable"] : []),
     ...(day.slowMs === undefined ? [] : [`a slow call takes ${day.slowMs} ms more`]),
     ...(day.quotaMs === undefined ? [] : [`processes run for ${day.quotaMs} ms of every 100`]),
     ...(day.priorities === undefined ? [] : [`priorities ${day.priorities.join(", ")}`]),

@@ -15,7 +15,8 @@ export function drawDay(seed: number): Day {
   const draw = new Draw(seed, 0);
   const setting = drawSetting(seed, draw);
   const phases = Array.from({ length: draw.between(1, 3) }, () => drawPhases(setting, draw)).flat();
-  return { ...setting, phases };
+  const isDurable = setting.service === "replica" && draw.chance(300);
+  return { ...setting, ...(isDurable && { isDurable }), phases };
 }
 
 function drawSetting(seed: number, draw: Draw): Setting {
@@ -29,7 +30,7 @@ function drawSetting(seed: number, draw: Draw): Setting {
     service,
     memberCount,
     ...drawEquipment(draw),
-    ...(service === "replica" && draw.chance(30) && { callMs: 1500, blocks: false }),
+    ...(service !== "hosts" && draw.chance(30) && { callMs: 1500, blocks: false }),
     ...(service === "hosts" && { shardCount: draw.pick([3, 6, 9]) }),
     ...(hasPriorities && { priorities: draw.pick([[10], [10], [30, 20, 10]]) }),
   };
@@ -93,6 +94,12 @@ function costMsOf(setting: Setting, bytes: number): number {
   );
 }
 
+/** How long a single small write can take at a follower of the idle group. */
+function waitMsOf(setting: Setting): number {
+  const forwardingMs = setting.memberCount === 1 ? 0 : setting.roundTripMs;
+  return roundMsOf(setting) + forwardingMs + 100 - (setting.quotaMs ?? 100);
+}
+
 function drawPlace(draw: Draw): Load["at"] {
   return draw.pick(["leader", "leader", "follower", "follower", "all"]);
 }
@@ -108,9 +115,8 @@ function drawSteady(setting: Setting, draw: Draw): Load {
   const fitting = (draw.pick([0.1, 0.25, 0.4]) * 1000) / costMsOf(setting, bytes);
   const perSecond = Math.ceil(Math.min(fitting, draw.pick([5, 20, 50, 100, 300, 2000])));
   const count = Math.min(perSecond * draw.pick([2, 5, 15]), 300, 4_000_000 / bytes);
-  const waitMs = roundMsOf(setting) + setting.roundTripMs + 100 - (setting.quotaMs ?? 100);
-  const tightMs = Math.ceil(draw.pick([3, 4, 6]) * waitMs) + 10;
-  const timeoutMs = draw.chance(350) ? tightMs : drawTimeout(setting, draw);
+  const tightMs = Math.ceil(draw.pick([3, 3, 4, 6]) * waitMsOf(setting)) + 10;
+  const timeoutMs = draw.chance(500) ? tightMs : drawTimeout(setting, draw);
   return { kind: "steady", perSecond, count, bytes, timeoutMs, at: drawPlace(draw) };
 }
 
@@ -135,16 +141,19 @@ function drawLoop(setting: Setting, draw: Draw): Load {
   return { kind: "loop", callerCount, count, bytes, timeoutMs, at: drawPlace(draw) };
 }
 
-/** A burst of up to 12 MB, whose work takes up to a fifth of its timeout. */
+/** A burst of up to 12 MB, whose work takes up to a quarter of its timeout. */
 function drawBurst(setting: Setting, draw: Draw): Load {
-  const bytes = draw.pick([16, 16, 200, 200, 2000, 20_000, 100_000, 1_000_000]);
+  const bytes = draw.pick([16, 16, 200, 2000, 20_000, 100_000, 100_000, 1_000_000]);
   const timeoutMs = drawTimeout(setting, draw);
   // A state machine that blocks for longer than this is not well.
   const blockingCount = setting.blocks === true ? 300 / setting.commandMs : Infinity;
   const fitting = Math.min(timeoutMs / 5 / costMsOf(setting, bytes), blockingCount);
   const wanted = draw.pick([10, 100, 100, 100, 300, 1000, 2000]);
   const count = Math.ceil(Math.min(wanted, fitting, draw.pick([2e6, 5e6, 12e6]) / bytes));
-  return { kind: "burst", count, bytes, timeoutMs, at: drawPlace(draw) };
+  const neededMs = count * costMsOf(setting, bytes) + 3 * waitMsOf(setting);
+  const tightMs = Math.ceil(draw.pick([4, 6, 10]) * neededMs) + 10;
+  const chosenMs = draw.chance(400) ? Math.min(tightMs, timeoutMs) : timeoutMs;
+  return { kind: "burst", count, bytes, timeoutMs: chosenMs, at: drawPlace(draw) };
 }
 
 function drawSlow(draw: Draw): Load {

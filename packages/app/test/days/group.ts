@@ -11,7 +11,6 @@ import { EventLoop, type VirtualTime } from "./time.ts";
 export interface Running extends Member, Process {
   /** Distinguishes the process from all others of the day. */
   readonly serial: number;
-  readonly directories: Directories;
   /** Each of these ends a call that would never settle if the process were gone. */
   readonly onEnd: Set<() => void>;
 }
@@ -31,6 +30,8 @@ export class Group {
   readonly #day: Day;
   readonly #time: VirtualTime;
   readonly #links: Links;
+  /** What each member keeps from one process to the next. */
+  readonly #kept: readonly { directories: Directories; database: Process["database"] }[];
   #startCount = 0;
 
   constructor(build: Build, day: Day, time: VirtualTime) {
@@ -38,13 +39,17 @@ export class Group {
     this.#day = day;
     this.#time = time;
     this.#links = new Links(time, day);
+    this.#kept = Array.from({ length: day.memberCount }, () => ({
+      directories: new Map(),
+      database: { index: 0 },
+    }));
   }
 
   /** Starts all members, and resolves once each of them has written to each group. */
   async start(): Promise<void> {
     const { memberCount, priorities = [] } = this.#day;
     const starts = Array.from({ length: memberCount }, async (_, offset) => {
-      const member = await this.#start(offset + 1, new Map());
+      const member = await this.#start(offset + 1);
       const first = member.groups.map((__, group) =>
         member.write(group, new Uint8Array(1), patient.timeoutMs),
       );
@@ -101,19 +106,20 @@ export class Group {
     this.#links.hub.kill(id);
     for (const end of member.onEnd) end();
     await this.#time.sleep(downMs);
-    const { groups } = await this.#start(id, member.directories);
+    const { groups } = await this.#start(id);
     const isBehind = (): boolean =>
       groups.some((group, offset) => group.status().appliedIndex < at(indexes, offset));
     while (isBehind()) await this.#time.sleep(250);
   }
 
-  async #start(id: NodeId, directories: Directories): Promise<Running> {
+  async #start(id: NodeId): Promise<Running> {
     const serial = ++this.#startCount;
     const draw = new Draw(this.#day.seed, 1000 + serial);
     const loop = new EventLoop(this.#time, draw, this.#day.quotaMs);
     await loop.sleep(draw.below(100));
+    const { directories, database } = at(this.#kept, id - 1);
     const drive = new Drive(directories, loop, this.#day, draw);
-    const process = { id, loop, drive, draw, links: this.#links };
+    const process = { id, loop, drive, database, draw, links: this.#links };
     const member = await openMember(this.#build, this.#day, process);
     for (const [group, replica] of member.groups.entries()) {
       replica.subscribe((event) => {
@@ -122,7 +128,7 @@ export class Group {
         this.elections.push({ atMs: this.#time.now(), group, leader: id });
       });
     }
-    const running = { ...member, ...process, serial, directories, onEnd: new Set<() => void>() };
+    const running = { ...member, ...process, serial, onEnd: new Set<() => void>() };
     this.running.set(id, running);
     return running;
   }

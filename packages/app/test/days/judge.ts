@@ -106,7 +106,7 @@ function timeOf(load: Load, tally: Tally): number {
   return load.kind === "burst" ? tally.longestMs : tally.meanMs;
 }
 
-/** No release can serve `load` in less time than this, so a load that is nearly as fast needs no comparison. */
+/** No release can serve `load` faster than this, so a load that is nearly as fast needs no comparison. */
 function leastMsOf(day: Day, load: Load): number {
   const count = load.kind === "burst" && day.shardCount === undefined ? load.count : 1;
   const applyMs = day.service === "store" ? 0 : (count - 1) * day.commandMs;

@@ -1,4 +1,4 @@
-import { at, type Entry, ignoreError, type NodeId } from "@quorate/core";
+import { at, ignoreError, type NodeId } from "@quorate/core";
 import type { Finding, Replica, StateMachine } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { Draw } from "../../../sim/src/engine/draw.ts";
@@ -13,6 +13,8 @@ export interface Process {
   readonly id: NodeId;
   readonly loop: EventLoop;
   readonly drive: Drive;
+  /** The position of a durable state machine. It outlasts the process. */
+  readonly database: { index: number };
   readonly links: Links;
   readonly draw: Draw;
 }
@@ -45,8 +47,8 @@ export function openMember(build: Build, day: Day, process: Process): Promise<Me
 
 async function openReplica(build: Build, day: Day, process: Process): Promise<Member> {
   const hasSessions = day.service === "sessions";
-  const machine = machineOf(day, process);
-  const stateMachine = hasSessions ? build.exactlyOnce(machine) : machine;
+  const machine = machineOf(day, process, hasSessions ? build.exactlyOnce : undefined);
+  const stateMachine = day.isDurable === true ? durable(machine, process) : machine;
   const replica = await build.openReplica({ ...(await replicaPorts(day, process)), stateMachine });
   const proposer = hasSessions
     ? await build.openSession(replica, { clock: process.loop, ...patient })
@@ -129,15 +131,47 @@ async function replicaPorts(day: Day, process: Process) {
 
 const noResult = new Uint8Array(0);
 
-/** A state machine that only takes time. It has no snapshots, so a restart replays the whole log. */
-function machineOf(day: Day, { loop, draw }: Process): StateMachine<undefined, undefined> {
-  function apply(entries: readonly Entry[]): Uint8Array[] | Promise<Uint8Array[]> {
-    const results = entries.map(() => noResult);
-    const costMs = jittered(day.callMs + day.commandMs * entries.length, draw);
-    const slowMs = entries.some(({ data }) => data[0] === slowMark) ? (day.slowMs ?? 0) : 0;
-    if (day.blocks === true) loop.block(costMs);
-    const waitMs = slowMs + (day.blocks === true ? 0 : costMs);
-    return waitMs === 0 ? results : loop.sleep(waitMs).then(() => results);
-  }
-  return { apply, query: () => undefined };
+type Machine = StateMachine<undefined, undefined>;
+
+/** `machine` as a database, whose only content is the index that it has applied. */
+function durable(machine: Machine, { database }: Process): Machine {
+  return {
+    ...machine,
+    apply(entries) {
+      database.index = at(entries, entries.length - 1).index;
+      return machine.apply(entries);
+    },
+    snapshots: {
+      kind: "durable",
+      appliedIndex: async () => database.index,
+      pin: async () => ({ async *chunks() {}, release: () => Promise.resolve() }),
+      restore: async (_, index) => void (database.index = index),
+    },
+  };
+}
+
+/**
+ * A state machine that only takes time. It has no snapshots, so a restart replays the whole log. The time is
+ * spent outside of `wrap`, as by a database that saves its sessions in one transaction with the commands.
+ */
+function machineOf(day: Day, { loop, draw }: Process, wrap = (inner: Machine) => inner): Machine {
+  let slowMs = 0;
+  const instant = wrap({
+    apply(entries) {
+      if (entries.some(({ data }) => data[0] === slowMark)) slowMs = day.slowMs ?? 0;
+      return entries.map(() => noResult);
+    },
+    query: () => undefined,
+  });
+  return {
+    apply(entries) {
+      slowMs = 0;
+      const results = instant.apply(entries);
+      const costMs = jittered(day.callMs + day.commandMs * entries.length, draw);
+      if (day.blocks === true) loop.block(costMs);
+      const waitMs = slowMs + (day.blocks === true ? 0 : costMs);
+      return waitMs === 0 ? results : loop.sleep(waitMs).then(() => results);
+    },
+    query: () => undefined,
+  };
 }

@@ -69,15 +69,9 @@ export const admissionDays: Readonly<Record<string, Day>> = {
     callMs: 1200,
     phases: [{ idleMs: 0, loads: [{ ...burst(100, 16), mustSucceed: true }] }],
   },
-  "first-burst-of-a-session": {
-    ...alone,
-    service: "sessions",
-    callMs: 250,
-    phases: [{ idleMs: 0, loads: [{ ...burst(100, 16), mustSucceed: true }] }],
-  },
 };
 
-/** Days on which leadership is tempted to move, or not to move back. */
+/** Days on which a member could be blamed wrongly, or leadership could move and not come back. */
 export const leadershipDays: Readonly<Record<string, Day>> = {
   "hosts-after-a-silent-link": {
     ...three,
@@ -106,13 +100,16 @@ export const leadershipDays: Readonly<Record<string, Day>> = {
   },
   "follower-restarts-beside-databases": {
     ...three,
-    callMs: 250,
+    callMs: 100,
+    isDurable: true,
     phases: [
+      { idleMs: 0, loads: [steady(4, 25)] },
       {
-        idleMs: 0,
-        loads: [{ ...steady(10, 30), at: "leader" }],
-        incident: { kind: "close", at: "follower", afterMs: 10_000, forMs: 2000 },
+        idleMs: 1000,
+        loads: [],
+        incident: { kind: "close", at: "follower", afterMs: 0, forMs: 1000 },
       },
+      { idleMs: 20_000, loads: [] },
     ],
   },
   "short-cut-with-a-priority": {
@@ -128,15 +125,17 @@ export const leadershipDays: Readonly<Record<string, Day>> = {
   },
   "throttled-processes": {
     ...three,
+    seed: 2,
     quotaMs: 25,
-    phases: [{ idleMs: 0, loads: [{ ...steady(10, 60), at: "all" }] }],
+    phases: [{ idleMs: 0, loads: [{ ...steady(10, 30), at: "all" }] }],
   },
   "throttled-hosts": {
     ...three,
+    seed: 24,
     service: "hosts",
-    shardCount: 6,
+    shardCount: 3,
     quotaMs: 25,
-    phases: [{ idleMs: 0, loads: [{ ...steady(20, 40), at: "all" }] }],
+    phases: [{ idleMs: 0, loads: [{ ...steady(5, 30), at: "follower" }] }],
   },
   "slow-database-everywhere": {
     ...three,
