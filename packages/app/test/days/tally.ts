@@ -17,7 +17,7 @@ export type Tallies = readonly (readonly Tally[])[];
 
 /** Whether any part of `call` lies in one of `spans`. */
 export function meets({ beganMs, endedMs }: Call, spans: readonly Span[]): boolean {
-  return spans.some(({ fromMs, toMs }) => beganMs <= toMs && endedMs >= fromMs);
+  return spans.some(({ fromMs, toMs }) => beganMs < toMs && endedMs >= fromMs);
 }
 
 /** Counts the calls of each load. */
