@@ -57,13 +57,13 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Admission predicts the fate of a command from earlier rounds, and takes its refusals for an overload.",
   },
   {
-    days: ["hosts-after-a-silent-link"],
+    days: ["hosts-after-a-silent-link", 224],
     subject: "leadership",
     failure: /^not-placed/,
     cause: "After a link between hosts was silent, nearly all leaders stay on the third host.",
   },
   {
-    days: ["preferred-member-after-its-replay"],
+    days: ["preferred-member-after-its-replay", 419],
     subject: "leadership",
     failure: /^(member-called-slow: .* slow state machine|not-placed)/,
     cause: "A member that replays its log counts as slow, and its priority is then ignored.",
@@ -75,13 +75,13 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "A member that has just started has no figures yet, and they count as 0.",
   },
   {
-    days: ["throttled-processes", "throttled-hosts"],
+    days: ["throttled-processes", "throttled-hosts", 299],
     subject: "leadership",
     failure: /^(member-called-slow: .* slow network|leader-replaced)/,
     cause: "Processes with equal quotas of processor time blame each other's links.",
   },
   {
-    days: ["slow-database-everywhere"],
+    days: ["slow-database-everywhere", 295],
     subject: "leadership",
     failure: /^leader-replaced/,
     cause: "A leader hands over for a slow call of `apply`, although it is as slow on all members.",

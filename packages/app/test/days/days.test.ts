@@ -6,8 +6,8 @@ import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
 import { subjects } from "./judge.ts";
 import { admissionDays } from "./named.ts";
 
-/** Small days of replicas, sessions and stores. Choose them anew if `draw.ts` has made them slow. */
-const seeds = [13, 23, 41, 54, 61];
+/** Small days of replicas, sessions and stores. They are so fast that no release has to be loaded. */
+const seeds = [13, 23, 41, 401];
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 

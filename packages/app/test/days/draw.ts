@@ -16,6 +16,8 @@ export function drawDay(seed: number): Day {
   const setting = drawSetting(seed, draw);
   const phases = Array.from({ length: draw.between(1, 3) }, () => drawPhases(setting, draw)).flat();
   const isDurable = setting.service === "replica" && draw.chance(300);
+  const hasPlace = setting.service === "hosts" || setting.priorities !== undefined;
+  if (hasPlace && draw.chance(600)) phases.push(...drawDisplacement(setting, draw));
   return { ...setting, ...(isDurable && { isDurable }), phases };
 }
 
@@ -171,12 +173,26 @@ function drawIncident({ memberCount }: Setting, draw: Draw): Incident {
   };
 }
 
-/** A log that takes up to 25 s to apply, a restart that replays it, and a light load meanwhile. */
+/** An incident that is long enough to take leadership from its place, to which it then has to return. */
+function drawDisplacement(setting: Setting, draw: Draw): Phase[] {
+  const incident = { ...drawIncident(setting, draw), at: "leader", forMs: 4000 } as const;
+  const restarts = incident.kind === "close" || incident.kind === "kill";
+  const last = { idleMs: 0, loads: [{ ...light, perSecond: 20, count: 300 }], incident };
+  return restarts ? [{ idleMs: 0, loads: [drawFilling(setting, draw)] }, last] : [last];
+}
+
+const small = { bytes: 16, timeoutMs: 30_000 };
+const light = { kind: "steady", perSecond: 5, count: 75, at: "all", ...small } as const;
+
+/** Fills the log with commands that take up to 25 s to apply. */
+function drawFilling({ commandMs }: Setting, draw: Draw): Load {
+  const count = commandMs >= 2 ? draw.pick([1000, 5000]) : 500;
+  return { kind: "loop", callerCount: 100, count, at: "leader", ...small };
+}
+
+/** A long log, a restart that replays it, and perhaps a light load meanwhile. */
 function drawReplay(setting: Setting, draw: Draw): Phase[] {
-  const count = setting.commandMs >= 2 ? draw.pick([1000, 5000]) : 500;
-  const small = { bytes: 16, timeoutMs: 30_000 };
-  const filling: Load = { kind: "loop", callerCount: 100, count, at: "leader", ...small };
-  const light: Load = { kind: "steady", perSecond: 5, count: 75, at: "all", ...small };
+  const filling = drawFilling(setting, draw);
   const incident = { ...drawIncident(setting, draw), kind: draw.pick(["close", "kill"] as const) };
   return [
     { idleMs: 0, loads: [filling] },
