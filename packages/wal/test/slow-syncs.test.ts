@@ -45,6 +45,28 @@ test.each([
   expect((await cost(true)).syncCount).toBe((await cost(false)).syncCount);
 });
 
+test("with slow syncs and plenty of room, only the first round of a burst waits for a file", async () => {
+  const appendAll = async (): Promise<number[]> => {
+    const { wal } = await openWal(new TimedDisk(300, fastBytesPerMs), {
+      identity: { clusterId: "test", nodeId: 1 },
+      incarnation: new Uint8Array(16).fill(1),
+      now: () => Date.now(),
+    });
+    wal.limitSegments(2 ** 30);
+    const times: number[] = [];
+    for (const [place, bytes] of [10, 10, 1e6, 3e6, 4e6, 4e6].entries()) {
+      const beganAt = Date.now();
+      const entry = newEntry({ term: 1, index: place + 1 }, "command", new Uint8Array(bytes));
+      await wal.append({ entries: [entry], hardState: { term: 1, vote: 1, commitIndex: 0 } });
+      times.push(Date.now() - beganAt);
+    }
+    await wal.close();
+    return times;
+  };
+  const [times] = await Promise.all([appendAll(), vi.runAllTimersAsync()]);
+  expect(times.slice(2).map((ms) => Math.floor(ms / 300))).toEqual([3, 1, 1, 1]);
+});
+
 test("on a disk that writes 2 MB a second, no small append waits long for a new file", async () => {
   const longestMs = async (isPaced: boolean): Promise<number> =>
     Math.max(...(await costOf(new TimedDisk(3, 2000), 500, 10_000, isPaced)).times);

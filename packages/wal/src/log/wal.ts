@@ -218,8 +218,10 @@ export class Wal {
       } catch (error) {
         await this.#writeAgain(error, { segment, file }, bytes, options.untilRoom);
       }
-      if (next === undefined) this.#noteWritten(batch, segment, length);
-      else await this.#moveOn(next, batch, length);
+      if (next === undefined) {
+        this.#next.onWritten();
+        this.#noteWritten(batch, segment, length);
+      } else await this.#moveOn(next, batch, length);
     } finally {
       this.#isAppending = false;
     }

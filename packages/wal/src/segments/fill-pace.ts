@@ -11,7 +11,7 @@ const chunkMsMax = 40;
 const chunkCountMax = 25;
 
 /** Growing to the largest chunk takes two extra syncs, which matter if each takes this long. */
-const slowSyncMsMin = 100;
+export const slowSyncMsMin = 100;
 
 /**
  * Fits the filling of a log's segments to the rate of the disk. Appends wait behind each chunk, and behind

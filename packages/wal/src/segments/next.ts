@@ -8,7 +8,7 @@ import type { Leftovers } from "../files/removal.ts";
 import { closeUnneeded } from "../files/with-file.ts";
 import { batchBytesIn } from "./batch.ts";
 import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
-import { FillPace } from "./fill-pace.ts";
+import { FillPace, slowSyncMsMin } from "./fill-pace.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
@@ -83,6 +83,9 @@ export class NextSegment {
   #hasFailed = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
+  /** When the latest batch began, and whether the last short one has shown that syncs are slow. */
+  #batchAt = 0;
+  #areSyncsSlow = false;
   /** The mean length of recent batches, in bytes. */
   #batchBytes = 0;
   #latestBatchBytes = 0;
@@ -106,8 +109,15 @@ export class NextSegment {
 
   /** A batch of `length` bytes is written next. */
   onBatch(length: number): void {
+    this.#batchAt = this.#deps.now?.() ?? 0;
     this.#latestBatchBytes = length;
     this.#batchBytes += Math.round((length - this.#batchBytes) * latestShare);
+  }
+
+  /** That batch was written into the current segment. */
+  onWritten(): void {
+    if (this.#latestBatchBytes >= sparseBatchBytesMin) return;
+    this.#areSyncsSlow = (this.#deps.now?.() ?? 0) - this.#batchAt >= slowSyncMsMin;
   }
 
   /**
@@ -223,6 +233,8 @@ export class NextSegment {
   #usualBytes(waitingBytes: number): number {
     const { lengths, segments } = this.#deps;
     const limited = { least: lengths.least, most: Math.min(lengths.most, this.limitBytes) };
+    // A burst would wait for two slow syncs at each doubling, and a long sparse file costs no more.
+    if (this.#areSyncsSlow && this.#staysSparse) return limited.most;
     return nextLength(limited, usedBytesOf(segments) + waitingBytes, this.#isShortOfRoom);
   }
 
