@@ -45,7 +45,14 @@ async function namesOf(load: Load, calls: Call[], ms: number, rest: Partial<Cour
   };
   const phases = [{ fromMs: 10_000, toMs: 30_000, loads: [calls] }];
   const calm = { incidents: [], unrests: [], elections: [], sightings: [] };
-  const released: Tally = { okCount: 10, exemptCount: 0, failures: {}, meanMs: ms, longestMs: ms };
+  const released: Tally = {
+    okCount: 10,
+    exemptCount: 0,
+    failures: {},
+    meanMs: ms,
+    longestMs: ms,
+    firstMs: ms,
+  };
   const violations = await judge(day, { phases, calls, ...calm, ...rest }, async () => [
     [released],
   ]);

@@ -74,6 +74,7 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
     const theirs = at(released, place);
     // A release that has failed one load may have served another only for that reason.
     if (!isServed(load, theirs) || !isWhole(phase, released)) continue;
+    if (isBehindBurst(day, phase, load) && !fits(load, theirs, 1 / 4)) continue;
     const isTelling =
       load.kind === "burst" || Math.min(tally.okCount, theirs.okCount) >= meanCountMin;
     const isSlow = isTelling && timeOf(load, tally) > allowedMs(day, load, timeOf(load, theirs));
@@ -88,7 +89,16 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
 
 /** Whether a release has served `load` with so much time to spare that no call of it may fail. */
 function isServed(load: Load, tally: Tally): boolean {
+  // Waiting callers all begin at once, so their first calls are a burst.
+  if (load.kind === "loop" && tally.firstMs > load.timeoutMs / 4) return false;
   return tally.okCount > 0 && fits(load, tally, load.kind === "burst" ? 1 / 4 : 3 / 4);
+}
+
+/** The calls of a member keep their order, so those that come during a burst there are part of it. */
+function isBehindBurst({ memberCount }: Day, { loads }: Phase, { at: place }: Load): boolean {
+  const isShared = (other: Load): boolean =>
+    memberCount === 1 || other.at === place || other.at === "all" || place === "all";
+  return loads.some((other) => other.kind === "burst" && isShared(other));
 }
 
 function fits(load: Load, tally: Tally, share: number): boolean {
@@ -121,7 +131,9 @@ function leastMsOf(day: Day, load: Load): number {
  */
 function allowedMs(day: Day, load: Load, releasedMs: number): number {
   const throttledMs = 100 - (day.quotaMs ?? 100);
-  const roundMs = (load.at === "leader" ? 0 : day.roundTripMs) + roundMsOf(day) + throttledMs;
+  // A forwarded call waits for one more process to run.
+  const forwardMs = load.at === "leader" ? 0 : day.roundTripMs + throttledMs;
+  const roundMs = forwardMs + roundMsOf(day) + throttledMs;
   return 1.5 * releasedMs + (load.kind === "burst" ? 3 : 1) * roundMs + 20;
 }
 

@@ -11,10 +11,20 @@ interface Wire {
   /** When the last event of this wire arrives. No later event overtakes it. */
   arrivesAtMs: number;
   silentUntilMs: number;
+  /** TCP's congestion window, what has been sent in this round trip, and when that ends. */
+  windowBytes: number;
+  sentBytes: number;
+  roundEndsAtMs: number;
+  /** When half of the window was last in use. */
+  usedAtMs: number;
   /** Counts the connections that were lost. A frame is lost with its connection. */
   lossCount: number;
   isConnected: boolean;
 }
+
+/** TCP begins with a window of ten packets (RFC 6928). */
+const firstWindowBytes = 14_600;
+const retransmissionMs = 200;
 
 /** Adds distance, a rate and incidents to a `LoopbackHub`, which decides who is connected with whom. */
 export class Links {
@@ -38,7 +48,6 @@ export class Links {
   /** The network of the process that runs member `id` on `loop`. */
   network(id: NodeId, loop: EventLoop): Network {
     const near = this.hub.network(id);
-    const bytesPerMs = 125 * this.#equipment.linkMbitPerSecond;
     return {
       ...near,
       open: (receiver, incarnation) => near.open(this.#distant(id, loop, receiver), incarnation),
@@ -47,7 +56,7 @@ export class Links {
         if (!wire.isConnected) return false;
         const [frame, { lossCount }] = [Buffer.concat(chunks), wire];
         const beginsAtMs = Math.max(loop.now(), wire.freeAtMs, wire.silentUntilMs);
-        wire.freeAtMs = beginsAtMs + frame.length / bytesPerMs;
+        wire.freeAtMs = this.#transmit(wire, beginsAtMs, frame.length);
         this.#time.setTimer(wire.freeAtMs - this.#time.now(), () => {
           if (wire.lossCount === lossCount) near.send(to, [frame]);
           if (onSent !== undefined) loop.dispatch(onSent);
@@ -56,6 +65,34 @@ export class Links {
       },
       carriesPieces: () => true,
     };
+  }
+
+  /** Returns when `bytes` have left `wire`. A window that is used up doubles, as in slow start. */
+  #transmit(wire: Wire, beginsAtMs: number, bytes: number): number {
+    const { roundTripMs, linkMbitPerSecond } = this.#equipment;
+    let atMs = beginsAtMs;
+    // Linux halves a window in each timeout of retransmission in which it was hardly used (RFC 2861).
+    const unusedCount = Math.floor((atMs - wire.usedAtMs) / (retransmissionMs + roundTripMs));
+    if (unusedCount > 0) {
+      wire.windowBytes = Math.max(firstWindowBytes, Math.ceil(wire.windowBytes / 2 ** unusedCount));
+      wire.sentBytes = Math.min(wire.sentBytes, wire.windowBytes);
+      wire.usedAtMs = atMs;
+    }
+    for (let leftBytes = bytes; leftBytes > 0;) {
+      if (wire.sentBytes === wire.windowBytes) {
+        atMs = Math.max(atMs, wire.roundEndsAtMs);
+        wire.windowBytes *= 2;
+      }
+      if (atMs >= wire.roundEndsAtMs) {
+        [wire.sentBytes, wire.roundEndsAtMs] = [0, atMs + roundTripMs];
+      }
+      const partBytes = Math.min(leftBytes, wire.windowBytes - wire.sentBytes);
+      wire.sentBytes += partBytes;
+      leftBytes -= partBytes;
+      if (2 * wire.sentBytes >= wire.windowBytes) wire.usedAtMs = atMs;
+      atMs += partBytes / (125 * linkMbitPerSecond);
+    }
+    return atMs;
   }
 
   /** Lets `receiver` hear of everything half a round trip after it has happened. */
@@ -96,6 +133,10 @@ export class Links {
       freeAtMs: 0,
       arrivesAtMs: 0,
       silentUntilMs: 0,
+      windowBytes: firstWindowBytes,
+      sentBytes: 0,
+      roundEndsAtMs: 0,
+      usedAtMs: 0,
       lossCount: 0,
       isConnected: false,
     };

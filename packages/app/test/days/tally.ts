@@ -10,6 +10,8 @@ export interface Tally {
   /** The mean and the longest time of the calls that have succeeded. */
   readonly meanMs: number;
   readonly longestMs: number;
+  /** The longest time of the calls that began together with the first. */
+  readonly firstMs: number;
 }
 
 /** The tallies of a day, by phase and load. */
@@ -37,7 +39,10 @@ function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
     } else failures[failure.code] = (failures[failure.code] ?? 0) + 1;
   }
   const exemptCount = calls.length - judged.length;
-  return { okCount, exemptCount, failures, meanMs: sumMs / Math.max(1, okCount), longestMs };
+  const first = judged.filter(({ beganMs }) => beganMs === calls[0]?.beganMs);
+  const firstMs = Math.max(0, ...first.map(({ beganMs, endedMs }) => endedMs - beganMs));
+  const meanMs = sumMs / Math.max(1, okCount);
+  return { okCount, exemptCount, failures, meanMs, longestMs, firstMs };
 }
 
 /** Whether a call has failed that is not exempt. */
