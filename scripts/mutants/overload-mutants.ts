@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const room = "packages/runtime/src/admission";
+const queues = "packages/runtime/src/queues";
 const inGroups = "packages/runtime/test/overload.test.ts";
 const inModel = "packages/runtime/test/admission-window.test.ts";
 
@@ -8,40 +9,48 @@ const inModel = "packages/runtime/test/admission-window.test.ts";
 const rows: readonly (readonly [string, string, string, string, string, string])[] = [
   [
     "distance-is-a-queue",
-    `${room}/limit.ts`,
-    "queueMs + fixedFactor * this.#fixed.ms",
-    "queueMs",
+    `${queues}/window.ts`,
+    " + fixedFactor * this.fixedMs",
+    "",
     inModel,
     "A distant group refuses a load that it could carry.",
   ],
   [
     "limit-never-probed",
-    `${room}/limit.ts`,
-    "this.#factor * this.#amount",
-    "this.#amount",
+    `${queues}/window.ts`,
+    "this.#isProbing = now >= this.#probeAt;",
+    "",
     inModel,
     "A rate that was seen under the limit is taken for the capacity.",
   ],
   [
     "bytes-not-limited",
-    `${room}/window.ts`,
-    "if (bytes >= freeBytes)",
-    "if (false)",
+    `${queues}/window.ts`,
+    "this.#weight < smallWeight",
+    "true",
     inModel,
     "A narrow link carries only commands that have timed out.",
   ],
   [
     "late-commands-enter",
-    `${room}/admission.ts`,
-    "<= delayMs + factor * marginMs",
+    `${queues}/command-queue.ts`,
+    "<= this.neededMs(command)",
     "<= 0",
     inGroups,
     "Commands enter the log without the time to be applied.",
   ],
   [
+    "the-past-refuses",
+    `${queues}/command-queue.ts`,
+    "servingMs >= 0 ? this.#window.leastDelayMs(weight) : 0",
+    "this.#window.leastDelayMs(weight)",
+    inGroups,
+    "An idle group refuses a burst because earlier commands were slow.",
+  ],
+  [
     "overdue-log-grows",
     `${room}/admission.ts`,
-    "if (this.#isOverdue) return false;",
+    "if (this.#isStalled) return false;",
     "",
     inGroups,
     "Commands pile up behind one that hangs.",
@@ -57,15 +66,15 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "lost-commands-block",
     `${room}/admission.ts`,
-    "!leads && window.mayProbe(candidate.bytes)",
+    "candidate.bytes < smallBytesMax",
     "false",
     "packages/runtime/src/calls/proposals.test.ts",
     "A follower waits for answers that will never come.",
   ],
   [
     "origins-take-no-turns",
-    `${room}/held.ts`,
-    "lane.servedBytes += bytes + overheadBytes;",
+    `${queues}/lanes.ts`,
+    "lane.served += weight;",
     "",
     inGroups,
     "One member's commands shut out those of the others.",

@@ -52,8 +52,8 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/batch-size.ts",
-        find: "this.#estimateCall(count, ms);",
-        replace: "",
+        find: "cost.observe(count, ms);",
+        replace: "cost.observe(count, ms, count, true);",
       },
     ],
     why: "A database with a slow sync gets one command for each sync.",
@@ -64,7 +64,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/admission/admission.ts",
-        find: "!this.#hasTimeFor(candidate, leads)",
+        find: "!this.#hasRoomFor(candidate)",
         replace: "false",
       },
     ],

@@ -132,7 +132,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Largest size to which the reserve grows": "reserveBytes ?? segmentBytes",
     "Size of the flight recorder": "options.flightRecorderBytes",
   },
-  "runtime/src/queues/backlog.ts": { "Writes that wait in a store or a client": "weightMax" },
+  "runtime/src/queues/call-queue.ts": { "Writes that wait in a store or a client": "weightMax" },
   "runtime/src/options/snapshots.ts": {
     "Log entries between snapshots": "options.snapshotEveryCount",
     "Size of the log between snapshots": "options.snapshotEveryBytes",

@@ -43,20 +43,6 @@ export interface FailingTest extends Fault {
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
 export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
   {
-    days: [
-      "burst-after-slow-calls",
-      "short-timeouts-at-a-database",
-      "first-import-with-slow-syncs",
-      "first-burst-at-a-distant-follower",
-      "a-few-hasty-callers",
-      "first-burst-at-a-database",
-    ],
-    subject: "admission",
-    failure: /^(call-failed: .* busy|overload-warned)/,
-    cause:
-      "Admission predicts the fate of a command from earlier rounds, and takes its refusals for an overload.",
-  },
-  {
     days: ["hosts-after-a-silent-link", 224],
     subject: "leadership",
     failure: /^not-placed/,
@@ -96,9 +82,9 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
   },
   {
     service: "overload",
-    seeds: [3322, 6024],
+    seeds: [6024],
     failure:
-      /write-not-applied: .* failed busy, with {"load":"(burst|waiting-callers)","factor":1,/,
+      /write-not-applied: .* failed busy, with {"load":"waiting-callers","factor":1,"at":"all"/,
     cause:
       "Work that needs just over half of the timeout is refused in part, although it would fit.",
   },

@@ -123,7 +123,8 @@ export {
   encodeEntriesRequest,
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
-export { CallQueue, leftShareMin } from "./queues/call-queue.ts";
+export { CallQueue } from "./queues/call-queue.ts";
+export { leftShareMin } from "./queues/command-queue.ts";
 export { Line } from "./queues/line.ts";
 export type { SharedPath } from "./queues/window.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { leaderTimes } from "../src/admission/admission.ts";
+import { leaderQueueMs } from "../src/queues/window.ts";
 import { type Costs, Pipeline } from "./pipeline.ts";
 
 const large = 16_384;
 
 /** A group with `costs` that has applied one small command. */
 function started(costs: Costs): Pipeline {
-  const pipeline = new Pipeline(costs, leaderTimes);
+  const pipeline = new Pipeline(costs);
   pipeline.call(1, 16);
   pipeline.run(2000);
   return pipeline;
@@ -64,6 +64,12 @@ describe.each<Costs>([{ callMs: 300 }, { syncMs: 300 }, { rttMs: 300 }, { rttMs:
   },
 );
 
+test.each([20, 300, 1200])("at %d ms for each call, a first burst takes three rounds", (callMs) => {
+  const pipeline = started({ callMs });
+  pipeline.call(5000, 64);
+  expect(pipeline.run(3 * callMs + 10).done).toBe(5000);
+});
+
 test("a lasting overload has a short queue, also after the link has become slower or faster", () => {
   const pipeline = started({ rttMs: 20 });
   for (const linkBytes of [2e6, 1e6, 2.5e6, 8e6]) {
@@ -93,7 +99,7 @@ test("a burst of costly commands after cheap ones does not enter the log as a wh
   expect(pipeline.run(30_000).latencyMs).toBeLessThan(5000);
 });
 
-test.each([-20, 0, 20, 40].map((ms) => leaderTimes.queueMs + ms))(
+test.each([-20, 0, 20, 40].map((ms) => leaderQueueMs + ms))(
   "a rate under the limit is not taken for the capacity, at %d ms",
   (rttMs) => {
     const pipeline = started({ linkBytes: 2e6 });

@@ -8,12 +8,12 @@ import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts
  * Three replicas whose state machines take 20 ms for a command, or else `callMs` for a call, without
  * blocking.
  */
-async function slowGroup(options: ClusterOptions = {}, callMs?: number): Promise<Cluster> {
+async function slowGroup(options: ClusterOptions = {}, callMs?: () => number): Promise<Cluster> {
   const cluster = new Cluster(3, options);
   const machineOf = (id: NodeId) => ({
     async apply(entries: readonly Entry[]): Promise<Uint8Array[]> {
       await new Promise<void>(
-        (done) => void cluster.clockOf(id).setTimer(callMs ?? 20 * entries.length, done),
+        (done) => void cluster.clockOf(id).setTimer(callMs?.() ?? 20 * entries.length, done),
       );
       return entries.map(() => new Uint8Array());
     },
@@ -66,8 +66,8 @@ test("the excess of a burst is refused, and stays out of the log", async () => {
   const before = replica.status().last.index;
   const calls = burst(cluster, cluster.leader, 1000);
   await cluster.run(3400);
-  const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
-  expect(finding?.message).toContain("the bottleneck is the state machine");
+  // The queue drains, so nobody has to act.
+  expect(replica.status().overload).toBeUndefined();
   expect(await endings(cluster, calls)).toEqual(["resolved", "busy"]);
   const { length } = calls.filter(({ code }) => code === "resolved");
   expect(20 * length).toBeGreaterThanOrEqual(0.75 * 5000);
@@ -75,6 +75,19 @@ test("the excess of a burst is refused, and stays out of the log", async () => {
   expect(at(calls, 998).error).toBe(at(calls, 999).error);
   expectInOrder(calls);
   await cluster.run(1000);
+  expect(explain(replica.status())).toEqual([]);
+});
+
+test("a queue that does not drain is reported with its bottleneck, until it is gone", async () => {
+  const cluster = await slowGroup();
+  const { replica } = cluster.leader;
+  for (let step = 0; step < 50; step++) {
+    burst(cluster, cluster.leader, 25);
+    await cluster.run(100);
+  }
+  const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
+  expect(finding?.message).toContain("the bottleneck is the state machine");
+  await cluster.run(6000);
   expect(explain(replica.status())).toEqual([]);
 });
 
@@ -86,10 +99,12 @@ test("callers with a short timeout get at most one unknown outcome for 50 succes
     await cluster.run(20);
   }
   await endings(cluster, calls);
-  const admitted = calls.filter(({ code }) => code !== "busy");
-  const { length } = admitted.filter(({ code }) => code === "resolved");
-  expect(length).toBeGreaterThan(0.75 * 150);
-  expect(admitted.length - length).toBeLessThanOrEqual(length / 50);
+  const countOf = (code: string, from = 0): number =>
+    calls.slice(from).filter((call) => call.code === code).length;
+  expect(countOf("resolved")).toBeGreaterThan(0.75 * 150);
+  // The first commands enter before a call of `apply` has shown that they are costly.
+  expect(countOf("deadline_exceeded")).toBeLessThanOrEqual(countOf("resolved") / 10);
+  expect(countOf("deadline_exceeded", 25)).toBeLessThanOrEqual(countOf("resolved") / 50);
 });
 
 test("too many commands of one member do not shut out those of another", async () => {
@@ -184,6 +199,28 @@ test("held commands wait while the disk's backlog is at its limit", async () => 
   expect(await endings(cluster, burst(cluster, cluster.leader, 200, large))).toEqual(["resolved"]);
 });
 
+test("slow calls of the past do not get a burst refused", async () => {
+  const cost = { ms: 20 };
+  const cluster = await slowGroup({}, () => cost.ms);
+  const { leader } = cluster;
+  cost.ms = 4500;
+  for (const count of [1, 2, 2]) await endings(cluster, burst(cluster, leader, count, "x", 30_000));
+  cost.ms = 20;
+  await cluster.run(10_000);
+  expect(await endings(cluster, burst(cluster, cluster.leader, 100, "x", 1000))).toEqual([
+    "resolved",
+  ]);
+});
+
+test("a large command is not judged by the cost of the small ones before it", async () => {
+  const cluster = await slowGroup({ segmentBytes: 1024 * 1024 });
+  const calls = [
+    ...burst(cluster, cluster.leader, 100),
+    cluster.propose(cluster.leader, "x".repeat(300_000)),
+  ];
+  expect(await endings(cluster, calls)).toEqual(["resolved"]);
+});
+
 test("frequent bursts that wait only briefly are no overload", async () => {
   const cluster = await distantGroup();
   for (let step = 0; step < 140; step++) {
@@ -206,6 +243,6 @@ test.each([
   [300, 5000],
   [600, 1500],
 ])("at %d ms for a call, a first burst of %d is applied", async (callMs, count) => {
-  const cluster = await slowGroup({}, callMs);
+  const cluster = await slowGroup({}, () => callMs);
   expect(await endings(cluster, burst(cluster, cluster.leader, count))).toEqual(["resolved"]);
 });

@@ -1,5 +1,8 @@
-import { Window, type WindowTimes } from "../src/admission/window.ts";
-import type { ApplyCalls } from "../src/state/pace.ts";
+import { none } from "@quorate/core";
+import { overheadBytes } from "../src/admission/admission.ts";
+import { CommandQueue, type Queued } from "../src/queues/command-queue.ts";
+import { leaderQueueMs } from "../src/queues/window.ts";
+import { BatchSize } from "../src/state/batch-size.ts";
 
 /** What a link, a disk and a state machine take, one after the other. Rates are per second. */
 export interface Costs {
@@ -11,39 +14,34 @@ export interface Costs {
   commandMs?: number;
 }
 
-interface Command {
-  readonly position: number;
+interface Command extends Queued {
   readonly bytes: number;
-  readonly calledAt: number;
   enteredAt: number;
   arrivesAt: number;
 }
 
-/** A disk or a state machine, which takes all that has queued as one batch. */
+/** A disk or a state machine, which takes what has queued in batches. */
 class Batcher {
   readonly queued: Command[] = [];
+  /** How long the latest batch took. */
+  doneMs = 0;
   #running: Command[] = [];
   #endsAt = 0;
   #runningMs = 0;
-  #calls: ApplyCalls = { count: 0, commandCount: 0, ms: 0 };
-
-  takeCalls(): ApplyCalls {
-    const calls = this.#calls;
-    this.#calls = { count: 0, commandCount: 0, ms: 0 };
-    return calls;
-  }
 
   /** Returns the batch that ends `now`. */
-  step(now: number, msOf: (batch: readonly Command[]) => number): readonly Command[] {
+  finish(now: number): readonly Command[] {
     if (now < this.#endsAt) return [];
-    const done = this.#running;
-    this.#calls.count += Math.sign(done.length);
-    this.#calls.commandCount += done.length;
-    this.#calls.ms += this.#runningMs;
-    this.#running = this.queued.splice(0);
-    this.#runningMs = this.#running.length === 0 ? 0 : msOf(this.#running);
+    this.doneMs = this.#runningMs;
+    return this.#running.splice(0);
+  }
+
+  /** Begins a batch of at most `countMax` commands, unless one is running. */
+  begin(now: number, countMax: number, msOf: (batch: readonly Command[]) => number): void {
+    if (this.#running.length > 0 || this.queued.length === 0) return;
+    this.#running = this.queued.splice(0, countMax);
+    this.#runningMs = msOf(this.#running);
     this.#endsAt = now + this.#runningMs;
-    return done;
   }
 }
 
@@ -58,71 +56,98 @@ export interface Tally {
 
 const timeoutMs = 5000;
 
-/** A `Window` in front of a model of a group, in steps of a millisecond. */
+/** The queue of a leader in front of a model of a group, in steps of a millisecond. */
 export class Pipeline {
   readonly costs: Costs;
   readonly #disk = new Batcher();
   readonly #machine = new Batcher();
-  readonly #window: Window;
-  readonly #waiting: Command[] = [];
+  readonly #batchSize = new BatchSize(12.5);
+  readonly #queue: CommandQueue<Command>;
   readonly #travelling: Command[] = [];
   #now = 0;
-  #position = 0;
+  #sequence = 0;
   #linkFreeAt = 0;
-  #calmAt = 0;
+  #refusedCount = 0;
 
-  constructor(costs: Costs, times: WindowTimes) {
+  constructor(costs: Costs) {
     this.costs = { ...costs };
-    this.#window = new Window({ now: () => this.#now }, times, () => this.#machine.takeCalls());
+    const refuse = (command: Command): boolean => {
+      this.#refusedCount++;
+      return this.#queue.waiting.delete(command);
+    };
+    this.#queue = new CommandQueue(
+      { queueMs: leaderQueueMs, apply: this.#batchSize },
+      { pass: (command) => this.#admit(command), refuse },
+    );
   }
 
   call(count: number, bytes: number): void {
     for (let made = 0; made < count; made++) {
-      const position = ++this.#position;
-      this.#waiting.push({ position, bytes, calledAt: this.#now, enteredAt: 0, arrivesAt: 0 });
+      this.#queue.waiting.add({
+        origin: none,
+        sequence: ++this.#sequence,
+        bytes,
+        weight: bytes + overheadBytes,
+        timeoutMs,
+        deadlineAt: this.#now + timeoutMs,
+        enteredAt: 0,
+        arrivesAt: 0,
+        link: undefined,
+      });
     }
   }
 
   /** Lets `ms` pass, with `rate` calls of `bytes` in a second. */
   run(ms: number, rate = 0, bytes = 0): Tally {
     const tally = { done: 0, refused: 0, delayMs: 0, latencyMs: 0 };
+    const queue = this.#queue;
+    this.#refusedCount = 0;
     for (let step = 0; step < ms; step++, this.#now++) {
       this.call(Math.ceil(((step + 1) * rate) / 1000) - Math.ceil((step * rate) / 1000), bytes);
-      for (const { position, enteredAt, calledAt } of this.#work()) {
-        this.#window.onDone(position, this.#now - this.#calmAt > 1500);
+      const done = this.#work();
+      queue.serveUpTo(done.at(-1)?.sequence ?? 0, this.#now);
+      for (const { enteredAt, deadlineAt } of done) {
         tally.done++;
         tally.delayMs = Math.max(tally.delayMs, this.#now - enteredAt);
-        tally.latencyMs = Math.max(tally.latencyMs, this.#now - calledAt);
+        tally.latencyMs = Math.max(tally.latencyMs, this.#now - deadlineAt + timeoutMs);
       }
-      const calledAtMin = this.#now - (timeoutMs - 1000 - this.#window.delayMs);
-      tally.refused += takeWhile(this.#waiting, ({ calledAt }) => calledAt < calledAtMin).length;
-      takeWhile(this.#waiting, (command) => this.#admit(command));
-      if (this.#waiting.length === 0) this.#calmAt = this.#now;
-      this.#window.endBatch();
+      queue.release(this.#now);
+      queue.update(queue.waiting.count > 0, this.#now);
     }
-    return tally;
+    return { ...tally, refused: this.#refusedCount };
   }
 
-  #admit(command: Command): boolean {
-    const leftMs = command.calledAt + timeoutMs - this.#now;
-    if (this.#window.isOverdue || !this.#window.hasRoom(command.bytes, leftMs)) return false;
+  #admit(command: Command): void {
+    const { window, waiting } = this.#queue;
+    if (!window.hasRoom(command.weight, command.deadlineAt - this.#now, { now: () => this.#now })) {
+      return;
+    }
     const { rttMs = 0, linkBytes = Infinity } = this.costs;
-    this.#window.add(command.position, command.bytes);
+    waiting.delete(command);
+    window.enter(command.weight, this.#now, command.sequence);
     this.#linkFreeAt = Math.max(this.#linkFreeAt, this.#now) + (1000 * command.bytes) / linkBytes;
     command.enteredAt = this.#now;
     command.arrivesAt = this.#linkFreeAt + rttMs;
     this.#travelling.push(command);
-    return true;
   }
 
   #work(): readonly Command[] {
     const { syncMs = 0, diskBytes = Infinity, callMs = 0, commandMs = 0 } = this.costs;
     const now = this.#now;
-    this.#disk.queued.push(...takeWhile(this.#travelling, ({ arrivesAt }) => arrivesAt <= now));
-    const writeMs = (batch: readonly Command[]): number =>
-      syncMs + (1000 * batch.reduce((sum, { bytes }) => sum + bytes, 0)) / diskBytes;
-    this.#machine.queued.push(...this.#disk.step(now, writeMs));
-    return this.#machine.step(now, ({ length }) => callMs + commandMs * length);
+    const [disk, machine] = [this.#disk, this.#machine];
+    for (const one of takeWhile(this.#travelling, ({ arrivesAt }) => arrivesAt <= now)) {
+      disk.queued.push(one);
+    }
+    for (const one of disk.finish(now)) machine.queued.push(one);
+    disk.begin(now, Infinity, (batch) => {
+      return syncMs + (1000 * batch.reduce((sum, { bytes }) => sum + bytes, 0)) / diskBytes;
+    });
+    const done = machine.finish(now);
+    if (done.length > 0) {
+      this.#batchSize.onCall(done.length, machine.doneMs, false);
+    }
+    machine.begin(now, this.#batchSize.countMax, ({ length }) => callMs + commandMs * length);
+    return done;
   }
 }
 

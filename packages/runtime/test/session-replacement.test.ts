@@ -43,8 +43,9 @@ test("commands that wait for a place are refused while they have time left", asy
   const { time, applied, session } = await forgotten(undefined, 1);
   const calls = Array.from({ length: 30 }, () => session.propose("a", { timeoutMs: 1000 }));
   const ends = await time.done(Promise.allSettled(calls));
-  expect(applied).toHaveLength(13);
-  for (const end of ends.slice(13)) expect(end).toMatchObject({ reason: { code: "busy" } });
+  // Each must have an eighth of its timeout left, besides the 50 ms that it takes.
+  expect(applied).toHaveLength(15);
+  for (const end of ends.slice(15)) expect(end).toMatchObject({ reason: { code: "busy" } });
 });
 
 test("an opening that is lost is repeated in time for the call that waits", async () => {

@@ -55,7 +55,12 @@ export const admissionDays: Readonly<Record<string, Day>> = {
   "first-burst-at-a-distant-follower": {
     ...three,
     roundTripMs: 150,
-    phases: [{ idleMs: 0, loads: [{ ...burst(120, 100_000), at: "follower", timeoutMs: 2000 }] }],
+    phases: [
+      {
+        idleMs: 0,
+        loads: [{ ...burst(120, 100_000), at: "follower", timeoutMs: 3500, mustSucceed: true }],
+      },
+    ],
   },
   "a-few-hasty-callers": {
     ...alone,

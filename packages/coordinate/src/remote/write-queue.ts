@@ -45,7 +45,8 @@ export class WriteQueue {
 
   /** Sends `write` in its turn. Throws if its operand is invalid. */
   add<Result>(write: OutgoingWrite<Result>): Promise<Result> {
-    if (!this.#maySend()) return this.#hold(write);
+    const timeoutMs = write.sent?.timeoutMs ?? this.#callTimeoutMs;
+    if (!this.#maySend(write.bytes, timeoutMs)) return this.#hold(write, timeoutMs);
     return this.#queue.runNow(write.bytes, () => write.send(write.operand, write.sent));
   }
 
@@ -55,11 +56,10 @@ export class WriteQueue {
     this.#queue.flush();
   }
 
-  #hold<Result>(write: OutgoingWrite<Result>): Promise<Result> {
+  #hold<Result>(write: OutgoingWrite<Result>, timeoutMs: number): Promise<Result> {
     const { bytes, signal, send } = write;
-    const timeoutMs = write.sent?.timeoutMs ?? this.#callTimeoutMs;
     const isEssential = write.isEssential?.(write.operand) === true;
-    const refusal = this.#queue.refusal(timeoutMs, isEssential);
+    const refusal = this.#queue.refusal(bytes, timeoutMs, isEssential);
     if (refusal !== undefined) return refusal;
     // The caller may change its arguments as soon as the call has returned.
     const operand = copyOf(write.operand);
@@ -70,14 +70,15 @@ export class WriteQueue {
     return this.#queue.run(bytes, scope, start, isEssential);
   }
 
-  #maySend(): boolean {
+  #maySend(bytes: number, timeoutMs: number): boolean {
     if (this.#state === "flushed" || this.#state === "bursting") return true;
-    if (this.#queue.isOpen) this.#state = "open";
+    if (this.#queue.isOpen(bytes, timeoutMs)) this.#state = "open";
     else if (this.#clock.now() - this.#overloadedAt < calmMs) this.#state = "full";
     else if (this.#state === "open") {
       this.#state = "bursting";
       const timer = this.#clock.setTimer(burstMs, () => {
-        if (this.#state === "bursting") this.#state = this.#queue.isOpen ? "open" : "full";
+        if (this.#state !== "bursting") return;
+        this.#state = this.#queue.isOpen(0, this.#callTimeoutMs) ? "open" : "full";
       });
       timer.keepAlive?.(false);
     }

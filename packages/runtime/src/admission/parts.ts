@@ -25,10 +25,8 @@ export function newAdmissionParts<Command extends Candidate>(
     memory,
     diskQueue: disk.queue,
     applyBacklog: state.backlog,
-    batchSize: state.pace.batchSize,
-    takeApplyCalls: () => state.pace.takeCalls(),
+    apply: state.pace.batchSize,
     isDiskFull: loop.isDiskFull,
-    queuedBytes: (peer) => options.network.queuedBytes?.(peer) ?? 0,
     ...hooks,
   });
   return { memory, admission };

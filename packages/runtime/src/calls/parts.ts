@@ -1,4 +1,4 @@
-import type { NodeId, RaftError, Ticks } from "@quorate/core";
+import type { NodeId, RaftError } from "@quorate/core";
 import type { Admission, AdmissionDeps } from "../admission/admission.ts";
 import type { MemoryGuard } from "../admission/memory-guard.ts";
 import { type MeasuredRooms, newAdmissionParts } from "../admission/parts.ts";
@@ -85,15 +85,15 @@ export class CallParts {
   }
 
   get needsTicks(): boolean {
-    return this.count > 0 || this.memory.isShort || this.admission.waitingMs > 0;
+    return this.count > 0 || this.memory.isShort || this.admission.load.state !== "calm";
   }
 
-  onTicks(count: Ticks, lateMs: number): void {
+  onTicks(lateMs: number): void {
     const { tickMs, tickCatchUpMax } = this.#options;
     if (lateMs >= tickMs * tickCatchUpMax) this.reads.onPause();
     this.reads.onTicks();
     this.memory.onTicks();
-    this.admission.onTicks(count, this.proposals.awaitsAnswer);
+    this.admission.onTicks(this.proposals.awaitsAnswer);
   }
 
   onLeaderChanged(): void {

@@ -7,10 +7,12 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
-import type { Candidate } from "../admission/admission.ts";
+import { type Candidate, overheadBytes } from "../admission/admission.ts";
 import type { Clock } from "../api/ports.ts";
 import { largeMessageBytes, sizeAdvice } from "../options/frames.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
+import type { Link } from "../queues/lanes.ts";
+import type { Flight } from "../queues/window.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./forwarding.ts";
 import type { Applied } from "../api/replica.ts";
@@ -35,7 +37,12 @@ export type Place = { readonly kind: "waiting" } | HandedOver | { readonly kind:
 /** The place of a command that a leader has been given, and the term in which that happened. */
 export type HandedOver = { readonly term: Term } & (
   | { readonly kind: "proposed" }
-  | { readonly kind: "forwarded"; readonly leader: NodeId; readonly requestId: RequestId }
+  | {
+      readonly kind: "forwarded";
+      readonly leader: NodeId;
+      readonly requestId: RequestId;
+      readonly flight: Flight;
+    }
 );
 
 /** Not handed over yet. */
@@ -65,6 +72,7 @@ export class Proposal implements Candidate {
   mayHaveApplied = false;
   deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
+  link: Link<this> | undefined = undefined;
   /** The index of its entry, once it is proposed. */
   index: LogIndex = none;
   /** Why it was last refused, for the error if time runs out. */
@@ -97,6 +105,14 @@ export class Proposal implements Candidate {
     return !this.remote && !this.overtakes;
   }
 
+  get weight(): number {
+    return this.bytes + overheadBytes;
+  }
+
+  get timeoutMs(): number {
+    return this.deadline?.timeoutMs ?? Infinity;
+  }
+
   /** When the caller stops waiting, on the replica's clock. Infinite as long as the time does not run. */
   get deadlineAt(): number {
     return this.deadline?.at ?? Number.POSITIVE_INFINITY;
@@ -104,9 +120,7 @@ export class Proposal implements Candidate {
 
   leftMs(clock: Pick<Clock, "now">): number {
     const { deadlineAt } = this;
-    return deadlineAt === Infinity
-      ? (this.deadline?.timeoutMs ?? Infinity)
-      : deadlineAt - clock.now();
+    return deadlineAt === Infinity ? this.timeoutMs : deadlineAt - clock.now();
   }
 }
 

@@ -5,6 +5,7 @@ import { Deadlines } from "../time/deadlines.ts";
 import { Admission } from "../admission/admission.ts";
 import type { Proposal } from "./proposal.ts";
 import { Proposals } from "./proposals.ts";
+import { CostModel } from "../queues/cost-model.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
 /** What a test observes and controls. */
@@ -44,10 +45,8 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
       diskQueue: { unpersistedBytes: 0 },
       applyBacklog: { bytes: 0 },
-      batchSize: { areCommandsFree: false, countMax: 1 },
-      takeApplyCalls: () => expect.unreachable(),
+      apply: { cost: new CostModel(), workShare: 1 },
       isDiskFull: () => false,
-      queuedBytes: () => 0,
       cause: () => "the network",
       dispatch: (proposal) => proposals.dispatch(proposal),
       refuse: (proposal, error) => proposals.refuse(proposal, error),
@@ -150,7 +149,7 @@ test.each([
   expect(bench.forwarded).toEqual([1, 2]);
   for (let tick = 0; tick < 30; tick++) {
     bench.clock.advance(100);
-    admission.onTicks(1, proposals.awaitsAnswer);
+    admission.onTicks(proposals.awaitsAnswer);
   }
   expect(bench.forwarded).toEqual([1, 2, 3]);
 });
@@ -163,5 +162,7 @@ test("held commands do not pass one that the leader has sent back", () => {
     proposals.onResult(2, { requestId, ok: false, code: "transferring", message: "", leader: 2 });
   }
   bench.clock.advance(20);
+  expect(bench.forwarded).toEqual([1, 2, 1, 2]);
+  proposals.onResult(2, { requestId: 3, ok: true, index: 1, result: new Uint8Array() });
   expect(bench.forwarded).toEqual([1, 2, 1, 2, 3]);
 });

@@ -208,7 +208,12 @@ export class Proposals {
 
   /** `peer` reports the outcome of a command that was forwarded to it. */
   onResult(peer: NodeId, result: ForwardResult): void {
-    this.#admission.onAnswered(peer, result);
+    const place = this.#forwarded.get(result.requestId)?.place;
+    this.#admission.onAnswered(
+      peer,
+      result,
+      place?.kind === "forwarded" ? place.flight : undefined,
+    );
     this.#takeResult(peer, result);
     this.#admission.release();
   }
@@ -381,7 +386,7 @@ export class Proposals {
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.push(proposal);
-    this.#admission.onPassed(proposal, index);
+    this.#admission.onAppended(proposal, index);
     this.#deps.monitor?.proposed(proposal, index);
     this.#deps.wake();
     if (lost === undefined) return;
@@ -404,9 +409,9 @@ export class Proposals {
     if (requestId === none) return this.#wait(proposal);
     if (!this.awaitsAnswer) this.#waiting.restartSilence();
     this.#leave(proposal);
-    proposal.place = { kind: "forwarded", term, leader, requestId };
+    const flight = this.#admission.onForwarded(proposal, requestId);
+    proposal.place = { kind: "forwarded", term, leader, requestId, flight };
     this.#forwarded.set(requestId, proposal);
-    this.#admission.onPassed(proposal, requestId);
   }
 
   /** Makes a proposal wait: for a leader, in which case `retry` is called, or for a moment. */

@@ -171,11 +171,11 @@ class WiredLeadershipDeps implements LeadershipDeps {
   isLoaded(): boolean {
     const { options } = this.#base;
     const { calls, snapshots } = this.#earlier;
-    if (calls.admission.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
+    if (calls.admission.load.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
       return true;
     }
     // Commands that arrive over a link as narrow as the leader's own fill those links, and wait nowhere here.
-    if (calls.admission.window?.hasBytesQueued === true) return true;
+    if (calls.admission.hasBytesQueued) return true;
     return membersOf(this.node.confState).some(
       (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,
     );

@@ -101,7 +101,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     const { state, calls, leadership, observer } = this.#rooms;
     if (leadership.own.history.shownSlow !== undefined) return true;
     if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
-    const isSlow = calls.admission.waitingMs > 0 || state.pace.repeatedBlockMs > 0;
+    const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;
     return (
       isSlow ||
       state.queue.running !== undefined ||
@@ -110,7 +110,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
   }
 
   noteOverload(): void {
-    this.#rooms.calls.admission.onWaiting();
+    this.#rooms.calls.admission.onOverloadAhead();
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -69,7 +69,7 @@ export class ReplicaTicks {
     disk.onTicks(count);
     base.background.checkWaits();
     state.lag.onTicks(count);
-    calls.onTicks(count, lateMs);
+    calls.onTicks(lateMs);
     observer.onTicks(lateMs, base.loop.isDiskFull());
     gate?.onTicks();
     const unheld = this.schedule?.onTicks(count) ?? count;

@@ -1,8 +1,9 @@
 import { type NodeId, none } from "@quorate/core";
-import type { Window } from "../admission/window.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+import type { Load } from "../queues/load.ts";
+import type { Window } from "../queues/window.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
@@ -23,7 +24,10 @@ export interface BottleneckDeps {
   readonly node: CoreView;
   readonly clock: Clock;
   readonly survey: Pick<ApplySurvey, "poll">;
-  readonly admission: { readonly waitingMs: number; readonly window: Window | undefined };
+  readonly admission: {
+    readonly load: Pick<Load, "state" | "waitingMs" | "isDraining">;
+    readonly window: Window;
+  };
   ownReport(): ApplyReport;
 }
 
@@ -57,28 +61,29 @@ export class BottleneckMonitor {
 
   get overload(): Overload | undefined {
     const { bottleneck } = this;
-    const forMs = this.#deps.admission.waitingMs;
-    if (bottleneck === undefined || forMs <= reportedMsMin) return undefined;
+    const { waitingMs: forMs, isDraining } = this.#deps.admission.load;
+    if (bottleneck === undefined || forMs <= reportedMsMin || isDraining) return undefined;
     return { bottleneck, forMs };
   }
 
   /** For how long this leader has been holding commands back because of its state machine. */
   get applyOverloadedMs(): number {
     const isOwn = this.#deps.node.role === "leader" && this.bottleneck === "state-machine";
-    return isOwn ? this.#deps.admission.waitingMs : 0;
+    const { state, waitingMs } = this.#deps.admission.load;
+    return isOwn && state === "overloaded" ? waitingMs : 0;
   }
 
   /** Ticks came late by `lateMs`. */
   onTicks(lateMs: number): void {
     const { node, admission } = this.#deps;
     this.#ownLateMs += tickWeight * (lateMs - this.#ownLateMs);
-    if (admission.waitingMs === 0 || node.leader === none) this.#average = undefined;
+    if (admission.load.waitingMs === 0 || node.leader === none) this.#average = undefined;
     else this.#sample();
   }
 
   get #delayMs(): number {
     const { window } = this.#deps.admission;
-    return Math.max(window?.delayMs ?? 0, window?.oldestMs ?? 0);
+    return Math.max(window.delayMs, window.oldestMs(this.#deps.clock.now()));
   }
 
   #sample(): void {
@@ -102,7 +107,7 @@ export class BottleneckMonitor {
       unpersistedCount,
       ofMajority((report) => report.unpersistedCount),
     );
-    const forwarded = node.role === "leader" ? 0 : (admission.window?.count ?? 0);
+    const forwarded = node.role === "leader" ? 0 : admission.window.count;
     const network =
       Math.max(0, lastIndex - appliedIndex - apply - disk) + Math.max(0, forwarded - proposalCount);
     const lateMs = Math.max(
@@ -120,7 +125,7 @@ export class BottleneckMonitor {
   #reportOf(id: NodeId): ApplyReport | undefined {
     const { node, clock, survey, admission } = this.#deps;
     if (id === node.id) return this.#deps.ownReport();
-    if (admission.waitingMs <= askedMsMin) return undefined;
+    if (admission.load.waitingMs <= askedMsMin) return undefined;
     return survey.poll(id, clock.now() - answerMsMax)?.report;
   }
 }

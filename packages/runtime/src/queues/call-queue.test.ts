@@ -58,8 +58,9 @@ test("an overload is served at the full rate, in order and in time, and the rest
   expect(calls.filter(({ tookMs }) => tookMs === undefined).length).toBeLessThan(300);
   await time.run(5000);
   expect(started).toEqual(calls.filter(({ error }) => error === undefined));
-  expect(Math.min(...started.map(({ leftMs = 0 }) => leftMs))).toBeGreaterThan(1250);
-  expect(Math.max(...started.map(({ tookMs = Infinity }) => tookMs))).toBeLessThan(4000);
+  expect(Math.min(...started.map(({ leftMs = 0 }) => leftMs))).toBeGreaterThan(1000);
+  // A call starts with a second left, and may spend two thirds of that in flight.
+  expect(Math.max(...started.map(({ tookMs = Infinity }) => tookMs))).toBeLessThan(4700);
   const errors = new Set(refused().map(({ error }) => error));
   expect(errors.size).toBeLessThan(refused().length / 3);
   for (const error of errors) {
@@ -85,6 +86,52 @@ test("on a narrow path, less stays in flight than at first", async () => {
   const later = started.slice(21).map(({ tookMs = Infinity }) => tookMs);
   expect(later.length).toBeGreaterThan(30);
   expect(Math.max(...later)).toBeLessThan(5000);
+});
+
+test("callers that share a narrow link get through after their first calls have timed out", async () => {
+  const time = new MemoryGroup(() => {}, { stepMs: 10 });
+  const queue = new CallQueue(time.clock);
+  const sending = new Set<{ leftBytes: number; scope: Scope; end(error?: RaftError): void }>();
+  const outcomes: string[] = [];
+  const call = (): void => {
+    const scope = new Scope(time.clock, undefined, 5000);
+    const start = () =>
+      new Promise<void>((resolve, reject) => {
+        sending.add({
+          leftBytes: 65_536,
+          scope,
+          end: (error) => (error ? reject(error) : resolve()),
+        });
+      });
+    void queue
+      .run(65_536, scope, start)
+      .then(
+        () => "ok",
+        (error: unknown) => expected(error).code,
+      )
+      .then((outcome) => outcomes.push(outcome) && call());
+  };
+  for (let count = 0; count < 16; count++) call();
+  // The link carries 1 Mbit/s, which is 114 calls in a minute.
+  for (let ms = 0; ms < 60_000; ms += 50) {
+    const shareBytes = (50 * 125) / sending.size;
+    for (const one of [...sending]) {
+      one.leftBytes -= shareBytes;
+      if (one.leftBytes > 0 && !one.scope.isOverdue()) continue;
+      sending.delete(one);
+      one.end(one.leftBytes > 0 ? new RaftError("deadline_exceeded", "no answer") : undefined);
+    }
+    await time.run(50);
+  }
+  expect(outcomes.filter((outcome) => outcome === "ok").length).toBeGreaterThan(85);
+  expect(outcomes.filter((outcome) => outcome === "deadline_exceeded").length).toBeLessThan(25);
+});
+
+test("one call that hangs does not hold up an overloaded queue", async () => {
+  const { queue, started, offer } = served(20);
+  void queue.runNow(0, () => new Promise(() => {}));
+  await offer(150, 20_000);
+  expect(started.length).toBeGreaterThan(950);
 });
 
 test("essential calls outlast an overload, and pass no other call", async () => {

@@ -1,20 +1,27 @@
-import { hasCode, isTransient, RaftError } from "@quorate/core";
+import { hasCode, isTransient, none, RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
 import { checkNotAborted } from "../options/call.ts";
 import { type DeadlineKey, Deadlines } from "../time/deadlines.ts";
-import type { Scope } from "../time/scope.ts";
-import { Backlog, weightOf } from "./backlog.ts";
 import { overloadError, Refusals } from "../time/refusals.ts";
-import { CallWindow, type Flight, type SharedPath } from "./window.ts";
+import type { Scope } from "../time/scope.ts";
+import { CommandQueue, type Queued } from "./command-queue.ts";
+import { callerQueueMs, type Flight, type SharedPath } from "./window.ts";
 
-/** A call that has had to wait is passed on only while it has this share of its time left. */
-export const leftShareMin = 0.25;
-/** A queue whose calls wait this long reports an overload, in milliseconds. */
-const longWaitMs = 1000;
-const noteMs = 100;
-/** A group that has not answered for this long is out of reach rather than busy, in milliseconds. */
+/** What a pending call takes in memory besides its data, roughly, in bytes. */
+const overheadBytes = 1024;
+
+/** The weight of pending calls at which every further one is refused: half of the largest default heap. */
+const weightMax = 2048 * 1024 * 1024;
+
+/** A queue that refuses calls holds at most this many milliseconds of them, so that an overload ends soon. */
+const backlogMsMax = 3750;
+
+/** A group that has not answered for this long is out of reach rather than busy: an election is shorter. */
 const silentMs = 3000;
+
+/** An overload is reported as often as a replica ticks by default, in milliseconds. */
+const noteMs = 100;
 
 /** How one queue differs from another. */
 export interface CallQueueOptions {
@@ -24,76 +31,76 @@ export interface CallQueueOptions {
   readonly path?: SharedPath;
   /** Replaces `faultOf`, for calls whose errors are of another class than `RaftError`. */
   readonly faultOf?: typeof faultOf;
-  /** Called ten times a second while calls are refused, or wait for long. */
+  /** Called ten times a second while the queue is overloaded, and does not drain. */
   readonly onOverload?: () => void;
 }
 
-/** A call that waits, as a link in the list of them. */
-interface Waiter {
-  readonly weight: number;
-  readonly scope: Scope;
-  readonly addedAt: number;
+/** A call that waits. */
+interface Waiter extends Queued {
   readonly isEssential: boolean;
-  /** The time that the call must have left in order to start, in milliseconds. */
-  marginMs: number;
   start(): void;
   reject(error: unknown): void;
   onDeadline(): void;
   key: DeadlineKey | undefined;
   unlisten: (() => void) | undefined;
-  previous: Waiter | undefined;
-  next: Waiter | undefined;
 }
 
 /**
- * The queue for writes on their way to a replica. It starts calls in their order, as far as its window
- * allows. A call that could not start with a quarter of its time left fails as `busy`, and has no effect:
- * on arrival if the backlog predicts that, and otherwise when the time has come.
+ * A `CommandQueue` for writes on their way to a replica, which are functions that return a promise. A call
+ * that cannot finish in time fails as `busy`, and has no effect. Under overload it does so on arrival, which
+ * costs next to nothing.
  */
 export class CallQueue {
   readonly #clock: Pick<Clock, "now" | "setTimer">;
   readonly #options: CallQueueOptions;
-  readonly #window: CallWindow;
-  readonly #backlog = new Backlog();
+  readonly #queue: CommandQueue<Waiter>;
   readonly #deadlines: Deadlines;
   readonly #refusals: Refusals;
-  #first: Waiter | undefined;
-  #last: Waiter | undefined;
-  /** For how long the last call that was served had been in flight, in milliseconds. */
-  #flightMs = 0;
-  /** The same, but at most as long as a call before that one. A single pause does not raise this time. */
-  #steadyFlightMs = 0;
+  #sequence = 0;
   /** When a call was last served, or refused as `busy` further on. */
   #answeredAt = -Infinity;
   #pauseCount = 0;
   #notedAt = -Infinity;
+  /** The longest timeout of a call that this overload has refused on arrival. */
+  #refusedMs = 0;
   /** The error of the calls that run out of time. They share it until the queue is empty. */
   #expiry: RaftError | undefined;
 
   constructor(clock: Pick<Clock, "now" | "setTimer">, options: CallQueueOptions = {}) {
     this.#clock = clock;
     this.#options = options;
-    this.#window = new CallWindow(options.flyingCountMax, options.path);
     this.#refusals = new Refusals(clock);
     this.#deadlines = new Deadlines(clock, (expire) => expire());
+    const pass = (waiter: Waiter): void => {
+      if (this.#hasRoom(waiter.weight, waiter.deadlineAt - clock.now())) this.#start(waiter);
+    };
+    const refuse = (waiter: Waiter): boolean => {
+      if (!waiter.isEssential) this.#expire(waiter);
+      return !waiter.isEssential;
+    };
+    this.#queue = new CommandQueue(
+      { queueMs: callerQueueMs, path: options.path },
+      { pass, refuse },
+    );
   }
 
   get hasWaiters(): boolean {
-    return this.#first !== undefined;
+    return this.#queue.waiting.count > 0;
   }
 
   /** Whether a call that takes long is likely to wait behind others, rather than to be lost. */
   get isCongested(): boolean {
     const now = this.#clock.now();
-    const isMoving = now - this.#answeredAt < longWaitMs;
-    return (
-      this.hasWaiters || (isMoving && (this.#flightMs > longWaitMs || this.#window.wasFull(now)))
-    );
+    const { load, window } = this.#queue;
+    this.#update(now);
+    if (load.state !== "calm") return true;
+    return window.delayMs > callerQueueMs && !window.isStalled(now, "first");
   }
 
-  /** Whether a call would start at once. */
-  get isOpen(): boolean {
-    return this.#first === undefined && this.#hasRoom;
+  /** Whether a call of `bytes` with `timeoutMs` would start at once. */
+  isOpen(bytes: number, timeoutMs: number): boolean {
+    if (this.#queue.load.state !== "calm") this.#advance(this.#clock.now());
+    return !this.hasWaiters && this.#hasRoom(bytes + overheadBytes, timeoutMs);
   }
 
   /**
@@ -102,53 +109,58 @@ export class CallQueue {
    * is not refused on a prediction, so it gets its turn when the earlier calls have started or expired.
    */
   run<T>(bytes: number, scope: Scope, start: () => Promise<T>, isEssential = false): Promise<T> {
-    if (this.isOpen) return this.runNow(bytes, start);
-    const refusal = this.refusal(scope.timeoutMs, isEssential);
+    if (this.isOpen(bytes, scope.timeoutMs)) return this.runNow(bytes, start);
+    const { signal, timeoutMs } = scope.left;
+    const refusal = this.refusal(bytes, timeoutMs, isEssential);
     if (refusal !== undefined) return refusal;
-    const weight = weightOf(bytes);
-    const addedAt = this.#clock.now();
     return new Promise((resolve, reject) => {
+      const now = this.#clock.now();
       const waiter: Waiter = {
-        weight,
-        scope,
-        addedAt,
+        origin: none,
+        sequence: ++this.#sequence,
+        weight: bytes + overheadBytes,
+        timeoutMs,
+        deadlineAt: now + timeoutMs,
         isEssential,
-        marginMs: scope.timeoutMs * leftShareMin,
-        start: () => resolve(this.#start(weight, addedAt, this.#clock.now(), start)),
+        start: () => resolve(this.#fly(waiter.weight, start)),
         reject,
         onDeadline: () => this.#onDeadline(waiter),
+        link: undefined,
         key: undefined,
         unlisten: undefined,
-        previous: undefined,
-        next: undefined,
       };
-      this.#add(waiter);
+      if (signal !== undefined) this.#listen(waiter, signal);
+      waiter.key = this.#deadlines.add(waiter, timeoutMs, now);
+      this.#queue.load.onArrived(waiter.weight);
+      this.#queue.waiting.add(waiter);
+      this.#update(now);
     });
   }
 
   /** Returns what `run` would, if it refused on arrival a call that has to wait. */
-  refusal(timeoutMs: number, isEssential: boolean): Promise<never> | undefined {
-    const now = this.#clock.now();
-    if (this.#backlog.hasTimeFor(isEssential ? Infinity : timeoutMs, now)) return undefined;
-    this.#backlog.onRefused(timeoutMs, now);
-    this.#noteOverload(now);
+  refusal(bytes: number, timeoutMs: number, isEssential: boolean): Promise<never> | undefined {
+    const { load, waiting, window } = this.#queue;
+    const weight = bytes + overheadBytes;
+    if (waiting.weight + window.weight < weightMax) {
+      if (load.state !== "overloaded" || isEssential || !this.hasWaiters) return undefined;
+      const spareMs = timeoutMs - this.#queue.neededMs({ timeoutMs, weight, origin: none });
+      const waitMsMax = timeoutMs <= this.#refusedMs ? Math.min(spareMs, backlogMsMax) : spareMs;
+      if (waiting.weight < load.rate * waitMsMax) return undefined;
+      this.#refusedMs = Math.max(this.#refusedMs, timeoutMs);
+    }
+    load.onArrived(weight);
     return this.#refusals.next();
   }
 
   /** Starts a call whether or not the window has room for it. */
   runNow<T>(bytes: number, start: () => Promise<T>): Promise<T> {
-    const weight = weightOf(bytes);
-    const now = this.#clock.now();
-    this.#backlog.add(weight);
-    return this.#start(weight, now, now, start);
+    this.#queue.load.onArrived(bytes + overheadBytes);
+    return this.#fly(bytes + overheadBytes, start);
   }
 
   /** Starts every call that waits and still has time, whether or not the window has room for it. */
   flush(): void {
-    while (this.#first !== undefined) {
-      this.#first.marginMs = 0;
-      this.#pass(this.#first, this.#clock.now());
-    }
+    for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#start(waiter);
   }
 
   /** Starts no call until `end` has resolved. It must not reject. */
@@ -161,128 +173,85 @@ export class CallQueue {
 
   /** Rejects every call that waits with `error`. */
   fail(error: unknown): void {
-    while (this.#first !== undefined) this.#refuse(this.#first, error);
+    for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#refuse(waiter, error);
   }
 
-  #start<T>(
-    weight: number,
-    addedAt: number,
-    startedAt: number,
-    start: () => Promise<T>,
-  ): Promise<T> {
-    const flight = this.#window.start(weight, startedAt);
-    const earlierMs = this.#flightMs;
+  #hasRoom(weight: number, leftMs: number): boolean {
+    const { window } = this.#queue;
+    const { flyingCountMax } = this.#options;
+    if (this.#pauseCount > 0 || window.weight >= weightMax) return false;
+    if (flyingCountMax !== undefined) return window.count < flyingCountMax;
+    // During an outage, a call that waits here is known to have had no effect.
+    if (!window.isLight && window.isStalled(this.#clock.now(), "first")) return false;
+    return window.hasRoom(weight, leftMs, this.#clock);
+  }
+
+  #start(waiter: Waiter): void {
+    if (waiter.deadlineAt <= this.#clock.now()) this.#expire(waiter);
+    else if (this.#remove(waiter)) waiter.start();
+  }
+
+  #fly<T>(weight: number, start: () => Promise<T>): Promise<T> {
+    const flight = this.#queue.window.enter(weight, this.#clock.now());
     const result = start();
     result.then(
-      () => this.#end(flight, addedAt, earlierMs, true),
+      () => this.#end(flight, undefined),
       (error: unknown) => {
         const fault = (this.#options.faultOf ?? faultOf)(error);
-        if (fault === "busy") this.#onBusy(error);
-        this.#end(flight, addedAt, earlierMs, fault === undefined);
+        // The error from further on names the cause, such as a lack of memory.
+        const isRefusal = error instanceof RaftError && error.outcome === "not-applied";
+        if (fault === "busy" && isRefusal && this.hasWaiters) this.#expiry = error;
+        this.#end(flight, fault);
       },
     );
     return result;
   }
 
-  #noteOverload(now: number): void {
-    if (now - this.#notedAt < noteMs) return;
-    this.#notedAt = now;
-    this.#options.onOverload?.();
-  }
-
-  #onBusy(error: unknown): void {
-    this.#answeredAt = this.#clock.now();
-    // The error from further on names the cause, such as a lack of memory.
-    const isRefusal = error instanceof RaftError && error.outcome === "not-applied";
-    if (isRefusal && this.hasWaiters) this.#expiry = error;
-  }
-
-  /** `earlierMs` is what `#flightMs` was when the call started. */
-  #end(flight: Flight, addedAt: number, earlierMs: number, isServed: boolean): void {
+  #end(flight: Flight, fault: ReturnType<typeof faultOf>): void {
     const now = this.#clock.now();
-    this.#window.end(flight, isServed, now);
-    if (isServed) {
-      this.#onServed(now);
-      this.#flightMs = now - flight.startedAt;
-      this.#steadyFlightMs = Math.min(this.#flightMs, earlierMs);
-      this.#backlog.complete(flight.weight, addedAt, now);
-    } else this.#backlog.drop(flight.weight);
+    if (fault !== "unanswered") this.#answeredAt = now;
+    if (fault === undefined) this.#queue.serve(flight, now);
+    else if (fault === "unanswered") this.#queue.window.lose(flight, now);
+    else this.#queue.window.drop(flight, now);
     this.#advance(now);
   }
 
-  get #hasRoom(): boolean {
-    return this.#pauseCount === 0 && this.#window.isOpen;
-  }
-
   #advance(now: number): void {
-    while (this.#first !== undefined && this.#hasRoom) this.#pass(this.#first, now);
+    if (this.#queue.load.state === "calm") return;
+    this.#update(now);
+    this.#queue.release(now);
   }
 
-  /** Starts the call of `waiter`, or refuses it if it has too little time left. */
-  #pass(waiter: Waiter, now: number): void {
-    const { scope, addedAt, isEssential, marginMs } = waiter;
-    // Under a lasting overload all calls start late, so each needs its time in flight besides the margin.
-    const backlog = this.#backlog;
-    const isTight =
-      (backlog.isSaturated || backlog.isOverloadedFor(scope.timeoutMs, now)) && !isEssential;
-    // On a long path, the margin alone would let every call time out, and none would be refused.
-    const lackingMs = isEssential ? 0 : Math.max(0, this.#steadyFlightMs - marginMs);
-    const extraMs = Math.min(isTight ? this.#flightMs : lackingMs, marginMs);
-    if (scope.isOverdue(marginMs + extraMs)) return this.#expire(waiter);
-    if (isTight && now - addedAt >= longWaitMs) this.#noteOverload(now);
-    this.#remove(waiter);
-    waiter.start();
-  }
-
-  /** Throws if the caller's signal has aborted, or cannot be listened to. */
-  #add(waiter: Waiter): void {
-    const { scope, weight, addedAt } = waiter;
-    const { signal, timeoutMs: leftMs } = scope.left;
-    if (signal !== undefined) {
-      const onAbort = (): void =>
-        this.#refuse(waiter, abortedUntouched("aborted behind earlier writes", signal.reason));
-      const unlisten = checkNotAborted({ signal }) ?? listen(signal, onAbort);
-      if (unlisten instanceof RaftError) throw unlisten;
-      waiter.unlisten = unlisten;
+  #update(now: number): void {
+    const { load } = this.#queue;
+    this.#queue.update(this.hasWaiters, now);
+    if (load.state !== "overloaded") this.#refusedMs = 0;
+    else if (load.isPressing(now) && now - this.#notedAt >= noteMs) {
+      this.#notedAt = now;
+      this.#options.onOverload?.();
     }
-    const waitMs = Math.max(1, leftMs - waiter.marginMs);
-    waiter.key = this.#deadlines.add(waiter, waitMs, addedAt);
-    this.#backlog.add(weight);
-    waiter.previous = this.#last;
-    if (this.#last === undefined) this.#first = waiter;
-    else this.#last.next = waiter;
-    this.#last = waiter;
   }
 
-  /** During a silence, a call waits for a leader or for a blocked process, and keeps all its time. */
+  /** Throws if `signal` has aborted, or cannot be listened to. */
+  #listen(waiter: Waiter, signal: NonNullable<Scope["left"]["signal"]>): void {
+    const onAbort = (): void => {
+      this.#refuse(waiter, abortedUntouched("aborted behind earlier writes", signal.reason));
+      // Other waiters may have the same signal, and must not start before they have heard of it.
+      void Promise.resolve().then(() => this.#advance(this.#clock.now()));
+    };
+    const unlisten = checkNotAborted({ signal }) ?? listen(signal, onAbort);
+    if (unlisten instanceof RaftError) throw unlisten;
+    waiter.unlisten = unlisten;
+  }
+
+  /** The next call may have more time than this one had, and then fits. */
   #onDeadline(waiter: Waiter): void {
-    const isSilent = this.#answeredAt <= Math.max(waiter.addedAt, this.#clock.now() - silentMs);
-    const isStalled = isSilent && !this.#backlog.isSaturated;
-    if (isStalled && waiter.marginMs > 0) this.#waiveMargin(waiter);
-    else this.#expire(waiter);
-  }
-
-  /** The calls that have waited through a long silence keep all their time too. */
-  #onServed(now: number): void {
-    const silentSince = Math.max(this.#answeredAt, this.#first?.addedAt ?? now);
-    this.#answeredAt = now;
-    if (now - silentSince < silentMs || this.#backlog.isSaturated) return;
-    for (let waiter = this.#first; waiter; waiter = waiter.next) this.#waiveMargin(waiter);
-  }
-
-  #waiveMargin(waiter: Waiter): void {
-    waiter.marginMs = 0;
-    this.#deadlines.remove(waiter.key);
-    waiter.key = this.#deadlines.add(waiter, waiter.scope.leftMs);
+    this.#expire(waiter);
+    this.#advance(this.#clock.now());
   }
 
   #expire(waiter: Waiter): void {
-    const now = this.#clock.now();
-    const isSilent = waiter.marginMs === 0 || now - this.#answeredAt > silentMs;
-    if (!isSilent) {
-      this.#backlog.onRefused(waiter.scope.timeoutMs, now);
-      this.#noteOverload(now);
-    }
+    const isSilent = this.#clock.now() - this.#answeredAt > Math.min(silentMs, waiter.timeoutMs);
     if (this.#expiry?.code !== (isSilent ? "unavailable" : "busy")) {
       this.#expiry = isSilent ? silenceError() : overloadError();
     }
@@ -290,25 +259,19 @@ export class CallQueue {
   }
 
   #refuse(waiter: Waiter, error: unknown): void {
-    // A signal may still call a listener that an earlier listener has removed.
-    if (waiter.key === undefined) return;
-    this.#remove(waiter);
-    this.#backlog.drop(waiter.weight);
-    waiter.reject(error);
+    if (this.#remove(waiter)) waiter.reject(error);
   }
 
-  #remove(waiter: Waiter): void {
-    const { previous, next } = waiter;
-    if (previous === undefined) this.#first = next;
-    else previous.next = next;
-    if (next === undefined) this.#last = previous;
-    else next.previous = previous;
+  /** Returns whether `waiter` was waiting. A signal may still call a listener that has been removed. */
+  #remove(waiter: Waiter): boolean {
+    if (!this.#queue.waiting.delete(waiter)) return false;
     this.#deadlines.remove(waiter.key);
-    waiter.key = waiter.previous = waiter.next = undefined;
     waiter.unlisten?.();
-    if (this.#first !== undefined) return;
+    if (this.hasWaiters) return true;
     this.#deadlines.clear();
     this.#expiry = undefined;
+    this.#update(this.#clock.now());
+    return true;
   }
 }
 

@@ -1,85 +1,379 @@
-import { weightOf } from "./backlog.ts";
+import { assert, none } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import { CostModel } from "./cost-model.ts";
 
-/** This much weight may be in flight on one path, whatever rate was measured. */
-const weightMin = 1024 * 1024;
-/** On a path that has proved narrow, at most this much of that weight may be data. */
-const narrowBytes = 64 * 1024;
-/** A path counts as narrow until its window has not been full for this many milliseconds. */
-const calmMs = 2000;
-/** How long calls may queue further on, in milliseconds. */
-const queuedMs = 500;
+/**
+ * - `calm`: no command waits for room in the window.
+ * - `burst`: more commands have arrived than may be in flight, so some wait.
+ * - `overloaded`: commands have waited for a while without a break, although the group serves others.
+ */
+export type LoadState = "calm" | "burst" | "overloaded";
 
-/** Counts the windows that have calls in flight on the same links. They share `weightMin`. */
+/**
+ * A light load does not show the capacity, so this much may be in flight until a queue is seen. A link of
+ * 2 Mbit/s carries that weight within the default timeout. A state machine that takes 9 ms for each command
+ * applies that many in the same time.
+ */
+const assumedWeight = 1024 * 1024;
+const assumedCount = 512;
+
+/** So little weight is never the cause of a delay: even that link carries it in 65 ms. */
+const smallWeight = 16 * 1024;
+
+/** While so many commands may be in flight, some call of `apply` has at least two, which gives a line. */
+const contrastCount = 4;
+
+/** So many more may arrive during each such call. The first call of 0.6.0 took as many. */
+const trickleCountMax = 32;
+
+/** A delay shows a queue if it is this many milliseconds more than twice that of a lone command. */
+export const queuedMsMin = 100;
+
+/** The queue that may stand at a leader under overload, in milliseconds. */
+export const leaderQueueMs = 400;
+/** The same in front of a leader. It is longer, so that the leader never runs out of commands. */
+export const callerQueueMs: number = 2 * leaderQueueMs;
+
+/** The queue that a burst may build, in milliseconds. Reads and renewals still have time behind it. */
+const burstQueueMs = 1500;
+
+/** A queue may also be this many times the fixed delay, so that a full round spends most time on work. */
+const fixedFactor = 3;
+
+/** The share of its time beyond the fixed delay that a command may be expected to spend in a queue. */
+const queuedShare = 0.8;
+
+/**
+ * Under overload all commands enter with little time left, and a wrong guess would fail all of them. So the
+ * share is smaller. Once a queue has stood for two rounds, the weight in flight must also fit into that
+ * share at a rate that has been reached.
+ */
+const overloadedShare = 2 / 3;
+
+/**
+ * Under overload, a lone command measures the fixed delay after this many milliseconds and this many fixed
+ * delays. Emptying the window for it costs two of them, which is at most 5 % of the time.
+ */
+const probeMs = 3000;
+const probeFactor = 40;
+
+/** Nothing being done for two rounds and this many milliseconds is a stall: the default election timeout. */
+export const stallMs = 1000;
+
+/** The most commands that a leader lets in during a burst, if `cost` is that of its calls of `apply`. */
+export function burstCountOf(cost: CostModel): number {
+  const ms = Math.max(burstQueueMs, leaderQueueMs + fixedFactor * cost.fixedMs);
+  return Math.max(cost.hasLine ? 1 : contrastCount, cost.amountWithin(ms, assumedCount));
+}
+
+/** Commands that entered together. */
+export interface Flight {
+  readonly window: Window;
+  /** The position of the last of them, if commands end in their order. */
+  position: number;
+  weight: number;
+  count: number;
+  readonly enteredAt: number;
+  /** The weight that had been served, and the latest delay, when they entered. */
+  readonly servedBefore: number;
+  readonly earlierMs: number;
+  /** Whether the window had been emptied for them. */
+  readonly isProbe: boolean;
+  previous: Flight | undefined;
+  next: Flight | undefined;
+}
+
+/** Counts the windows that have commands in flight on the same links. They share the assumed weight. */
 export interface SharedPath {
   userCount: number;
 }
 
-/** What a window remembers of a call in flight. */
-export interface Flight {
-  readonly weight: number;
-  readonly startedAt: number;
-  /** The weight of all calls that had been served when this call started. */
-  readonly servedBefore: number;
-  /** Whether no other call was in flight, so that this call shows the delay without a queue. */
-  readonly isFirst: boolean;
+/** What the calls of `apply` take. */
+export interface ApplyCosts {
+  /** The time of a call, by its number of commands. */
+  readonly cost: CostModel;
+  /** The share of their time that full calls spend on commands, and not on the cost of a call. */
+  readonly workShare: number;
+}
+
+/** How one window differs from another. */
+export interface WindowOptions {
+  /** The queue that may stand under overload, in milliseconds. */
+  readonly queueMs: number;
+  /** Only a leader sees its state machine. */
+  readonly apply?: ApplyCosts | undefined;
+  readonly path?: SharedPath | undefined;
 }
 
 /**
- * Limits the calls in flight: to a fixed number, or else to as much as is served in half a second plus up
- * to two round trips. A window that is itself the bottleneck therefore grows with each round trip.
+ * The commands in flight, and how many there may be. Their *weight* is their length plus an overhead. The
+ * window measures how long the weight takes, and lets in what is expected to queue only briefly.
  */
-export class CallWindow {
-  readonly #countMax: number | undefined;
-  readonly #path: SharedPath;
-  #count = 0;
+export class Window {
+  readonly #options: WindowOptions;
+  readonly #cost = new CostModel();
   #weight = 0;
-  #weightMax = 0;
-  #servedWeight = 0;
-  #roundTripMs = Infinity;
-  #isNarrow = false;
-  #fullAt = -Infinity;
+  #count = 0;
+  #served = 0;
+  /** The flights in their order. */
+  #first: Flight | undefined;
+  #last: Flight | undefined;
+  /** The flight of a command that has had the window to itself. */
+  #lone: Flight | undefined;
+  /** The delay of the command that ended last; infinite if it had no answer. */
+  #latestMs = 0;
+  #delayMs = 0;
+  #doneAt = -Infinity;
+  /** Whether a delay has shown a queue. That is forgotten only while nothing waits. */
+  #hasQueued = false;
+  #state: LoadState = "calm";
+  #probeAt = Infinity;
+  #isProbing = false;
 
-  constructor(countMax: number | undefined, path: SharedPath = { userCount: 0 }) {
-    this.#path = path;
-    this.#countMax = countMax;
+  constructor(options: WindowOptions) {
+    this.#options = options;
   }
 
-  get isOpen(): boolean {
-    if (this.#countMax !== undefined) return this.#count < this.#countMax;
-    if (this.#weight < this.#weightMax) return true;
-    const { userCount } = this.#path;
-    const bytes = this.#weight - this.#count * weightOf(0);
-    if (this.#isNarrow && bytes * userCount >= narrowBytes) return false;
-    return this.#weight * userCount < weightMin;
+  /** How many commands are in flight. */
+  get count(): number {
+    return this.#count;
   }
 
-  /** Whether the window has been full lately. */
-  wasFull(now: number): boolean {
-    return now - this.#fullAt < calmMs;
+  get weight(): number {
+    return this.#weight;
   }
 
-  start(weight: number, now: number): Flight {
-    this.#isNarrow &&= this.wasFull(now);
-    if (++this.#count === 1) this.#path.userCount += 1;
-    this.#weight += weight;
-    return { weight, startedAt: now, servedBefore: this.#servedWeight, isFirst: this.#count === 1 };
+  /** The part of the delay that does not depend on the load. */
+  get fixedMs(): number {
+    return Math.max(this.#cost.fixedMs, this.#options.apply?.cost.fixedMs ?? 0);
   }
 
-  end({ weight, startedAt, servedBefore, isFirst }: Flight, isServed: boolean, now: number): void {
-    if (!this.isOpen) this.#fullAt = now;
-    if (--this.#count === 0) this.#path.userCount -= 1;
-    this.#weight -= weight;
-    const tookMs = Math.max(1, now - startedAt);
-    if (isServed) {
-      this.#servedWeight += weight;
-      if (isFirst || tookMs < this.#roundTripMs) this.#roundTripMs = tookMs;
+  /** The shorter delay of the last two rounds, since a single pause says nothing about the next round. */
+  get delayMs(): number {
+    return this.#delayMs;
+  }
+
+  /** The weight that may be in flight for a command that has enough time. */
+  get weightMax(): number {
+    return this.#cost.amountWithin(this.#queueMs());
+  }
+
+  /**
+   * The delay of the next command to enter, if it has `weight`. That is the delay of the last rounds, unless
+   * the limit has fallen since, or the command is larger than theirs.
+   */
+  nextDelayMs(weight: number): number {
+    const cost = this.#cost;
+    const queueMs = this.#isProbing ? cost.unitMs * this.#weight : this.#queueMs();
+    const ownMs = cost.unitMs * weight;
+    const fullMs = cost.longestMs(0) + Math.max(queueMs, 2 * ownMs);
+    return Math.max(Math.min(this.#delayMs, fullMs), cost.knownMs(weight));
+  }
+
+  /** The least time in which a command of `weight` can be done, according to the last rounds. */
+  leastDelayMs(weight: number): number {
+    return Math.max(Math.min(this.#delayMs, this.#cost.baseMs), this.#cost.knownMs(weight));
+  }
+
+  /** For how long the oldest command has been in flight. */
+  oldestMs(now: number): number {
+    return now - (this.#first?.enteredAt ?? now);
+  }
+
+  /** Whether no command has ended for far too long since the first flight entered, or since the last. */
+  isStalled(now: number, since: "first" | "last"): boolean {
+    const { enteredAt = now } = (since === "first" ? this.#first : this.#last) ?? {};
+    return now - Math.max(this.#doneAt, enteredAt) > stallMs + 2 * this.#delayMs;
+  }
+
+  /** Whether less is in flight than any group is assumed to take. */
+  get isLight(): boolean {
+    return this.#weight * (this.#options.path?.userCount ?? 1) < assumedWeight;
+  }
+
+  /** Whether a command of `weight` may enter, whose caller waits for another `leftMs`. */
+  hasRoom(weight: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
+    const count = this.#count;
+    if (count === 0 || this.#isProbing) return count === 0;
+    const share = this.#state === "overloaded" ? overloadedShare : queuedShare;
+    const spareMs = share * (leftMs - this.fixedMs);
+    // A second command keeps the group busy while the first is answered, so it only needs the time.
+    const queueMs = count === 1 ? Infinity : this.#queueMs();
+    if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs)) return false;
+    const { apply } = this.#options;
+    if (apply === undefined) return true;
+    return this.#fitsApply(apply.cost, Math.min(queueMs, apply.workShare * spareMs), clock);
+  }
+
+  /** Adds a command of `weight`, at a later `position` than all before it. */
+  enter(weight: number, now: number, position: number = none): Flight {
+    const isIdle = this.#count === 0 && this.#state === "calm";
+    if (isIdle && this.#latestMs < Infinity) this.#hasQueued = false;
+    const flight: Flight = {
+      window: this,
+      position,
+      weight: 0,
+      count: 0,
+      enteredAt: now,
+      servedBefore: this.#served,
+      earlierMs: this.#latestMs,
+      isProbe: this.#count === 0 && this.#isProbing,
+      previous: this.#last,
+      next: undefined,
+    };
+    if (this.#last === undefined) this.#first = flight;
+    else this.#last.next = flight;
+    this.#last = flight;
+    this.join(flight, weight, position);
+    return flight;
+  }
+
+  /** Like `enter`, for a command that enters at the same time as the latest `flight`. */
+  join(flight: Flight, weight: number, position: number): void {
+    assert(flight === this.#last, "a command joins only the latest flight");
+    this.#lone = this.#count === 0 ? flight : undefined;
+    flight.position = position;
+    flight.weight += weight;
+    flight.count++;
+    this.#change(weight, 1);
+  }
+
+  /** The commands up to `position` are served. Returns their weight. */
+  serveUpTo(position: number, now: number): number {
+    const oldest = this.#first;
+    if (oldest === undefined || oldest.position > position) return 0;
+    const before = this.#served;
+    let newest = oldest;
+    while (this.#first !== undefined && this.#first.position <= position) {
+      newest = this.#first;
+      this.#served += newest.weight;
+      this.drop(newest, now);
     }
-    const roundTripMs = this.#roundTripMs === Infinity ? 0 : this.#roundTripMs;
-    const flightMs = queuedMs + roundTripMs + Math.min(roundTripMs, queuedMs);
-    // A call that has timed out counts too, since its bytes may still fill the path.
-    if (tookMs > flightMs + queuedMs) this.#isNarrow = true;
-    else if (!isServed) return;
-    const rate = (this.#servedWeight - servedBefore) / tookMs;
-    this.#weightMax = rate * flightMs;
+    this.#measure(oldest, newest, now);
+    return this.#served - before;
+  }
+
+  /** `flight` is served, perhaps before earlier ones. */
+  serve(flight: Flight, now: number): void {
+    this.#served += flight.weight;
+    this.drop(flight, now);
+    this.#measure(flight, flight, now);
+  }
+
+  /** The flight that ends at `position`, if any. This takes a step for each flight before it. */
+  flightAt(position: number): Flight | undefined {
+    let flight = this.#first;
+    while (flight !== undefined && flight.position < position) flight = flight.next;
+    return flight?.position === position ? flight : undefined;
+  }
+
+  /** `flight` has had no answer in time. If it has waited for long, a narrow link may be full. */
+  lose(flight: Flight, now: number): void {
+    const ms = now - flight.enteredAt;
+    this.drop(flight, now);
+    if (ms <= this.#queueMs()) return;
+    this.#cost.observe(this.#served - flight.servedBefore + flight.weight, ms, Infinity);
+    this.#hasQueued = true;
+    this.#latestMs = Infinity;
+  }
+
+  /** `flight` has ended. A refusal takes no time of the group, and so says nothing about its rate. */
+  drop(flight: Flight, now: number): void {
+    if (flight.count === 0 || flight.window !== this) return;
+    this.#change(-flight.weight, -flight.count);
+    this.#doneAt = now;
+    flight.count = 0;
+    const { previous, next } = flight;
+    if (previous === undefined) this.#first = next;
+    else previous.next = next;
+    if (next === undefined) this.#last = previous;
+    else next.previous = previous;
+    flight.previous = flight.next = undefined;
+    assert((this.#first === undefined) === (this.#count === 0), "each command is in a flight");
+  }
+
+  /**
+   * Sets the limits for a burst or for an overload. A full window cannot tell a longer path from a lower
+   * rate, so an overloaded one runs empty now and then. It waits three rounds for that at most.
+   */
+  setState(state: LoadState, now: number): void {
+    const drainingMs = Math.max(now - this.#probeAt, this.oldestMs(now));
+    const isOver = drainingMs > 3 * Math.max(this.#delayMs, this.#options.queueMs);
+    if (state !== "overloaded") this.#probeAt = Infinity;
+    else if (this.#state !== state) this.#planProbe(now - probeMs);
+    else if (now >= this.#probeAt && isOver) this.#planProbe(now);
+    this.#state = state;
+    this.#isProbing = now >= this.#probeAt;
+  }
+
+  /** Whether links and disks take another `weight` within `queueMs`. */
+  #fitsWeight(weight: number, queueMs: number, leftMs: number): boolean {
+    const cost = this.#cost;
+    if (this.#weight < smallWeight) return true;
+    const fits = this.#weight + weight <= cost.amountWithin(queueMs);
+    const isOverloaded = this.#state === "overloaded";
+    if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
+    if (!isOverloaded && !(this.#hasQueued && this.#showsQueue(this.#delayMs))) return fits;
+    // Only two commands at a time can show that their delay is fixed.
+    if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
+    return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
+  }
+
+  /** Whether the state machine of a leader takes another command within `queueMs`. */
+  #fitsApply(cost: CostModel, queueMs: number, clock: Pick<Clock, "now">): boolean {
+    const count = this.#count;
+    if (count + 1 <= cost.amountWithin(queueMs, assumedCount)) return true;
+    if (!cost.hasLine && count < contrastCount) return true;
+    return !cost.isSteep && count < contrastCount + this.#trickleCount(clock.now());
+  }
+
+  /**
+   * How many commands may trickle in before they are known to be costly. If they are free, none takes longer
+   * than two lone commands, so one that does ends the trickle.
+   */
+  #trickleCount(now: number): number {
+    const roundCount = this.oldestMs(now) / this.#cost.baseMs;
+    return this.#state === "calm" && roundCount <= 2 ? trickleCountMax * roundCount : 0;
+  }
+
+  #showsQueue(delayMs: number): boolean {
+    return delayMs > 2 * this.#cost.baseMs + queuedMsMin;
+  }
+
+  #planProbe(now: number): void {
+    this.#probeAt = now + probeMs + probeFactor * this.fixedMs;
+    this.#isProbing = false;
+  }
+
+  #queueMs(): number {
+    const queueMs = this.#options.queueMs + fixedFactor * this.fixedMs;
+    return this.#state === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
+  }
+
+  #change(weight: number, count: number): void {
+    const { path } = this.#options;
+    if (path !== undefined) {
+      path.userCount += Math.sign(this.#count + count) - Math.sign(this.#count);
+    }
+    this.#weight += weight;
+    this.#count += count;
+    assert(this.#count >= 0 && this.#weight >= 0, "only commands in flight end");
+  }
+
+  /** The flights from `oldest` to `newest` have been served at once. */
+  #measure(oldest: Flight, newest: Flight, now: number): void {
+    const cost = this.#cost;
+    this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
+    // The window is full again after a probe, so its short delay must not shorten that of the next round.
+    if (!oldest.isProbe) this.#latestMs = now - oldest.enteredAt;
+    const amount = this.#served - newest.servedBefore;
+    const ms = Math.max(0, now - newest.enteredAt);
+    cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
+    if (oldest.isProbe && this.#state === "overloaded") {
+      cost.redraw();
+      this.#planProbe(now);
+    }
+    if (this.#showsQueue(ms)) this.#hasQueued = true;
+    else if (this.#state === "calm") this.#hasQueued = false;
   }
 }

@@ -16,10 +16,10 @@ function burst(size: BatchSize, total: number, costOf: (count: number) => number
 }
 
 test("commands that cost 5 ms each come in calls of about the target time", () => {
-  const [first, ...later] = burst(new BatchSize(50), 6000, (count) => 5 * count);
-  expect(first).toBe(160);
-  expect(Math.max(...later)).toBeLessThanOrEqual(100);
-  expect(later.length).toBeLessThanOrEqual(600);
+  const times = burst(new BatchSize(50), 6000, (count) => 5 * count);
+  expect(Math.max(...times)).toBe(50);
+  // One call in sixteen has a single command, to measure the cost of a call.
+  expect(times.length).toBeLessThanOrEqual(640);
 });
 
 test.each([1, 5, 45, 200, 2000])(

@@ -10,13 +10,6 @@ const idleMs = 250;
 /** For how long a call that has blocked the loop is remembered, in milliseconds. */
 const memoryMs = 15_000;
 
-/** Some calls of `apply`, added up. */
-export interface ApplyCalls {
-  count: number;
-  commandCount: number;
-  ms: number;
-}
-
 /** A call that has blocked the loop. */
 interface Block {
   readonly ms: number;
@@ -43,7 +36,6 @@ export class ApplyPace {
   #hasLoopTurned = false;
   #appliedAt = 0;
   #totalMs = 0;
-  #calls: ApplyCalls = { count: 0, commandCount: 0, ms: 0 };
   /** The two longest of the recent calls, the longer one first. */
   #longest: readonly Block[] = [];
   #pause: Timer | undefined;
@@ -86,13 +78,6 @@ export class ApplyPace {
     return this.#clock.now() - Math.max(first.endedAt, second.endedAt) < memoryMs ? second.ms : 0;
   }
 
-  /** Returns the calls of `apply` that have ended since this method was last called. */
-  takeCalls(): ApplyCalls {
-    const calls = this.#calls;
-    this.#calls = { count: 0, commandCount: 0, ms: 0 };
-    return calls;
-  }
-
   /** Returns the most commands for the next call of `apply`, of the `count` that wait. */
   limit(count: number): number {
     if (count === 1) return count;
@@ -120,9 +105,6 @@ export class ApplyPace {
     this.#markMs = now;
     this.#appliedAt = now;
     this.#totalMs += ms;
-    this.#calls.count++;
-    this.#calls.commandCount += count;
-    this.#calls.ms += ms;
     this.#onTimed?.(ms, now);
     this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;

@@ -1,0 +1,113 @@
+import { none } from "@quorate/core";
+import { type InLane, Lanes } from "./lanes.ts";
+import { Load } from "./load.ts";
+import { type Flight, Window, type WindowOptions } from "./window.ts";
+
+/** A command that has had to wait keeps this share of its time, in case it takes longer than others. */
+export const leftShareMin = 0.25;
+/** Delays vary by a round at most, so a long timeout needs no larger margin than this, in milliseconds. */
+const marginMsMax = 1000;
+
+/** The most time that a command with `timeoutMs` keeps beyond its expected delay. */
+export function marginMsOf(timeoutMs: number): number {
+  return Math.min(leftShareMin * timeoutMs, marginMsMax);
+}
+
+/** What a queue needs to know of a command. */
+export interface Queued extends InLane {
+  /** The time that it had when it came here, in milliseconds. */
+  readonly timeoutMs: number;
+  /** When its caller stops waiting; infinite as long as its time does not run. */
+  readonly deadlineAt: number;
+}
+
+/** What the owner of a queue does with a command. Each function deletes the command if it leaves. */
+export interface QueueOwner<Command> {
+  /** Tries to pass `command` on. It stays if there is no room for it. */
+  pass(command: Command): void;
+  /** `command` has too little time left. Returns false if it is to be passed on nevertheless. */
+  refuse(command: Command): boolean;
+}
+
+/**
+ * Holds commands back while the window is full, and refuses those that can no longer finish.
+ * `docs/internals/overload.md` explains the rule: the past may hold a command back, but only the present may
+ * refuse it.
+ */
+export class CommandQueue<Command extends Queued> {
+  readonly waiting: Lanes<Command> = new Lanes();
+  readonly load: Load = new Load();
+  readonly #owner: QueueOwner<Command>;
+  #window: Window;
+
+  constructor(options: WindowOptions, owner: QueueOwner<Command>) {
+    this.#window = new Window(options);
+    this.#owner = owner;
+  }
+
+  get window(): Window {
+    return this.#window;
+  }
+
+  /** Forgets the commands in flight and their costs, because later ones take another way. */
+  replaceWindow(options: WindowOptions): void {
+    this.#window = new Window(options);
+  }
+
+  /** The commands up to `position` are served. */
+  serveUpTo(position: number, now: number): void {
+    const endsStall = this.load.state !== "calm" && this.#window.isStalled(now, "first");
+    const weight = this.#window.serveUpTo(position, now);
+    if (weight > 0) this.load.onServed(weight, now, endsStall);
+    if (this.load.state !== "calm" && this.waiting.count === 0) this.update(false, now);
+  }
+
+  serve(flight: Flight, now: number): void {
+    this.load.onServed(flight.weight, now, this.#window.isStalled(now, "first"));
+    this.#window.serve(flight, now);
+  }
+
+  /** Brings the state up to date. `isWaiting` says whether commands wait for room in the window. */
+  update(isWaiting: boolean, now: number): void {
+    this.load.update(isWaiting, now, this.#window);
+    this.#window.setState(this.load.state, now);
+  }
+
+  /** The time that a waiting command must have left, in milliseconds. Earlier loads do not count. */
+  neededMs({
+    timeoutMs,
+    weight,
+    origin,
+  }: Omit<Queued, "link" | "sequence" | "deadlineAt">): number {
+    const { state, servingMs } = this.load;
+    // For a caller with a short timeout, a burst becomes an overload sooner.
+    const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
+    if (isOverloaded) {
+      const delayMs = this.#window.nextDelayMs(weight);
+      // Short rounds vary less than long ones.
+      return (
+        delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))
+      );
+    }
+    const delayMs = servingMs >= 0 ? this.#window.leastDelayMs(weight) : 0;
+    // The answer to a forwarded command must travel back, so it never waits until the end of its time.
+    return origin === none ? delayMs : delayMs + leftShareMin * marginMsOf(timeoutMs);
+  }
+
+  /** Whether `command` has too little time left to finish. */
+  isLate(command: Command, now: number): boolean {
+    return command.deadlineAt - now <= this.neededMs(command);
+  }
+
+  /** Passes commands on in their turn, until one stays or `weightMax` has left. Refuses the late ones. */
+  release(now: number, weightMax: number = Infinity): void {
+    let weight = 0;
+    for (let next = this.waiting.next(); next !== undefined; next = this.waiting.next()) {
+      if (this.isLate(next, now) && this.#owner.refuse(next)) continue;
+      this.#owner.pass(next);
+      if (next.link !== undefined) return;
+      this.waiting.onServed(next);
+      if ((weight += next.weight) >= weightMax) return;
+    }
+  }
+}

@@ -1,0 +1,111 @@
+import { assert, type NodeId } from "@quorate/core";
+import { LazyMap } from "../time/lazy-collections.ts";
+
+/** What a lane needs to know of a command. */
+export interface InLane {
+  /** The member that has forwarded the command, or `none` if it comes from this process. */
+  readonly origin: NodeId;
+  /** Counts the commands in the order in which they came. */
+  readonly sequence: number;
+  readonly weight: number;
+  /** Its place in a lane, while it waits. Only `Lanes` writes this. */
+  link: Link<this> | undefined;
+}
+
+/** A command in the list of its lane. */
+export interface Link<Command> {
+  readonly command: Command;
+  readonly lane: Lane<Command>;
+  previous: Link<Command> | undefined;
+  next: Link<Command> | undefined;
+}
+
+/** The waiting commands of one origin. */
+interface Lane<Command> {
+  first: Link<Command> | undefined;
+  last: Link<Command> | undefined;
+  /** The lane that has been served the least weight has the next turn. */
+  served: number;
+}
+
+/**
+ * The commands that wait. Those of one origin keep their order. The origins take turns, so that a member with
+ * too many commands does not shut out the others.
+ */
+export class Lanes<Command extends InLane> {
+  readonly #lanes = new LazyMap<NodeId, Lane<Command>>();
+  #count = 0;
+  #weight = 0;
+  /** What the lane with the latest turn had been served. A lane saves up no turns while it is empty. */
+  #served = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  get weight(): number {
+    return this.#weight;
+  }
+
+  /** Adds `command`. One that a leader has sent back goes before those that came later. */
+  add(command: Command): void {
+    assert(command.link === undefined, "a command waits in one place");
+    let lane = this.#lanes.get(command.origin);
+    if (lane === undefined) {
+      this.#lanes.set(command.origin, (lane = { first: undefined, last: undefined, served: 0 }));
+    }
+    lane.served = Math.max(lane.served, this.#served);
+    const link: Link<Command> = { command, lane, previous: lane.last, next: undefined };
+    while (link.previous !== undefined && link.previous.command.sequence > command.sequence) {
+      link.next = link.previous;
+      link.previous = link.previous.previous;
+    }
+    if (link.previous === undefined) lane.first = link;
+    else link.previous.next = link;
+    if (link.next === undefined) lane.last = link;
+    else link.next.previous = link;
+    command.link = link;
+    this.#count++;
+    this.#weight += command.weight;
+  }
+
+  /** Returns whether `command` was waiting. */
+  delete(command: Command): boolean {
+    if (command.link === undefined) return false;
+    const { lane, previous, next } = command.link;
+    if (previous === undefined) lane.first = next;
+    else previous.next = next;
+    if (next === undefined) lane.last = previous;
+    else next.previous = previous;
+    command.link = undefined;
+    this.#weight -= command.weight;
+    if (--this.#count === 0) this.#lanes.clear();
+    return true;
+  }
+
+  /** The command whose turn it is. It stays until it is deleted. */
+  next(): Command | undefined {
+    let next: Lane<Command> | undefined;
+    for (const lane of this.#lanes.values()) {
+      if (lane.first !== undefined && lane.served < (next?.served ?? Infinity)) next = lane;
+    }
+    return next?.first?.command;
+  }
+
+  /** `command` has had its turn. */
+  onServed({ origin, weight }: Command): void {
+    const lane = this.#lanes.get(origin);
+    if (lane === undefined) return;
+    this.#served = lane.served;
+    lane.served += weight;
+  }
+
+  /** The commands of each origin, in order. Deleting one does not change these lists. */
+  byOrigin(): Command[][] {
+    return Array.from(this.#lanes.values(), ({ first }) => {
+      const commands = [];
+      for (let link = first; link !== undefined; link = link.next) commands.push(link.command);
+      return commands;
+    });
+  }
+}

@@ -1,0 +1,129 @@
+import { assert } from "@quorate/core";
+import type { LoadState, Window } from "./window.ts";
+
+/** A burst needs up to this many rounds to open the window. A usual round takes at most half a second. */
+const burstRoundCount = 3;
+const burstMsMax = burstRoundCount * 500;
+
+/** An overload has ended once no command has waited for a round and this many milliseconds. */
+const calmMs = 500;
+
+/** A wait of less than a tick does not prolong an overload, however often it comes. */
+const briefMsMax = 100;
+
+/** A queue drains if less than this share of what it serves arrives. The rest allows for uneven batches. */
+const drainingShare = 0.9;
+
+/** How long commands in flight take. */
+type Delays = Pick<Window, "count" | "fixedMs" | "nextDelayMs">;
+
+/** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
+export class Load {
+  #state: LoadState = "calm";
+  /** When this load began, since when commands wait without a break, and when that last counted. */
+  #beganAt = 0;
+  #unbrokenSince = Infinity;
+  #waitedAt = 0;
+  /** An empty queue is a break in a burst once nothing is in flight, or after as long as the wait before it. */
+  #restsUntil = 0;
+  /** The time and the weight of the service since the first answer. Before it, there may be an election. */
+  #servingMs = -Infinity;
+  #servedAt = 0;
+  #served = 0;
+  /** By how much the weight that has arrived in this state exceeds the share of a queue that drains. */
+  #excess = 0;
+
+  get state(): LoadState {
+    return this.#state;
+  }
+
+  /** For how long commands have been waiting; 0 when calm. */
+  get waitingMs(): number {
+    return this.#state === "calm" ? 0 : this.#waitedAt - this.#beganAt;
+  }
+
+  /** For how long the group has been serving commands while others wait; negative if it has served none. */
+  get servingMs(): number {
+    return this.#servingMs;
+  }
+
+  /** The weight that was served in a millisecond of that time. */
+  get rate(): number {
+    return this.#served / this.#servingMs;
+  }
+
+  /** Whether the queue will become empty if things go on as they have. */
+  get isDraining(): boolean {
+    return this.#excess <= 0;
+  }
+
+  /** Whether commands have just been seen to wait under an overload that does not drain. */
+  isPressing(now: number): boolean {
+    return this.#state === "overloaded" && this.#waitedAt === now && !this.isDraining;
+  }
+
+  onArrived(weight: number): void {
+    if (this.#state !== "calm") this.#excess += weight;
+  }
+
+  /** `weight` was served. If that ends a stall, the time of the stall says nothing about the capacity. */
+  onServed(weight: number, now: number, endsStall: boolean): void {
+    if (this.#state === "calm") return;
+    if (this.#servingMs >= 0 && !endsStall) {
+      this.#servingMs += now - this.#servedAt;
+      this.#served += weight;
+    }
+    this.#servingMs = Math.max(0, this.#servingMs);
+    this.#servedAt = now;
+    this.#excess -= drainingShare * weight;
+  }
+
+  /** A queue in front of this one is overloaded, and does not drain. */
+  onOverloadAhead(now: number, window: Delays): void {
+    this.update(true, now, window);
+    this.#servingMs = Infinity;
+    this.update(true, now, window);
+    this.#beganAt = Math.min(this.#beganAt, now - burstMsMax);
+    this.#waitedAt = now;
+    this.#excess = Infinity;
+  }
+
+  /** Makes every change of the state. `isWaiting` says whether commands wait for room in the window. */
+  update(isWaiting: boolean, now: number, window: Delays): void {
+    if (!isWaiting && this.#unbrokenSince < Infinity)
+      this.#restsUntil = 2 * now - this.#unbrokenSince;
+    const hasRested = this.#unbrokenSince === Infinity && now >= this.#restsUntil;
+    this.#unbrokenSince = isWaiting ? Math.min(this.#unbrokenSince, now) : Infinity;
+    switch (this.#state) {
+      case "calm":
+        assert(this.#servingMs < 0 && this.#excess === 0, "a calm queue remembers no earlier load");
+        if (!isWaiting) return;
+        this.#beganAt = this.#waitedAt = now;
+        return this.#enter("burst");
+      case "burst":
+        // Where a round ends many commands at once, the queue is empty for a while after each.
+        if (hasRested || (!isWaiting && window.count === 0))
+          return this.#calmDown(isWaiting, now, window);
+        if (!isWaiting) return;
+        this.#waitedAt = now;
+        if (this.#servingMs < Math.max(burstMsMax, burstRoundCount * window.fixedMs)) return;
+        return this.#enter("overloaded");
+      case "overloaded":
+        if (now - this.#unbrokenSince >= briefMsMax) this.#waitedAt = now;
+        else if (now - this.#waitedAt > window.nextDelayMs(0) + calmMs) {
+          this.#calmDown(isWaiting, now, window);
+        }
+    }
+  }
+
+  #calmDown(isWaiting: boolean, now: number, window: Delays): void {
+    this.#enter("calm");
+    this.update(isWaiting, now, window);
+  }
+
+  #enter(state: LoadState): void {
+    this.#state = state;
+    this.#excess = 0;
+    if (state === "calm") [this.#servingMs, this.#served] = [-Infinity, 0];
+  }
+}
