@@ -112,7 +112,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/leadership/apply-monitor.ts",
-        find: "this.#patienceTimeouts * unitTicks",
+        find: "this.#patienceTimeouts * this.#timeoutTicks",
         replace: "0",
       },
     ],

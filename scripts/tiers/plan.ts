@@ -136,8 +136,7 @@ function campaigns(): readonly TierStage[] {
     ...services.map((name) =>
       stage(`swarm-${name}`, "alone", 15, [...swarm, "--level=whole", `--service=${name}`]),
     ),
-    // Leadership still has known faults that new days would meet in nearly every run.
-    stage("days", "alone", 20, script("days", "--new=300", "--jobs=2", "--only=admission")),
+    stage("days", "alone", 20, script("days", "--new=300", "--jobs=2")),
     stage("fuzz", "alone", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
     stage("mutants", "alone", 90, script("mutants", "--after-test")),
   ];

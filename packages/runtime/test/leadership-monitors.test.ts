@@ -169,11 +169,10 @@ test("a member of higher priority that cannot take over changes nothing", async 
   }
   const gaps = attempts.slice(1).map((span, position) => span - (attempts[position] ?? 0));
   expect(attempts.length).toBeGreaterThan(3);
-  expect(gaps.filter((gap) => gap > 1)).toEqual([
-    expect.toSatisfy((gap: number) => gap >= 18 && gap <= 21),
-    expect.toSatisfy((gap: number) => gap >= 38 && gap <= 41),
-    expect.toSatisfy((gap: number) => gap >= 78 && gap <= 81),
-  ]);
+  // Each attempt takes an election timeout, and the wait after it doubles from 2 s.
+  expect(gaps.filter((gap) => gap > 1).slice(-3)).toEqual(
+    [16, 32, 64].map((gap) => expect.closeTo(gap, -0.5)),
+  );
   expect([group.leader.id, group.leader.raft.term]).toEqual([old.id, term]);
 });
 

@@ -21,6 +21,8 @@ export interface Links extends Requests {
     group: GroupId,
     options: Omit<ReplicaOptions<Query, Answer>, "network" | "clock" | "tickMs">,
   ): Promise<Replica<Query, Answer>>;
+  /** For how long `host` must go on being well before it is offered the leaderships that it has lost. */
+  returnWaitMs(host: NodeId): number;
   /** Calls `listener` whenever `isAlive` changes for a host, until the returned function is called. */
   onLiveness(listener: (host: NodeId) => void): () => void;
 }

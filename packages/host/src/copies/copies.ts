@@ -11,7 +11,15 @@ import { isSingle, Machines } from "./machines.ts";
 /** What the copies of a host work with. */
 export type CopiesDeps = Omit<
   GroupDeps,
-  "machines" | "endings" | "turns" | "transfers" | "signal" | "waiting" | "onGone" | "isAlive"
+  | "machines"
+  | "endings"
+  | "turns"
+  | "transfers"
+  | "signal"
+  | "waiting"
+  | "onGone"
+  | "isAlive"
+  | "returnWaitMs"
 >;
 
 /**
@@ -48,6 +56,7 @@ export class Copies {
       signal: new StopSignal(),
       waiting: new Map(),
       isAlive: (id) => links.isAlive(id),
+      returnWaitMs: (id) => links.returnWaitMs(id),
       onGone: ({ id }) => this.#groups.delete(id),
     };
     let wasCurrent = false;

@@ -8,6 +8,7 @@ import { type LinksOptions, Switchboard } from "./switchboard.ts";
 export function openLinks(options: LinksOptions): Links {
   const { clock, tickMs } = options;
   const board = new Switchboard(options);
+  board.listeners.add((host) => board.health.waits.onFailure(host));
   const digestBudget = new DigestBudget();
   return {
     catalogNetwork: new CatalogNetwork(options.network, board),
@@ -23,6 +24,7 @@ export function openLinks(options: LinksOptions): Links {
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),
     isAlive: (host) => board.isAlive(host),
+    returnWaitMs: (host) => board.health.waits.waitMs(host),
     onLiveness: (listener) => {
       // A function of its own, since one listener may be added twice.
       const added = (host: number): void => listener(host);

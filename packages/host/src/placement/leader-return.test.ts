@@ -15,17 +15,29 @@ test.each([
   ],
   ["is returned if only an earlier one was handed over", { from: 1, term: 1 }, [[1]]],
   ["stays if the leader has just handed it over", { from: 1, term: 2 }, []],
+  [
+    "is returned if the leader has handed it over for a cut link",
+    { from: 1, term: 2, reason: "unreachable" },
+    [[1]],
+  ],
 ])("a leadership %s", async (_, handOver, transfers) => {
   const clock = new ManualClock();
   const offerLeadership = vi.fn(() => new Promise(() => {}));
   const status = () => ({
     leaderHeard: { leader: 1, agoMs: 10 },
     handOver,
+    lastHandover: handOver !== undefined && "reason" in handOver ? handOver : undefined,
     connected: [1, 3],
     progress: [{ id: 1, kind: "replicate" }],
   });
   const replica = { id: 2, status, offerLeadership } as unknown as Replica<unknown, unknown>;
-  const deps = { clock, electionMs, transfers: new Turns(1), isAlive: () => true };
+  const deps = {
+    clock,
+    electionMs,
+    transfers: new Turns(1),
+    isAlive: () => true,
+    returnWaitMs: () => 0,
+  };
   const leaderReturn = new LeaderReturn(replica, deps);
   const copies = [1, 2, 3].map((node) => ({ node }));
   leaderReturn.follow({ leader: 1, copies } as unknown as GroupRecord);

@@ -11,6 +11,8 @@ export interface LeaderReturnDeps {
   /** Shared by all groups of the host. */
   readonly transfers: Turns;
   isAlive(host: NodeId): boolean;
+  /** For how long `host` must go on being well, because it has lately lost leaderships. */
+  returnWaitMs(host: NodeId): number;
 }
 
 /** How many leaderships a host hands on at a time. */
@@ -19,17 +21,14 @@ export const transferCountMax = 4;
 // In election timeouts:
 /** How long a host must have been back before it leads again. */
 const settleTimeouts = 2;
-/** How long a leadership that was transferred here stays. */
+/** How long a leadership stays that a program has transferred here. */
 const giftTimeouts = 600;
 /**
  * The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm.
  */
 const pauseTimeoutsMax = 256;
 
-/**
- * Who has transferred the leadership to a copy, and when. A program has asked for that, or that copy was
- * slow.
- */
+/** Who has transferred the leadership to a copy because a program asked for that, and when. */
 interface Gift {
   readonly from: NodeId;
   readonly atMs: number;
@@ -91,8 +90,10 @@ export class LeaderReturn {
 
   /** The gift, if the leader of the term before has told this copy to campaign for `term`. */
   #giftOf(term: Term): Gift | undefined {
-    const { handOver } = this.#replica.status();
+    const { handOver, lastHandover } = this.#replica.status();
     if (handOver?.term !== term - 1) return undefined;
+    // A leader of 0.6.0 gives no reason.
+    if (lastHandover?.term === term - 1 && lastHandover.reason !== "requested") return undefined;
     return { from: handOver.from, atMs: this.#deps.clock.now() };
   }
 
@@ -114,7 +115,8 @@ export class LeaderReturn {
       this.#group?.copies.some(({ node }) => node === from) === true &&
       atMs - this.#passedOverMs > settleTimeouts * electionMs;
     const keptUntilMs = isKept ? atMs + giftTimeouts * electionMs : -Infinity;
-    return Math.max(0, this.#notBeforeMs - clock.now(), keptUntilMs - clock.now());
+    const wellMs = this.#group === undefined ? 0 : this.#deps.returnWaitMs(this.#group.leader);
+    return Math.max(wellMs, this.#notBeforeMs - clock.now(), keptUntilMs - clock.now());
   }
 
   #schedule(): void {

@@ -2,7 +2,6 @@
 import { type NodeId, quorum } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
-import type { Figure } from "./gauge.ts";
 import type { HealthReport, LinkReport } from "./messages.ts";
 
 /** A difference matters if it is at least this factor, and this many milliseconds. */
@@ -27,7 +26,7 @@ export interface Voters {
 /**
  * Which end of each figure is used. Noise cannot make one voter's `lowMs` exceed another's `highMs` by much.
  */
-export type Bound = keyof Figure;
+export type Bound = "lowMs" | "highMs";
 
 /** What is left out of a time: the distance of links, or all that a load adds to, which is links and loop. */
 export type Excuse = "nothing" | "distance" | "load";
@@ -52,23 +51,31 @@ export function linkOf({ health }: Voter, id: NodeId): LinkReport | undefined {
   return health?.links.find((link) => link.id === id);
 }
 
-/** Estimates the times of a write under the leadership of `voter`. What was not measured counts as 0. */
+/**
+ * Estimates the times of a write under the leadership of `voter`. A disk or a state machine without a figure
+ * counts as `unknownAs` says, so that nobody is blamed or chosen for it.
+ */
 export function writeTimesOf(
   voter: Voter,
   voters: Voters,
   bound: Bound,
   excuse: Excuse,
+  unknownAs: "fast" | "slow",
 ): WriteTimes {
   const others = othersOf(voter, voters);
   const tripMs = (other: Voter): number => roundTripMs(voter, other, bound, excuse);
-  const diskMs = ({ health }: Voter): number => health?.disk[bound] ?? 0;
+  const partMs = ({ health }: Voter, part: "disk" | "apply"): number =>
+    health?.[part].isUnknown === true && unknownAs === "slow"
+      ? Math.max(...voters.reached.map((one) => one.health?.[part][bound] ?? 0))
+      : (health?.[part][bound] ?? 0);
+  const diskMs = (one: Voter): number => partMs(one, "disk");
   const majorityMs = ofMajority(
     others.map((other) => tripMs(other) + diskMs(other)),
     voters,
   );
   const loopMs = excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
   // A leader applies only what its own disk has. A late loop is already part of the other times.
-  const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + (voter.health?.apply[bound] ?? 0);
+  const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + partMs(voter, "apply");
   const trips = others.map(tripMs);
   return {
     ownMs,
@@ -94,20 +101,18 @@ export function findSlowMembers(
 ): SlowMember[] {
   const known = voters.reached.filter(({ health }) => health !== undefined);
   const slow = known.flatMap((voter) => {
-    const others = known.filter((other) => other !== voter);
-    // A person who has given a distant voter a lower priority knows where it is.
-    let excuse: Excuse = voter.priority < voters.leader.priority ? "distance" : "nothing";
-    if (voter === voters.leader && isLeaderLoaded) excuse = "load";
+    const excuse = excuseOf(voter, voters, isLeaderLoaded);
     const found = causes.flatMap((cause) => {
-      const [own, theirs] = boundsOf(isSuspect(voter.id, cause));
-      const theirMs = (bound: Bound): number =>
-        medianOf(others.map((other) => timeOf(other, cause, voters, bound, "nothing")));
+      const others = known.filter((other) => other !== voter && isKnown(other, cause));
+      const othersMs = medianOf(
+        others.map((one) => timeOf(one, cause, voters, "highMs", "nothing")),
+      );
+      const bound = boundOf(isSuspect(voter.id, cause));
+      const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, excuse));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
-      const othersMs = theirMs("highMs");
-      const isSlow = isMuchLess(theirMs(theirs), timeOf(voter, cause, voters, own, excuse));
       const isDelayed = cause === "disk" || cause === "network";
-      const msMin = Math.max(othersMs, isDelayed ? commonDelayMs(voters, theirs) : 0);
-      return isSlow && ms > msMin ? { id: voter.id, cause, ms, othersMs } : [];
+      const isExplained = isDelayed && ms <= commonDelayMs(voters);
+      return isSlow && !isExplained ? { id: voter.id, cause, ms, othersMs } : [];
     });
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });
@@ -125,9 +130,21 @@ export function findSlowMembers(
   return [...slow, ...links];
 }
 
-/** The bound for a voter that is judged, and that for the voters with which it is compared. */
-export function boundsOf(isSuspect: boolean): readonly [own: Bound, theirs: Bound] {
-  return isSuspect ? ["highMs", "lowMs"] : ["lowMs", "highMs"];
+/** The bound for a voter that is judged. Those with which it is compared always count with `highMs`. */
+export function boundOf(isSuspect: boolean): Bound {
+  return isSuspect ? "highMs" : "lowMs";
+}
+
+/** A person who has given voters different priorities knows where they are. */
+function excuseOf(voter: Voter, { leader, reached }: Voters, isLeaderLoaded: boolean): Excuse {
+  if (voter !== leader) return voter.priority < leader.priority ? "distance" : "nothing";
+  if (isLeaderLoaded) return "load";
+  return reached.some(({ priority }) => priority < leader.priority) ? "distance" : "nothing";
+}
+
+function isKnown({ health }: Voter, cause: Bottleneck): boolean {
+  if (cause === "disk") return health?.disk.isUnknown !== true;
+  return cause !== "state-machine" || health?.apply.isUnknown !== true;
 }
 
 /** A link is slow if a detour through a third voter would be much faster. Distance cannot explain that. */
@@ -137,25 +154,25 @@ function slowLinkOf(
   voters: Voters,
   isSuspect: boolean,
 ): SlowMember | undefined {
-  const [own, theirs] = boundsOf(isSuspect);
   const tripMs = (from: Voter, to: Voter, bound: Bound): number =>
     roundTripMs(from, to, bound, "nothing");
   const third = voters.reached.find(
     (c) =>
       linkOf(a, c.id) !== undefined &&
       linkOf(b, c.id) !== undefined &&
-      isMuchLess(tripMs(a, c, theirs) + tripMs(b, c, theirs), tripMs(a, b, own)),
+      isMuchLess(tripMs(a, c, "highMs") + tripMs(b, c, "highMs"), tripMs(a, b, boundOf(isSuspect))),
   );
   if (third === undefined) return undefined;
   const othersMs = Math.max(tripMs(a, third, "highMs"), tripMs(b, third, "highMs"));
   const ms = tripMs(a, b, "highMs");
-  const msMin = Math.max(othersMs, commonDelayMs(voters, theirs));
-  return ms > msMin ? { id: a.id, cause: "network", peer: b.id, ms, othersMs } : undefined;
+  return ms > commonDelayMs(voters)
+    ? { id: a.id, cause: "network", peer: b.id, ms, othersMs }
+    : undefined;
 }
 
 /** If all loops are late, none is named. Returns the time of a disk or a link that they may explain. */
-function commonDelayMs({ reached }: Voters, bound: Bound): number {
-  return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop[bound] ?? []));
+export function commonDelayMs({ reached }: Voters): number {
+  return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop.highMs ?? []));
 }
 
 function timeOf(

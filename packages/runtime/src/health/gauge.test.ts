@@ -15,7 +15,6 @@ function gaugeOf(windows: readonly (readonly number[])[]): Gauge {
 }
 
 const lossy = [2, 2, 2, 2, 200];
-const paused = [...Array<number>(24).fill(2), 900];
 
 test.each([
   ["three slow windows", [[2], [300], [300], [300]], 300, 300],
@@ -23,15 +22,23 @@ test.each([
   ["a slow window at the end", [[3], [3], [300]], 3, 300],
   ["a slow window at the beginning", [[300], [3], [3]], 3, 102],
   ["lost packets", [lossy, lossy, lossy], 200, 200],
-  ["rare pauses", [paused, paused, paused], 2, 2],
 ])("the figure after %s", (_, windows, lowMs, highMs) => {
   expect(gaugeOf(windows).figure(windows.length * windowMs)).toEqual({ lowMs, highMs });
 });
 
-test("old measurements no longer accuse, and are forgotten later", () => {
+test("a stall weighs as much as it lasts, although it is only one measurement", () => {
+  const gauge = new Gauge();
+  for (let now = 0; now < 20_000; now += 100) {
+    if (now % 2000 === 0) gauge.add(700, now);
+    else if (now % 2000 <= 1200) gauge.add(1, now);
+  }
+  expect(gauge.figure(20_000).lowMs).toBeGreaterThan(200);
+});
+
+test("a time that was not measured lately is unknown", () => {
   const gauge = gaugeOf([[300], [300], [300]]);
-  expect(gauge.figure(120_000)).toEqual({ lowMs: 0, highMs: 300 });
-  expect(gauge.figure(2 * memoryMs)).toEqual(noFigure);
+  expect(gauge.figure(3 * windowMs + memoryMs)).toEqual({ lowMs: 300, highMs: 300 });
+  expect(gauge.figure(3 * windowMs + memoryMs + 1)).toEqual(noFigure);
 });
 
 test("the fixed part of a time leaves out lost packets", () => {

@@ -6,14 +6,14 @@ export const windowMs = 5000;
 /** How many windows make a figure. */
 const windowCount = 3;
 
-/** Which quantile stands for a window. A median hides lost packets, and the longest times are noise. */
+/** Which quantile shows lost packets. A median hides them. */
 const share = 0.9;
 
-/** Windows are successive unless nothing was measured between them for this long, in milliseconds. */
-const gapMsMax = 45_000;
+/** A measurement stands for the time since the one before it, but for at most this much idle time. */
+const idleMsMax = 1000;
 
-/** After this long without a measurement, all earlier ones are forgotten, in milliseconds. */
-export const memoryMs = 600_000;
+/** After this long without a measurement, a time is unknown again, in milliseconds. */
+export const memoryMs = 45_000;
 
 /** A window with fewer measurements says nothing by itself. */
 const sampleCountMin = 3;
@@ -22,12 +22,14 @@ const sampleCountMin = 3;
 export interface Figure {
   /** What it has taken at least, in each of the last three windows. 0 until there are three. */
   readonly lowMs: number;
-  /** What it may well take: the mean of those windows, or the latest one if that is more. */
+  /** What it may well take: the mean of those windows, or the latest or present one if that is more. */
   readonly highMs: number;
+  /** Present if nothing was measured lately. Such a figure is neither good nor bad. 0.7.0 never sends this. */
+  readonly isUnknown?: boolean | undefined;
 }
 
-/** The figure of something that was never measured. */
-export const noFigure: Figure = { lowMs: 0, highMs: 0 };
+/** The figure of something that was not measured lately. */
+export const noFigure: Figure = { lowMs: 0, highMs: 0, isUnknown: true };
 
 interface Window {
   readonly ms: number;
@@ -35,12 +37,20 @@ interface Window {
   readonly sampleCount: number;
 }
 
-/** Turns measured times into a `Figure`. It has no timer, and skips windows in which nothing was measured. */
+/**
+ * Turns measured times into a `Figure`. It has no timer, and skips windows in which nothing was measured.
+ *
+ * The time of a window is its average over time, so that a stall of two seconds weighs two seconds, and is
+ * not one measurement among fifty. Or it is the 90th percentile, if that is more.
+ */
 export class Gauge {
   /** The latest windows that have ended, the oldest first. */
   #windows: readonly Window[] = [];
-  #successiveCount = 0;
   #open: Durations | undefined;
+  /** The time for which the measurements of the open window stand, and their sum weighted by that time. */
+  #spanMs = 0;
+  #weightedSum = 0;
+  #addedAt = -Infinity;
   #endsAt = -Infinity;
 
   add(ms: number, now: number): void {
@@ -49,23 +59,27 @@ export class Gauge {
       this.#endsAt = (now < this.#endsAt + windowMs ? this.#endsAt : now) + windowMs;
     }
     (this.#open ??= new Durations()).add(Math.max(0, ms));
+    const spanMs = Math.min(now - this.#addedAt, ms + idleMsMax);
+    this.#spanMs += spanMs;
+    this.#weightedSum += spanMs * ms;
+    this.#addedAt = now;
   }
 
   figure(now: number): Figure {
     this.#endWindow(now);
     const times = this.#windows.map(({ ms }) => ms);
+    if (times.length === 0 && this.#open === undefined) return noFigure;
     const meanMs = times.reduce((sum, ms) => sum + ms / times.length, 0);
-    const latestMs = this.#successiveCount > 0 ? times.at(-1) : this.#open?.quantile(share);
     return {
-      lowMs: this.#successiveCount < windowCount ? 0 : Math.round(Math.min(...times)),
-      highMs: Math.round(Math.max(meanMs, latestMs ?? 0)),
+      lowMs: times.length < windowCount ? 0 : Math.round(Math.min(...times)),
+      highMs: Math.round(Math.max(meanMs, times.at(-1) ?? 0, this.#openMs())),
     };
   }
 
   /** The time in the latest window. It shows a change sooner than the figure does. */
   latestMs(now: number): number {
     this.#endWindow(now);
-    const latest = this.#successiveCount > 0 ? this.#windows.at(-1) : undefined;
+    const latest = this.#windows.at(-1);
     if (latest === undefined) return 0;
     return latest.sampleCount < sampleCountMin ? this.figure(now).lowMs : latest.ms;
   }
@@ -75,24 +89,24 @@ export class Gauge {
    */
   fixedMs(now: number): number {
     this.#endWindow(now);
-    const openMs = this.#successiveCount > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
+    const openMs = this.#windows.length > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
     return Math.round(Math.max(openMs, ...this.#windows.map(({ shortestMs }) => shortestMs)));
+  }
+
+  #openMs(): number {
+    const averageMs = this.#spanMs > 0 ? this.#weightedSum / this.#spanMs : 0;
+    return Math.max(averageMs, this.#open?.quantile(share) ?? 0);
   }
 
   #endWindow(now: number): void {
     if (now < this.#endsAt) return;
     const open = this.#open;
     if (open !== undefined) {
-      const ended = {
-        ms: open.quantile(share),
-        shortestMs: open.quantile(0),
-        sampleCount: open.count,
-      };
+      const ended = { ms: this.#openMs(), shortestMs: open.quantile(0), sampleCount: open.count };
       this.#windows = [...this.#windows, ended].slice(-windowCount);
-      this.#successiveCount++;
       this.#open = undefined;
+      this.#spanMs = this.#weightedSum = 0;
     }
-    if (now - this.#endsAt > gapMsMax) this.#successiveCount = 0;
     if (now - this.#endsAt > memoryMs) this.#windows = [];
   }
 }

@@ -65,7 +65,11 @@ export interface HealthQuestion {
 }
 
 const ids = shortListOf(whole);
-const figureShape: Shape<Figure> = objectOf({ lowMs: figure, highMs: figure });
+const figureShape: Shape<Figure> = objectOf({
+  lowMs: figure,
+  highMs: figure,
+  isUnknown: optional(flag),
+});
 
 const reportShape: Shape<HealthReport> = objectOf({
   disk: figureShape,
@@ -76,6 +80,7 @@ const reportShape: Shape<HealthReport> = objectOf({
       id: whole,
       lowMs: figure,
       highMs: figure,
+      isUnknown: optional(flag),
       distanceMs: figure,
       reachedMs: figure,
       silentMs: figure,

@@ -1,10 +1,18 @@
-import { isMember, membersOf, type NodeId, none, type Term, type Ticks } from "@quorate/core";
+import {
+  isMember,
+  type LogIndex,
+  membersOf,
+  type NodeId,
+  none,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ApplySurvey } from "../calls/apply-survey.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import type { ApplyLag } from "../state/lag.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import { Gauge, noFigure, windowMs } from "./gauge.ts";
+import { type Figure, Gauge, memoryMs, noFigure, windowMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { type HealthTiming, ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
@@ -15,6 +23,9 @@ const stuckTimeouts = 4;
 
 /** For how many election timeouts a late event loop is remembered. */
 const lagTimeouts = 30;
+
+/** The figure of calls that were too short to measure. */
+const fast: Figure = { lowMs: 0, highMs: 0 };
 
 /** What a health monitor works with. */
 export interface HealthDeps {
@@ -41,6 +52,9 @@ export class HealthMonitor {
   readonly #eventLoop: EventLoopMonitor | undefined;
   /** Undefined while all calls of `apply` have been fast, since a host has thousands of replicas. */
   #apply: Gauge | undefined;
+  #appliedAt = -Infinity;
+  /** What was committed when the state machine began. Up to there, it replays the log in large calls. */
+  #replayIndex: LogIndex | undefined;
   #uncheckedTicks: Ticks = 0;
   /** What this follower has last told a leader. */
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
@@ -83,7 +97,7 @@ export class HealthMonitor {
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
     return {
       disk: this.process.disk.figure(now),
-      apply: this.#apply?.figure(now) ?? noFigure,
+      apply: this.#apply?.figure(now) ?? (now - this.#appliedAt > memoryMs ? noFigure : fast),
       loop: this.process.loop.figure(now),
       links: peers
         .filter((id) => deps.isConnected(id))
@@ -100,6 +114,7 @@ export class HealthMonitor {
   /** Begins a round trip to each of `ids` to which one is due. */
   ping(ids: readonly NodeId[]): void {
     const { node, survey } = this.#deps;
+    if (ids.length > 0) this.process.sampleLoop();
     for (const id of ids) {
       const isPeer = id !== node.id && isMember(node.confState, id) && this.#deps.isConnected(id);
       if (isPeer && this.process.takePing(id)) survey.ask(id);
@@ -108,6 +123,9 @@ export class HealthMonitor {
 
   /** A call of `apply` has ended at `now`, after `ms`. */
   onApplied(ms: number, now: number): void {
+    const { appliedIndex, commitIndex } = this.#deps.node;
+    if (appliedIndex < (this.#replayIndex ??= commitIndex)) return;
+    this.#appliedAt = now;
     if (ms >= notableMs / 4) this.#apply ??= new Gauge();
     this.#apply?.add(ms, now);
   }

@@ -1,7 +1,8 @@
 import type { NodeId, Ticks } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
+import type { Clock, Timer } from "../api/ports.ts";
 import { Gauge, memoryMs, windowMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
+import { ReturnWaits } from "./waits.ts";
 
 /** How time is counted. */
 export interface HealthTiming {
@@ -23,6 +24,9 @@ const loadMemoryMs = 2 * windowMs + drainMs;
 /** How many groups of a process may hand over in one tick for a cause that they share. */
 const turnCountMax = 8;
 
+/** Steps of this size spread evenly over an interval, and repeat no period. */
+const goldenShare = (Math.sqrt(5) - 1) / 2;
+
 /** What is known about the link to another process. */
 class Link {
   readonly roundTrips = new Gauge();
@@ -37,6 +41,7 @@ class Link {
 export class ProcessHealth {
   readonly disk: Gauge = new Gauge();
   readonly loop: Gauge = new Gauge();
+  readonly waits: ReturnWaits;
   readonly #clock: Clock;
   readonly #timing: HealthTiming;
   readonly #processOf: (id: NodeId) => number;
@@ -45,12 +50,16 @@ export class ProcessHealth {
   #loadedAt = -Infinity;
   #turns = { since: -Infinity, count: 0 };
   #handoverCount = 0;
+  /** The share of a tick after which the event loop was last sampled, and the next sample. */
+  #sampleShare = 0;
+  #sample: Timer | undefined;
 
   /** `processOf` gives the same number for all nodes that run in one process. */
   constructor(clock: Clock, timing: HealthTiming, processOf: (id: NodeId) => number = (id) => id) {
     this.#clock = clock;
     this.#timing = timing;
     this.#processOf = processOf;
+    this.waits = new ReturnWaits(clock, processOf);
   }
 
   /** For how long this process has had more to do than it can; undefined if it has not. */
@@ -79,6 +88,29 @@ export class ProcessHealth {
     this.#turns.count++;
     this.#handoverCount++;
     return true;
+  }
+
+  /**
+   * Measures the event loop once between two ticks. A quota of processor time has periods as long as a tick,
+   * so a throttled process may never be late for one, and its links would get the blame.
+   */
+  sampleLoop(): void {
+    if (this.#sample !== undefined) return;
+    this.#sampleShare = (this.#sampleShare + goldenShare) % 1;
+    const delayMs = this.#sampleShare * this.#timing.tickMs;
+    const dueAt = this.#clock.now() + delayMs;
+    this.#sample = this.#clock.setTimer(delayMs, () => {
+      const now = this.#clock.now();
+      this.#sample = undefined;
+      this.loop.add(Math.max(0, now - dueAt), now);
+    });
+    this.#sample.keepAlive?.(false);
+  }
+
+  /** Cancels a sample that is still to come, since a replica is closing. */
+  cancelSample(): void {
+    this.#sample?.cancel();
+    this.#sample = undefined;
   }
 
   /** The times that the follower `id` takes to acknowledge entries and reads. */

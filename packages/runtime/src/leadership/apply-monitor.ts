@@ -15,8 +15,6 @@ const exclusiveTimeouts = 30;
 const changingTimeouts = 60;
 /** For how long a leader waits for a query. */
 const queryTimeouts = 2;
-/** After this long without a handover, those times are no longer extended. */
-const forgetTimeouts = 3600;
 
 /** What an apply monitor works with. */
 export interface ApplyMonitorDeps {
@@ -41,9 +39,6 @@ interface Sample {
 /**
  * Compares the state machine of a leader that is behind with those of its peers, in two samples that are an
  * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
- *
- * An overload, a long query and a long `pin` may come with the role, and so follow the leadership from node
- * to node. Each handover for one of those reasons doubles the wait before this node's next.
  */
 export class ApplyMonitor {
   readonly #deps: ApplyMonitorDeps;
@@ -51,8 +46,6 @@ export class ApplyMonitor {
   /** The earlier sample; undefined while this node has no reason to compare itself. */
   #sample: Sample | undefined;
   #sampleTicks: Ticks = 0;
-  #backoff = 1;
-  #backoffTicks: Ticks = 0;
   /** The longest patience for any call that has held up the entry which waits now. */
   #patienceTimeouts = 0;
 
@@ -64,8 +57,6 @@ export class ApplyMonitor {
   /** `count` ticks have passed. Returns a comparison, if a new one is complete. */
   onTicks(count: Ticks): ApplyProgress | undefined {
     const { node, lag } = this.#deps;
-    this.#backoffTicks += count;
-    if (this.#backoffTicks > forgetTimeouts * this.#timeoutTicks) this.#backoff = 1;
     const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#deps.overloadedTicks() > 0;
     this.#patienceTimeouts =
       lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
@@ -83,13 +74,6 @@ export class ApplyMonitor {
     this.#sample = latest;
     this.#sampleTicks = 0;
     return earlier && this.#compare(earlier, latest);
-  }
-
-  /** This leader hands over because of its state machine. */
-  onHandover(): void {
-    if (this.#patienceTimeouts === 0 && this.#deps.lag.isStalled) return;
-    this.#backoff *= 2;
-    this.#backoffTicks = 0;
   }
 
   /** For how many election timeouts the running call may hold up an entry, if it comes with the role. */
@@ -114,13 +98,13 @@ export class ApplyMonitor {
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {
     const { lag } = this.#deps;
-    const unitTicks = this.#backoff * this.#timeoutTicks;
-    if (lag.waitingTicks < this.#patienceTimeouts * unitTicks) return undefined;
+    if (lag.waitingTicks < this.#patienceTimeouts * this.#timeoutTicks) return undefined;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
     return {
       isStalled: lag.isStalled,
-      isOverloaded: this.#deps.overloadedTicks() >= overloadedTimeouts * unitTicks,
+      mayComeWithRole: this.#patienceTimeouts > 0,
+      isOverloaded: this.#deps.overloadedTicks() >= overloadedTimeouts * this.#timeoutTicks,
       entryMs: entryMs(earlier.own, latest.own),
       ahead: furthestFirst.flatMap(([id, report]) => {
         const before = earlier.peers.get(id);

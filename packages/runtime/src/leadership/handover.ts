@@ -164,14 +164,14 @@ export class Handover {
 
   #choose({ wish, since, isOverdue }: Asking): void {
     const situation = this.#context.inquiry.situation({ wish }, since);
-    const { successors = [] } = chooseLeader(situation) ?? {};
+    const { successors = [], isFinal = false } = chooseLeader(situation) ?? {};
     const isAnswerDue = situation.followers.some(
       ({ id, role, isReached, reportAgeMs }) =>
         successors.includes(id) && role === "voter" && isReached && reportAgeMs === undefined,
     );
     // A later report may show that the voter which a placement names is sound after all.
     const mayChange = successors.length === 0 && wish.reason === "placement";
-    if ((isAnswerDue || mayChange) && !isOverdue) return;
+    if (((isAnswerDue && !isFinal) || mayChange) && !isOverdue) return;
     if (successors.length === 0) this.end(failed("no voter can take over now"));
     else this.begin(successors);
   }
@@ -221,7 +221,7 @@ export class Handover {
       this.#deps.node.stepDown();
       this.#deps.wake();
     } else {
-      inquiry.onFailed(this.#tried, this.reason === "slow" || this.reason === "unreachable");
+      inquiry.onFailed(this.#tried, this.reason === "requested");
       history.onFailed(this.term);
       inquiry.askAll();
       this.#context.onGivenUp();

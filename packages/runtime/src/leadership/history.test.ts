@@ -30,14 +30,25 @@ test("a handover does not count if it has failed or helped, and counts once for 
   expect(attempt(3, 2)).toBe(1);
 });
 
-test("the restarts of a preferred member do not lengthen the wait", () => {
+test("a member that has handed over for slowness is held back for as long as the group waits", () => {
+  const clock = new ManualClock();
+  const history = new LeadershipHistory(clock);
+  for (const term of [1, 3, 5]) {
+    history.onAttempt({ from: 1, to: 2, term, reason: "slow" });
+    history.onBlamed(1);
+  }
+  clock.advance(19 * 60_000);
+  expect([history.isBlamed(1), history.isBlamed(2)]).toEqual([true, false]);
+  clock.advance(60_000);
+  expect(history.isBlamed(1)).toBe(false);
+});
+
+test("neither a return by priority nor a cut link makes the group wait", () => {
   const history = new LeadershipHistory(new ManualClock());
   history.onAttempt({ from: 1, to: 2, term: 1, reason: "slow" });
   history.onAttempt({ from: 2, to: 1, term: 2, reason: "priority" });
-  history.onAttempt({ from: 1, to: 2, term: 3, reason: "shutting-down" });
-  expect([history.isBackingOff, history.mustReturnWait]).toEqual([true, false]);
-  history.onAttempt({ from: 2, to: 1, term: 4, reason: "priority" });
-  expect(history.noticeOf(4).futileCount).toBe(2);
+  history.onAttempt({ from: 1, to: 2, term: 3, reason: "unreachable" });
+  expect([history.isBackingOff, history.noticeOf(3).futileCount]).toEqual([false, 1]);
 });
 
 test.for([

@@ -14,8 +14,12 @@ const trialMs = 4 * windowMs;
 /** For how long the slow members are shown without news, in milliseconds. */
 const shownMs = 180_000;
 
-/** The reasons for which a handover is made in the hope of a gain. */
-const hopeful: readonly HandoverReason[] = ["event-loop-lag", "unreachable", "slow"];
+/** The reasons that blame a leader's slowness, which may follow the leadership to the next one. */
+export const slownessReasons: readonly HandoverReason[] = [
+  "event-loop-lag",
+  "state-machine",
+  "slow",
+];
 
 interface Handovers {
   readonly last: HandoverNews | undefined;
@@ -25,6 +29,7 @@ interface Handovers {
 }
 
 const noHandovers: Handovers = { last: undefined, futileCount: 0, futileAt: 0 };
+const nobodyBlamed: readonly NodeId[] = [];
 const nobody: readonly SlowMember[] = [];
 
 /**
@@ -38,6 +43,8 @@ export class LeadershipHistory {
   #slow = nobody;
   #slowAt = 0;
   #handovers = noHandovers;
+  /** The members that have handed over for slowness since a handover last helped. */
+  #blamed: readonly NodeId[] = nobodyBlamed;
   /** What holds again if the handover that this leader has begun fails. */
   #before: Handovers | undefined;
   /** What held until a leader gave up its handover, and when this node heard of that. */
@@ -67,11 +74,6 @@ export class LeadershipHistory {
     return this.#futileAgoMs < this.#backoffMs;
   }
 
-  /** Whether a preferred member must wait too. It need not if it has lost the leadership by a restart. */
-  get mustReturnWait(): boolean {
-    return this.isBackingOff && this.#lastHopeful !== undefined;
-  }
-
   /** Whether a handover of the last few hours is not known to have helped. */
   get hasLatelyFailedToHelp(): boolean {
     return this.#handovers.futileCount > 0 && this.#futileAgoMs < waits.longestMs;
@@ -80,6 +82,17 @@ export class LeadershipHistory {
   /** Whether the effect of the latest handover shows in the figures by now. */
   get isTrialOver(): boolean {
     return this.#futileAgoMs >= trialMs;
+  }
+
+  /** Whether `id` must not lead again yet: if it were slow again, the group could not replace it. */
+  isBlamed(id: NodeId): boolean {
+    return this.#blamed.includes(id) && this.isBackingOff;
+  }
+
+  /** `id` has handed over for its slowness. */
+  onBlamed(id: NodeId): void {
+    const earlier = this.#handovers.futileCount > 1 ? this.#blamed : nobodyBlamed;
+    this.#blamed = [...earlier.filter((other) => other !== id), id];
   }
 
   isSlow(id: NodeId): boolean {
@@ -136,16 +149,12 @@ export class LeadershipHistory {
     const before = this.#handovers;
     const isRecent = this.#futileAgoMs < this.#backoffMs + waits.firstMs;
     const count = isRecent ? before.futileCount : 0;
-    // The return to a member that has just handed over counts too, since it may be slow only while it leads.
-    const isPreferred = news.reason === "priority" || news.reason === "placement";
-    const isReturn = count > 0 && isPreferred && this.#lastHopeful?.from === news.to;
     this.#term = news.term;
     this.#before = before;
     this.#abandoned = undefined;
-    this.#handovers =
-      hopeful.includes(news.reason) || isReturn
-        ? { last: news, futileCount: count + 1, futileAt: this.#clock.now() }
-        : { ...before, last: news };
+    this.#handovers = slownessReasons.includes(news.reason)
+      ? { last: news, futileCount: count + 1, futileAt: this.#clock.now() }
+      : { ...before, last: news };
   }
 
   /** This node goes on leading `term`, although it has tried to hand over. */
@@ -159,7 +168,7 @@ export class LeadershipHistory {
 
   get #lastHopeful(): HandoverNews | undefined {
     const { last } = this.#handovers;
-    return last !== undefined && hopeful.includes(last.reason) ? last : undefined;
+    return last !== undefined && slownessReasons.includes(last.reason) ? last : undefined;
   }
 
   get #futileAgoMs(): number {

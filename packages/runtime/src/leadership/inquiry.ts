@@ -15,7 +15,6 @@ import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/m
 import type { HealthDeps, HealthMonitor } from "../health/monitor.ts";
 import { type HealthTiming, reachMsOf } from "../health/process.ts";
 import { SurveySchedule } from "../health/schedule.ts";
-import { type Backoff, backoffMs } from "../time/backoff.ts";
 import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { LeadershipHistory } from "./history.ts";
@@ -24,9 +23,6 @@ import type { Follower, Situation } from "./situation.ts";
 
 /** The most unreachable members that one question names. */
 const lostCountMax = 8;
-
-/** The pauses after handovers for a gain that nobody has accepted. */
-const retries: Backoff = { firstMs: 2000, longestMs: 600_000 };
 
 /** The options that an inquiry needs. */
 export interface InquiryOptions extends HealthTiming {
@@ -72,10 +68,8 @@ export class Inquiry {
   /** What was committed at the last tick, and at the one before. */
   #tickIndex: LogIndex;
   #recentIndex: LogIndex;
-  /** The voters that have not taken over, how many handovers have failed, and when the next may begin. */
-  #failed:
-    | { readonly ids: readonly NodeId[]; readonly count: number; readonly retryAt: number }
-    | undefined;
+  /** The voters that have not taken over. */
+  #failed: readonly NodeId[] = [];
   /** A member that has lost this leader, as a follower says, and until when that keeps the ticks going. */
   #missed: { readonly id: NodeId; readonly until: number } | undefined;
   /** Since when the reports have cleared a member that the history has as slow. */
@@ -174,17 +168,13 @@ export class Inquiry {
     this.#wasChosen = true;
   }
 
-  /**
-   * None of `ids` has taken over. Commands wait during an attempt, so the next one waits if this one
-   * `isOptional`, which means that the leader still works.
-   */
-  onFailed(ids: readonly NodeId[], isOptional: boolean): void {
-    const { ids: earlier = [], count = 0, retryAt = -Infinity } = this.#failed ?? {};
-    this.#failed = {
-      ids: [...new Set([...earlier, ...ids])],
-      count: isOptional ? count + 1 : count,
-      retryAt: isOptional ? this.#deps.clock.now() + backoffMs(count + 1, retries) : retryAt,
-    };
+  /** None of `ids` has taken over. Commands wait during an attempt, so unasked ones wait for these voters. */
+  onFailed(ids: readonly NodeId[], wasRequested: boolean): void {
+    const { waits } = this.#health.process;
+    this.#failed = [...new Set([...this.#failed, ...ids])];
+    for (const id of wasRequested ? [] : ids) {
+      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#deps.clock.now());
+    }
   }
 
   /** Whether `id` has answered a question that was asked at `since` or later. */
@@ -212,7 +202,6 @@ export class Inquiry {
     const followers = [...all.slice(first), ...all.slice(0, first)];
     const leader = { id, priority: deps.priorityOf(id), health: this.#health.report() };
     const reached = all.filter(({ role, isReached }) => role === "voter" && isReached);
-    const isRetryDue = deps.clock.now() >= (this.#failed?.retryAt ?? -Infinity);
     return {
       voters: { leader, reached: [leader, ...reached], count: confState.voters.length },
       followers,
@@ -228,8 +217,7 @@ export class Inquiry {
       isLoadExplained: deps.host !== undefined || this.#history.hasLatelyFailedToHelp,
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
       isChangingMembers: isJoint(confState) || deps.isChangingMembers(),
-      isBackingOff: this.#history.isBackingOff || !isRetryDue,
-      mustReturnWait: this.#history.mustReturnWait,
+      isBackingOff: this.#history.isBackingOff,
       isPriorityDue,
       handOverWhenSlow,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
@@ -245,7 +233,7 @@ export class Inquiry {
     const handover = this.#history.unprovenIn(this.term);
     const former = followers.find(({ id }) => id === handover?.from);
     if (handover === undefined || former === undefined || !this.#history.isTrialOver) return;
-    if (hasHelped(situation, former, handover.reason)) this.#history.onHelped();
+    if (hasHelped(situation, former)) this.#history.onHelped();
   }
 
   #recordSlow(voters: Voters, isLoaded: boolean): void {
@@ -278,6 +266,10 @@ export class Inquiry {
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
     const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
+    // A host judges other hosts by their links, since one copy may be down while its host is well.
+    for (const id of this.#deps.host === undefined ? others : []) {
+      if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
+    }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
     this.#schedule.look(this.#ticks * this.#options.tickMs, times, this.#history.slow.length > 0);
     this.#ticks = 0;
@@ -310,6 +302,10 @@ export class Inquiry {
     return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
   }
 
+  #isReached(id: NodeId): boolean {
+    return this.#deps.isConnected(id) && !this.#deps.isAway(id) && !this.#isSilent(id);
+  }
+
   #isSilent(id: NodeId): boolean {
     const timeoutCount = isOneOfMany(this.#deps.node.confState, id) ? idleLearnerTimeouts + 1 : 1;
     return this.followers.silentTicks(id) > timeoutCount * this.#options.electionTimeoutTicks;
@@ -327,13 +323,14 @@ export class Inquiry {
       priority: deps.priorityOf(id),
       health: answer?.health,
       role: deps.node.confState.voters.includes(id) ? "voter" : otherRole,
-      isReached: deps.isConnected(id) && !deps.isAway(id) && !this.#isSilent(id),
+      isReached: this.#isReached(id),
       silentMs: this.followers.silentTicks(id) * this.#options.tickMs,
       isReplicating: kind === "replicate" && deps.isConnected(id),
       matchIndex,
       reportAgeMs: answer && now - answer.askedAt,
       declines: answer?.declines === true,
-      hasFailed: this.#failed?.ids.includes(id) === true,
+      hasFailed: this.#failed.includes(id),
+      mustWait: this.#health.process.waits.waitMs(id) > 0 || this.#history.isBlamed(id),
     };
   }
 }

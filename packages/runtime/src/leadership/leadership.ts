@@ -15,9 +15,8 @@ import { HealthMonitor } from "../health/monitor.ts";
 import { Scope } from "../time/scope.ts";
 import type { ApplyMonitor } from "./apply-monitor.ts";
 import { failed, Handover, type HandoverDeps, type TransferReply } from "./handover.ts";
-import { LeadershipHistory } from "./history.ts";
+import { LeadershipHistory, slownessReasons } from "./history.ts";
 import { Inquiry, type InquiryDeps, type InquiryOptions, type Occasion } from "./inquiry.ts";
-import { PriorityDelay } from "./priority.ts";
 import { chooseLeader, type Decision } from "./rule.ts";
 import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -30,6 +29,9 @@ export interface LeadershipDeps extends InquiryDeps, HandoverDeps {
 
 /** A handover waits for the reports of the voters for at most this share of its time. */
 const askingShare = 0.25;
+
+/** For how many election timeouts a leader leads before it makes way for a higher priority. */
+const settledTimeouts = 10;
 
 /**
  * Connects the parts that move the leadership away from this node. Data flows in one direction:
@@ -44,7 +46,9 @@ export class Leadership implements SurveyListener {
   readonly history: LeadershipHistory;
   readonly #options: InquiryOptions;
   readonly #deps: LeadershipDeps;
-  readonly #priority: PriorityDelay;
+  /** The latest leader that this node has known, and for how long this node has been leading. */
+  #leader: { readonly id: NodeId; readonly term: Term; readonly since: number } | undefined;
+  #leadsTicks: Ticks = 0;
   /** Present while this node leads. */
   #inquiry: Inquiry | undefined;
   #handover: Handover | undefined;
@@ -61,7 +65,6 @@ export class Leadership implements SurveyListener {
     this.#deps = deps;
     this.health = new HealthMonitor(options, deps);
     this.history = new LeadershipHistory(deps.clock);
-    this.#priority = new PriorityDelay(options.electionTimeoutTicks);
   }
 
   /**
@@ -204,12 +207,13 @@ export class Leadership implements SurveyListener {
   onTicks(count: Ticks, lateMs: number): void {
     const inquiry = this.#leading();
     this.health.onTicks(count, lateMs, this.history.isSlow(this.#deps.node.id));
-    this.#priority.onTicks(count, inquiry !== undefined);
     const apply = this.#deps.applyMonitor?.onTicks(count);
     if (inquiry === undefined) return;
     this.history.onLeading(this.#deps.node.id, inquiry.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
-    const isPriorityDue = this.#priority.isDue && this.#isOutranked;
+    this.#leadsTicks += count;
+    const isSettled = this.#leadsTicks > settledTimeouts * this.#options.electionTimeoutTicks;
+    const isPriorityDue = isSettled && this.#isOutranked;
     const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
     inquiry.onTicks(count, hasCause);
     if (hasCause || inquiry.isSurveying) this.#consult({ apply, isPriorityDue });
@@ -221,6 +225,7 @@ export class Leadership implements SurveyListener {
     if (this.#handover?.isOver === true) this.#handover = undefined;
     const inquiry = this.#leading();
     const { node } = this.#deps;
+    if (node.leader !== none && node.term !== this.#leader?.term) this.#onNewLeader();
     if (inquiry === undefined || node.confState.voters.includes(node.id)) return;
     if (this.#retirement?.term !== node.term) inquiry.askAll();
     this.#planRetirement(inquiry);
@@ -283,6 +288,7 @@ export class Leadership implements SurveyListener {
   /** Tells everyone who is waiting that it is over. */
   stop(error: RaftError): void {
     this.#handover?.end(error);
+    this.health.process.cancelSample();
   }
 
   get #timeoutMs(): number {
@@ -309,8 +315,33 @@ export class Leadership implements SurveyListener {
     else if (this.#inquiry?.term !== term) {
       this.#inquiry = new Inquiry(this.#options, this.#deps, this.health, this.history);
       this.#reason = undefined;
+      this.#leadsTicks = 0;
     }
     return this.#inquiry;
+  }
+
+  /** Notes how the former leader has lost its office. Every voter does, since any may lead next. */
+  #onNewLeader(): void {
+    const { node, clock, host } = this.#deps;
+    const { waits } = this.health.process;
+    const former = this.#leader;
+    this.#leader = { id: node.leader, term: node.term, since: clock.now() };
+    if (former === undefined || former.id === node.leader) return;
+    const news = this.history.lastHandover;
+    const reason = news?.from === former.id && news.term >= former.term ? news.reason : undefined;
+    // The former leader has just found this one well, so an older figure no longer names it.
+    if (reason === "priority" || reason === "placement") {
+      this.history.setSlow(this.history.slow.filter(({ id }) => id !== node.leader));
+    }
+    // The record of a host holds for all its groups, so what concerns only this one stays out of it.
+    const isOfHost =
+      reason === undefined ? this.#deps.isAway(former.id) : reason !== "state-machine";
+    if (reason !== undefined && slownessReasons.includes(reason)) {
+      this.history.onBlamed(former.id);
+      if (host === undefined || isOfHost) waits.onLoss(former.id, "slowness", former.since);
+    } else if (reason === undefined || reason === "unreachable" || reason === "disk-stuck") {
+      if (host === undefined || isOfHost) waits.onLoss(former.id, "failure", former.since);
+    }
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
@@ -324,11 +355,9 @@ export class Leadership implements SurveyListener {
   }
 
   #carryOut(inquiry: Inquiry, { reason, successors }: Decision): void {
-    const { node, applyMonitor } = this.#deps;
+    const { node } = this.#deps;
     const [first = none] = successors;
     if ((reason === "slow" || reason === "unreachable") && !this.health.process.takeTurn()) return;
-    if (reason === "priority") this.#priority.onAttempt();
-    if (reason === "state-machine") applyMonitor?.onHandover();
     if (reason === "state-machine" && !node.confState.voters.includes(first)) {
       // This node has yet to apply the promotion of that voter, so it can only step down. It does not
       // campaign before it has applied that change, and the others elect a leader.

@@ -1,7 +1,7 @@
 import { at, type NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
 import { findSlowMembers } from "../health/compare.ts";
-import type { Figure } from "../health/gauge.ts";
+import { type Figure, noFigure } from "../health/gauge.ts";
 import type { HealthReport, LinkReport } from "../health/messages.ts";
 import { chooseLeader, hasHelped } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
@@ -42,6 +42,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     reportAgeMs: 0,
     declines: false,
     hasFailed: false,
+    mustWait: false,
     health: {
       disk: ms(2),
       apply: ms(0),
@@ -73,7 +74,6 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     wasChosen: false,
     isChangingMembers: false,
     isBackingOff: false,
-    mustReturnWait: false,
     isPriorityDue: true,
     handOverWhenSlow: true,
     electionTimeoutMs: 1000,
@@ -98,6 +98,11 @@ test.each<Row>([
   ["all are sound", {}, "stays"],
   ["its disk is slow", badDisk, "slow 2,3"],
   ["its state machine is slow", { nodes: { 1: { apply: ms(200) } } }, "slow 2,3"],
+  [
+    "the only faster state machine has no figure",
+    { nodes: { 1: { apply: ms(200) }, 2: { apply: ms(200) }, 3: { apply: noFigure } } },
+    "stays",
+  ],
   ["its loop is late", { nodes: { 1: { loop: ms(200) } } }, "slow 2,3"],
   ["it is far away", { ...distant, size: 5 }, "slow 2,3,4,5"],
   ["one of its links is slow", { links: { "1-2": far(200) } }, "slow 3"],
@@ -141,6 +146,11 @@ const learner = { role: "learner" } as const;
 
 test.each<Row>([
   ["one link is cut", missing({}), "unreachable 3"],
+  [
+    "handovers for slowness have not helped",
+    { ...missing({}), isBackingOff: true },
+    "unreachable 3",
+  ],
   ["it was cut just now", { ...missing({}), nodes: { 2: { ...lost, silentMs: 2900 } } }, "stays"],
   ["the member is dead", missing({ 2: "cut" }), "stays"],
   ["the member has just died", missing({ 2: { silentMs: 2900 } }), "stays"],
@@ -161,7 +171,13 @@ test.each<Row>([
 
 const lags = { lateCount: 3 };
 const applying = (isStalled: boolean, wasAhead: boolean, entryMs: number): Scene => ({
-  apply: { isStalled, isOverloaded: !isStalled, entryMs, ahead: [{ id: 3, wasAhead, entryMs: 1 }] },
+  apply: {
+    isStalled,
+    isOverloaded: !isStalled,
+    mayComeWithRole: false,
+    entryMs,
+    ahead: [{ id: 3, wasAhead, entryMs: 1 }],
+  },
 });
 
 test.each<Row>([
@@ -170,6 +186,14 @@ test.each<Row>([
   ["its loop lags", { nodes: { 1: lags, 2: { lateCount: 2 }, 3: old } }, "event-loop-lag 3"],
   ["all loops lag", { nodes: { 1: lags, 2: lags, 3: lags } }, "stays"],
   ["its state machine is stalled", applying(true, true, Number.NaN), "state-machine 3"],
+  [
+    "the other's calls take about as long",
+    {
+      ...applying(true, true, Number.NaN),
+      nodes: { 1: { applyWaitMs: 3000 }, 3: { apply: ms(1500) } },
+    },
+    "stays",
+  ],
   ["the others have only just passed it", applying(true, false, Number.NaN), "stays"],
   ["another applies much faster", applying(false, false, 5), "state-machine 3"],
   ["another applies a little faster", applying(false, false, 3), "stays"],
@@ -186,8 +210,18 @@ test.each<Row>([
   ["runs 0.6.0", preferred(old), "priority 2"],
   ["is far away", preferred({}, { links: { 2: far(150) }, slow: [2] }), "priority 2"],
   ["has yet to report", { nodes: { 2: { priority: 1 }, 3: { priority: 2, ...mute } } }, "stays"],
-  ["must wait with its group", preferred({}, { mustReturnWait: true }), "stays"],
-  ["has restarted during that wait", preferred({}, { isBackingOff: true }), "priority 2"],
+  ["has lately lost the leadership", preferred({ mustWait: true }), "stays"],
+  ["has no figures", preferred({ disk: noFigure, apply: noFigure }), "priority 2"],
+  [
+    "is much slower than a third voter",
+    { nodes: { 1: { apply: ms(100) }, 2: { priority: 1, apply: ms(200) } }, isBackingOff: true },
+    "stays",
+  ],
+  [
+    "is in a group whose handovers have not helped",
+    preferred({}, { isBackingOff: true }),
+    "priority 2",
+  ],
   ["is not due", preferred({}, { isPriorityDue: false }), "stays"],
   ["would end a change", preferred({}, { isChangingMembers: true }), "stays"],
   ["is no voter", preferred(learner), "stays"],
@@ -236,16 +270,15 @@ test.each<Row>([
   ],
 ])("a leader that must go prefers %s", expectDecision);
 
-test.each<[Scene, "slow" | "unreachable" | "event-loop-lag", boolean]>([
-  [{ nodes: { 2: slowDisk } }, "slow", true],
-  [{}, "slow", false],
-  [{ links: { "2-3": "cut" } }, "unreachable", true],
-  [{}, "unreachable", false],
-  [{ nodes: { 2: lags } }, "event-loop-lag", true],
-  [{ nodes: { 1: { lateCount: 1 }, 2: lags } }, "event-loop-lag", false],
-])("a handover has helped only if the trouble stays behind (%j, %s)", (scene, reason, expected) => {
+test.each<[Scene, boolean]>([
+  [{ nodes: { 2: slowDisk } }, true],
+  [{}, false],
+  [{ nodes: { 2: { applyWaitMs: 9000 } } }, true],
+  [{ nodes: { 2: lags } }, true],
+  [{ nodes: { 1: { lateCount: 1 }, 2: lags } }, false],
+])("a handover has helped only if the trouble stays behind (%j)", (scene, expected) => {
   const situation = situationOf(scene);
-  expect(hasHelped(situation, at(situation.followers, 0), reason)).toBe(expected);
+  expect(hasHelped(situation, at(situation.followers, 0))).toBe(expected);
 });
 
 const lateLoop = { loop: ms(150) };

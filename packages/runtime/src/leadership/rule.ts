@@ -1,8 +1,9 @@
 // Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
-import type { NodeId } from "@quorate/core";
+import { at, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {
-  boundsOf,
+  boundOf,
+  commonDelayMs,
   type Excuse,
   isMuchLess,
   linkOf,
@@ -18,6 +19,9 @@ const lagCount = 3;
 /** A state machine is faster if the leader's takes this many times as long for an entry. */
 const fasterFactor = 4;
 
+/** For how many election timeouts a leader waits for a query or a `pin`, once handovers have not helped. */
+const patientTimeouts = 120;
+
 /** A state machine is behind once an entry has waited for this share of an election timeout. */
 const behindShare = 0.3;
 
@@ -28,6 +32,8 @@ const loadExcuseMs = 60_000;
 export interface Decision {
   readonly reason: HandoverReason;
   readonly successors: readonly NodeId[];
+  /** Whether no report that is still to come could name a much better one than the first. */
+  readonly isFinal: boolean;
 }
 
 type Followers = readonly Follower[];
@@ -57,10 +63,10 @@ export function chooseLeader(situation: Situation): Decision | undefined {
  * Whether the handover from `former` has helped: its trouble has stayed with it. A leader may be slow because
  * it leads, and is then well as soon as it follows.
  */
-export function hasHelped(situation: Situation, former: Follower, reason: HandoverReason): boolean {
+export function hasHelped(situation: Situation, former: Follower): boolean {
   const { leader } = situation.voters;
   if (former.health === undefined) return false;
-  if (reason === "unreachable") return !losesNobody(situation, former);
+  if (isBehind(situation, former) && !isBehind(situation, leader)) return true;
   if (lateCountOf(former) >= lagCount && lateCountOf(leader) === 0) return true;
   return isFaster(situation, leader, former, "nothing");
 }
@@ -103,17 +109,22 @@ function withPunctualLoop(situation: Situation): Followers {
 
 /**
  * The successor must have applied further, so a command that hangs everywhere moves the leadership at most
- * once to each other voter. Calls that are slow everywhere end at different entries, and can move it again
- * and again.
+ * once to each other voter. Calls that are slow everywhere end at different entries, so the leader must also
+ * have waited much longer than a call of the successor takes.
  */
-function withBetterStateMachine({ apply, followers }: Situation): Followers {
-  if (apply === undefined) return [];
-  return apply.ahead
-    .filter(({ wasAhead, entryMs }) => {
+function withBetterStateMachine(situation: Situation): Followers {
+  const { apply, followers, voters, isBackingOff } = situation;
+  const waitMs = voters.leader.health?.applyWaitMs ?? 0;
+  const isPatient = isBackingOff && waitMs < patientTimeouts * situation.electionTimeoutMs;
+  if (apply === undefined || (apply.mayComeWithRole && isPatient)) return [];
+  return apply.ahead.flatMap(({ id, wasAhead, entryMs }) =>
+    followers.filter((one) => {
+      if (one.id !== id) return false;
       const isFarAhead = apply.isStalled && wasAhead;
-      return isFarAhead || (apply.isOverloaded && fasterFactor * entryMs < apply.entryMs);
-    })
-    .flatMap(({ id }) => followers.filter((one) => one.id === id));
+      if (isFarAhead && fasterFactor * (one.health?.apply.highMs ?? 0) <= waitMs) return true;
+      return !isBackingOff && apply.isOverloaded && fasterFactor * entryMs < apply.entryMs;
+    }),
+  );
 }
 
 function withWiderReach(situation: Situation): Followers {
@@ -133,7 +144,8 @@ function withWiderReach(situation: Situation): Followers {
 }
 
 function withFasterWrites(situation: Situation): Followers {
-  const { voters, wasChosen, loadedMs, isLoadExplained } = situation;
+  const { voters, wasChosen, loadedMs, isLoadExplained, isBackingOff } = situation;
+  if (isBackingOff) return [];
   const { leader } = voters;
   return alternativesOf(situation).filter((one) => {
     const excuses: Excuse[] = ["nothing"];
@@ -178,14 +190,21 @@ function decide(
     (one) => one.role !== "voter" || one.health?.isLeaving === true,
     (one) => situation.slow.includes(one.id) || lateCountOf(one) >= lagCount,
     (one) => one.matchIndex < situation.recentIndex,
+  ];
+  const ranks: typeof flaws = [
+    ...flaws,
     (one) => one.health?.applyWaitMs ?? 0,
     (one) => -Math.min(one.matchIndex, situation.commitIndex),
     (one) => -one.priority,
   ];
   const sorted = found.toSorted((a, b) =>
-    flaws.reduce((order, flaw) => order || Number(flaw(a)) - Number(flaw(b)), 0),
+    ranks.reduce((order, flaw) => order || Number(flaw(a)) - Number(flaw(b)), 0),
   );
-  return { reason, successors: sorted.map(({ id }) => id) };
+  const first = at(sorted, 0);
+  const isFinal =
+    !flaws.some((flaw) => Boolean(flaw(first))) &&
+    !found.some((one) => one.reportAgeMs === undefined && one.priority > first.priority);
+  return { reason, successors: sorted.map(({ id }) => id), isFinal };
 }
 
 /** The followers that can be asked to take over at all. */
@@ -195,11 +214,15 @@ function candidatesOf({ followers }: Situation): Followers {
 
 /** The followers to which a leader that works may hand over for a gain. */
 function alternativesOf(situation: Situation): Followers {
-  const { handOverWhenSlow, isChangingMembers, isBackingOff, followers } = situation;
-  if (!handOverWhenSlow || isChangingMembers || isBackingOff) return [];
+  const { handOverWhenSlow, isChangingMembers, followers } = situation;
+  if (!handOverWhenSlow || isChangingMembers) return [];
   if (!haveAllReported(followers)) return [];
   return candidatesOf(situation).filter(
-    (one) => one.health !== undefined && isSound(situation, one) && losesNobody(situation, one),
+    (one) =>
+      one.health !== undefined &&
+      !(one.hasFailed && one.mustWait) &&
+      isSound(situation, one) &&
+      losesNobody(situation, one),
   );
 }
 
@@ -211,16 +234,21 @@ export function haveAllReported(followers: Followers): boolean {
   );
 }
 
-/** Whether a priority or a placement may choose `one`: it must have no reason to hand the leadership back. */
+/**
+ * Whether a priority or a placement may choose `one`. It must have no reason to hand the leadership on to any
+ * voter, or three priorities could pass it round in a circle.
+ */
 function mayBePreferred(situation: Situation, one: Follower, excuse: Excuse): boolean {
-  const { voters, slow, handOverWhenSlow, isChangingMembers, mustReturnWait } = situation;
-  if (isChangingMembers || !isSound(situation, one)) return false;
+  const { voters, slow, handOverWhenSlow, isChangingMembers } = situation;
+  if (isChangingMembers || one.mustWait || !isSound(situation, one)) return false;
   if (!handOverWhenSlow || one.health === undefined) return true;
-  if (mustReturnWait || !losesNobody(situation, one)) return false;
+  if (!losesNobody(situation, one)) return false;
   const excuses: readonly Excuse[] = ["nothing", excuse];
-  return !excuses.every((each) =>
-    isFaster(situation, voters.leader, one, each, slow.includes(one.id)),
-  );
+  const isBetter = (other: Voter): boolean =>
+    other.id !== one.id &&
+    other.health !== undefined &&
+    excuses.every((each) => isFaster(situation, other, one, each, slow.includes(one.id)));
+  return !voters.reached.some(isBetter);
 }
 
 /** Whether writes would be much faster under `fast` than under `slow`. */
@@ -231,9 +259,10 @@ function isFaster(
   excuse: Excuse,
   isSuspect = false,
 ): boolean {
-  const [slowBound, fastBound] = boundsOf(isSuspect);
-  const before = writeTimesOf(slow, voters, slowBound, excuse);
-  const after = writeTimesOf(fast, voters, fastBound, excuse);
+  const before = writeTimesOf(slow, voters, boundOf(isSuspect), excuse, "fast");
+  const after = writeTimesOf(fast, voters, "highMs", excuse, "slow");
+  // Where all event loops are late, chance decides which wait for one another, in both round trips.
+  if (before.farthestMs <= 2 * commonDelayMs(voters)) return false;
   if (isGain(after, before)) return true;
   // One slow link counts too. Under a load it may only be full, and the next leader would fill its own.
   if (loadedMs !== undefined && slow === voters.leader) return false;

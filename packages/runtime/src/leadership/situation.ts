@@ -19,6 +19,8 @@ export interface Follower extends Voter {
   readonly declines: boolean;
   /** Whether it has failed to take over from this leader. */
   readonly hasFailed: boolean;
+  /** Whether it has lately lost a leadership or failed to take one, and has not been well for long enough. */
+  readonly mustWait: boolean;
 }
 
 /** A handover that somebody wants. */
@@ -30,6 +32,8 @@ export type Wish =
 export interface ApplyProgress {
   /** Whether an entry has waited too long for the leader's state machine. */
   readonly isStalled: boolean;
+  /** Whether it waits behind a query or a `pin`, which the next leader would be asked for too. */
+  readonly mayComeWithRole: boolean;
   /** Whether the leader has long been holding commands back because of its state machine. */
   readonly isOverloaded: boolean;
   /** The leader's time for an entry. NaN, which compares as false, if it has applied none. */
@@ -65,10 +69,8 @@ export interface Situation {
   /** Whether `transferLeadership` has made this node the leader. */
   readonly wasChosen: boolean;
   readonly isChangingMembers: boolean;
-  /** Whether the group waits, because its last handovers have failed or have not helped. */
+  /** Whether the group waits, because its last handovers for slowness have not helped. */
   readonly isBackingOff: boolean;
-  /** Whether that wait also keeps the leadership from returning to a preferred member. */
-  readonly mustReturnWait: boolean;
   /** Whether the leader has led long enough to make way for a higher priority. */
   readonly isPriorityDue: boolean;
   /** The option of that name. */

@@ -20,10 +20,7 @@ const preludeMs = 4000;
 /** How soon after a load calls must be as fast as before it. */
 const recoveryMs = 5000;
 
-/**
- * A host that is slow, or cannot reach another, rightly hands over the groups that it leads. They are offered
- * back after this time.
- */
+/** A slow host rightly hands over the other groups that it leads. They are offered back after this time. */
 const offerBackMs = 600_000;
 
 /** The value to which a fixed delay rises. */
@@ -82,8 +79,7 @@ export class LoadEpisodes {
     this.#throttle.set(this.#plan);
     // A member that is far behind needs its time to catch up, however the group behaves.
     if (disturbance !== undefined || slow.length > 0) {
-      const mayHandOver = slow.length > 0 || disturbance === "loss" || disturbance === "resets";
-      await this.#untilCalm(mayHandOver ? offerBackMs : 0);
+      await this.#untilCalm(slow.length > 0 ? offerBackMs : 0);
       await driver.run(recoveryMs);
     } else await driver.run(endMs + recoveryMs - driver.nowMs);
     checker.checkSpeed("slow-after-load", before, await this.#probe());

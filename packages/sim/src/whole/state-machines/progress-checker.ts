@@ -10,9 +10,6 @@ import type { Driver } from "./driver.ts";
 import type { ActiveFault } from "./injector.ts";
 import { callTimeoutMs, type MachineEpisode, machineFaults } from "./plan.ts";
 
-/** A leader cannot tell a call of `apply` that takes longer than this from one that hangs. */
-const stalledMs = 2000;
-
 /** How long a group may take to notice a fault or a disturbance, and to work around it. */
 export function graceMsOf({ fault }: MachineEpisode): number {
   // A leader is patient with these calls, since its successor would have to make them too.
@@ -107,12 +104,10 @@ export class ProgressChecker {
   }
 
   #checkLeadership(): void {
-    const { fault, on, ms = 0, disturbance } = this.#fault.episode;
+    const { fault, on, disturbance } = this.#fault.episode;
     if (on !== "all" || disturbance !== undefined || fault === "apply-throws") return;
     // Batches end at different entries, so each other voter may have got a little further before it hung.
-    const { method, effect } = machineFaults[fault];
-    const seemsHung = effect === "hangs" || (method === "apply" && ms > stalledMs);
-    const countMax = seemsHung ? this.#voters.length - 1 : 0;
+    const countMax = machineFaults[fault].effect === "hangs" ? this.#voters.length - 1 : 0;
     const count = this.#driver.term - this.#firstTerm;
     if (count <= countMax + Number(this.#driver.mayLeaderReturn)) return;
     this.#fail("leader-not-kept", `the term has grown by ${count}`);

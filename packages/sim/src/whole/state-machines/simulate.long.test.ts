@@ -86,7 +86,7 @@ test.for(Array.from({ length: sized(3, 3, 100) }, (_, place) => place + 1))(
   },
 );
 
-test("a leader whose call outlasts its patience may hand over to a voter that has got further", async () => {
+test("a leader stays whose slow call ends a few entries before that of a follower", async () => {
   await expect(stateMachinesSimulation().simulate(480_081_206_763)).resolves.toHaveProperty("hash");
 });
 
