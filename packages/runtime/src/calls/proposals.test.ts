@@ -45,7 +45,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
       diskQueue: { unpersistedBytes: 0 },
       applyBacklog: { bytes: 0 },
-      apply: { cost: new CostModel(), workShare: 1 },
+      apply: { cost: new CostModel(), workShare: 1, wasStall: false },
       isDiskFull: () => false,
       cause: () => "the network",
       dispatch: (proposal) => proposals.dispatch(proposal),

@@ -94,6 +94,8 @@ export interface ApplyCosts {
   readonly cost: CostModel;
   /** The share of their time that full calls spend on commands, and not on the cost of a call. */
   readonly workShare: number;
+  /** Whether the latest call was a single stall, which says nothing about the next one. */
+  readonly wasStall: boolean;
 }
 
 /** How one window differs from another. */
@@ -124,6 +126,8 @@ export class Window {
   #latestMs = 0;
   #delayMs = 0;
   #doneAt = -Infinity;
+  /** When a single stall of `apply` last ended. */
+  #resumedAt = -Infinity;
   /** Whether a delay has shown a queue. That is forgotten only while nothing waits. */
   #hasQueued = false;
   #state: LoadState = "calm";
@@ -366,6 +370,8 @@ export class Window {
     this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
     // The window is full again after a probe, so its short delay must not shorten that of the next round.
     if (!oldest.isProbe) this.#latestMs = now - oldest.enteredAt;
+    if (this.#options.apply?.wasStall === true) this.#resumedAt = now;
+    if (newest.enteredAt < this.#resumedAt) return;
     const amount = this.#served - newest.servedBefore;
     const ms = Math.max(0, now - newest.enteredAt);
     cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);

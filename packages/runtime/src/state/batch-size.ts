@@ -30,7 +30,8 @@ export class BatchSize implements ApplyCosts {
   /** The first call has one command, which gives the model its base. */
   #countMax = 1;
   #fullCount = 0;
-  #wasStall = false;
+  /** How many calls in a row have stalled. */
+  #stallCount = 0;
   #workShare = 1;
 
   constructor(targetMs: number) {
@@ -46,14 +47,18 @@ export class BatchSize implements ApplyCosts {
     return this.#workShare;
   }
 
+  get wasStall(): boolean {
+    return this.#stallCount === 1;
+  }
+
   /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */
   onCall(count: number, ms: number, hasBlocked = true): void {
     const { cost } = this;
     if (count >= this.#countMax) this.#fullCount = (this.#fullCount + 1) % fullCountMax;
     // A single stall, as for a lock of the database, says nothing about the next call. Two in a row do.
     const isStall = !hasBlocked && cost.hasLine && ms > stallMs + cost.longestMs(count);
-    if (!isStall || this.#wasStall) cost.observe(count, ms);
-    this.#wasStall = isStall;
+    this.#stallCount = isStall ? this.#stallCount + 1 : 0;
+    if (!this.wasStall) cost.observe(count, ms);
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
     this.#workShare = cost.isSteep ? 1 - cost.fixedMs / (cost.fixedMs + fitting * cost.unitMs) : 1;
     const isDue = this.#fullCount === fullCountMax - 1;
