@@ -8,7 +8,10 @@ export const leftShareMin = 0.25;
 /** Delays vary by a round at most, so a long timeout needs no larger margin than this, in milliseconds. */
 const marginMsMax = 1000;
 
-/** The most time that a command with `timeoutMs` keeps beyond its expected delay. */
+/** The rounds of a throttled disk vary between half a second and a second and a half. */
+const growingFactor = 1.5;
+
+/** The usual time that a command with `timeoutMs` keeps beyond its expected delay. */
 export function marginMsOf(timeoutMs: number): number {
   return Math.min(leftShareMin * timeoutMs, marginMsMax);
 }
@@ -84,6 +87,8 @@ export class CommandQueue<Command extends Queued> {
     const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
     if (isOverloaded) {
       const delayMs = this.#window.nextDelayMs(weight);
+      // If some must be refused anyway, it costs nothing to pass on only those with much time left.
+      if (this.load.isGrowing) return delayMs + growingFactor * marginMsOf(timeoutMs);
       // Short rounds vary less than long ones.
       return (
         delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))

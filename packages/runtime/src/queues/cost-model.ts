@@ -61,6 +61,11 @@ export class CostModel {
     return this.#provenRate;
   }
 
+  /** The largest amount that was measured lately. */
+  get largestAmount(): number {
+    return this.#largestAmount;
+  }
+
   /** The time that the base took. */
   get baseMs(): number {
     return this.#baseMs;

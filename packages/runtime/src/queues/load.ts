@@ -30,8 +30,9 @@ export class Load {
   #servingMs = -Infinity;
   #servedAt = 0;
   #served = 0;
-  /** By how much the weight that has arrived in this state exceeds the share of a queue that drains. */
-  #excess = 0;
+  /** The weight that has arrived in this state, and the weight that has left by being served. */
+  #inflow = 0;
+  #outflow = 0;
 
   get state(): LoadState {
     return this.#state;
@@ -54,7 +55,12 @@ export class Load {
 
   /** Whether the queue will become empty if things go on as they have. */
   get isDraining(): boolean {
-    return this.#excess <= 0;
+    return this.#inflow <= drainingShare * this.#outflow;
+  }
+
+  /** Whether so much more arrives than is served that commands will have to be refused. */
+  get isGrowing(): boolean {
+    return this.#state === "overloaded" && drainingShare * this.#inflow > this.#outflow;
   }
 
   /** Whether commands have just been seen to wait under an overload that does not drain. */
@@ -63,7 +69,7 @@ export class Load {
   }
 
   onArrived(weight: number): void {
-    if (this.#state !== "calm") this.#excess += weight;
+    if (this.#state !== "calm") this.#inflow += weight;
   }
 
   /** `weight` was served. If that ends a stall, the time of the stall says nothing about the capacity. */
@@ -75,7 +81,7 @@ export class Load {
     }
     this.#servingMs = Math.max(0, this.#servingMs);
     this.#servedAt = now;
-    this.#excess -= drainingShare * weight;
+    this.#outflow += weight;
   }
 
   /** A queue in front of this one is overloaded, and does not drain. */
@@ -85,7 +91,7 @@ export class Load {
     this.update(true, now, window);
     this.#beganAt = Math.min(this.#beganAt, now - burstMsMax);
     this.#waitedAt = now;
-    this.#excess = Infinity;
+    this.#inflow = Infinity;
   }
 
   /** Makes every change of the state. `isWaiting` says whether commands wait for room in the window. */
@@ -96,7 +102,7 @@ export class Load {
     this.#unbrokenSince = isWaiting ? Math.min(this.#unbrokenSince, now) : Infinity;
     switch (this.#state) {
       case "calm":
-        assert(this.#servingMs < 0 && this.#excess === 0, "a calm queue remembers no earlier load");
+        assert(this.#servingMs < 0 && this.#inflow === 0, "a calm queue remembers no earlier load");
         if (!isWaiting) return;
         this.#beganAt = this.#waitedAt = now;
         return this.#enter("burst");
@@ -123,7 +129,7 @@ export class Load {
 
   #enter(state: LoadState): void {
     this.#state = state;
-    this.#excess = 0;
+    this.#inflow = this.#outflow = 0;
     if (state === "calm") [this.#servingMs, this.#served] = [-Infinity, 0];
   }
 }

@@ -52,9 +52,9 @@ const overloadedShare = 2 / 3;
 
 /**
  * Under overload, a lone command measures the fixed delay after this many milliseconds and this many fixed
- * delays. Emptying the window for it costs two of them, which is at most 5 % of the time.
+ * delays. Emptying the window for it costs two of them, and links need a moment to regain their rate.
  */
-const probeMs = 3000;
+const probeMs = 10_000;
 const probeFactor = 40;
 
 /** Nothing being done for two rounds and this many milliseconds is a stall: the default election timeout. */

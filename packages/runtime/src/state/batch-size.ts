@@ -56,7 +56,8 @@ export class BatchSize implements ApplyCosts {
     const { cost } = this;
     if (count >= this.#countMax) this.#fullCount = (this.#fullCount + 1) % fullCountMax;
     // A single stall, as for a lock of the database, says nothing about the next call. Two in a row do.
-    const isStall = !hasBlocked && cost.hasLine && ms > stallMs + cost.longestMs(count);
+    const isUsual = !hasBlocked && cost.hasLine && count <= 2 * cost.largestAmount;
+    const isStall = isUsual && ms > stallMs + cost.longestMs(count);
     this.#stallCount = isStall ? this.#stallCount + 1 : 0;
     if (!this.wasStall) cost.observe(count, ms);
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
