@@ -15,8 +15,8 @@ export const leadershipMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${room}/rule.ts`,
-        find: "slow.includes(one.id)),\n  );\n}\n\n/** Whether writes",
-        replace: "false),\n  );\n}\n\n/** Whether writes",
+        find: "each, slow.includes(one.id))",
+        replace: "each, false)",
       },
     ],
     why: "A priority returns the leadership to a slow member after one fast window.",
@@ -30,7 +30,7 @@ export const leadershipMutants: readonly Mutant[] = [
   {
     id: "E27-member-lost-for-another",
     ...table,
-    patches: [{ file: `${room}/rule.ts`, find: " && losesNobody(situation, one),", replace: "," }],
+    patches: [{ file: `${room}/rule.ts`, find: "losesNobody(situation, one),", replace: "true," }],
     why: "The leadership circles among voters that each miss a member.",
   },
   {
@@ -47,7 +47,7 @@ export const leadershipMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${room}/handover.ts`,
-        find: "(isAnswerDue || mayChange) && !isOverdue",
+        find: "((isAnswerDue && !isFinal) || mayChange) && !isOverdue",
         replace: "mayChange && !isOverdue",
       },
     ],

@@ -57,6 +57,16 @@ test("Leadership.transfer to anybody chooses who is furthest", async () => {
   expect(told.results).toEqual([group.leader.id]);
 });
 
+test("Leadership.transfer to anybody does not wait for a silent voter if a sound one answers", async () => {
+  const { group, old } = await ledWithLatency();
+  const silent = firstOther(group, old);
+  group.hub.meddle(({ from, to }) => (from === silent.id || to === silent.id ? 0 : 1));
+  const told = new Told();
+  old.rooms.leadership.own.transfer(0, told.reply);
+  await group.run(timeoutMs / 5);
+  expect(told.results).toEqual([group.leader.id]);
+});
+
 test("Leadership.transfer to the leader itself is done at once", async () => {
   const { group, old, term } = await ledWithLatency();
   const told = new Told();

@@ -24,7 +24,7 @@ export interface Figure {
   readonly lowMs: number;
   /** What it may well take: the mean of those windows, or the latest or present one if that is more. */
   readonly highMs: number;
-  /** Present if nothing was measured lately. Such a figure is neither good nor bad. 0.7.0 never sends this. */
+  /** Present if nothing was measured lately. Such a figure is neither good nor bad. */
   readonly isUnknown?: boolean | undefined;
 }
 

@@ -65,7 +65,7 @@ export class ReturnWaits {
     losses.wasSlow = loss === "slowness";
   }
 
-  /** `id` is out of reach, or has been until now. If it has lately lost a leadership, its wait begins anew. */
+  /** `id` is out of reach, or has been until now. If it has lately lost a leadership, it waits anew. */
   onFailure(id: NodeId): void {
     const losses = this.#lossesOf(id);
     if (losses !== undefined) losses.failedAt = this.#clock.now();

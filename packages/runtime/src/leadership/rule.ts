@@ -201,9 +201,10 @@ function decide(
     ranks.reduce((order, flaw) => order || Number(flaw(a)) - Number(flaw(b)), 0),
   );
   const first = at(sorted, 0);
-  const isFinal =
-    !flaws.some((flaw) => Boolean(flaw(first))) &&
-    !found.some((one) => one.reportAgeMs === undefined && one.priority > first.priority);
+  const mayBeBetter = ({ reportAgeMs, matchIndex, priority }: Follower): boolean =>
+    reportAgeMs === undefined &&
+    (Math.min(matchIndex, situation.commitIndex) > first.matchIndex || priority > first.priority);
+  const isFinal = !flaws.some((flaw) => Boolean(flaw(first))) && !found.some(mayBeBetter);
   return { reason, successors: sorted.map(({ id }) => id), isFinal };
 }
 

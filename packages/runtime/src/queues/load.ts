@@ -24,7 +24,7 @@ export class Load {
   #beganAt = 0;
   #unbrokenSince = Infinity;
   #waitedAt = 0;
-  /** An empty queue is a break in a burst once nothing is in flight, or after as long as the wait before it. */
+  /** An empty queue ends a burst once nothing is in flight, or after as long as the wait before it. */
   #restsUntil = 0;
   /** The time and the weight of the service since the first answer. Before it, there may be an election. */
   #servingMs = -Infinity;
@@ -96,8 +96,9 @@ export class Load {
 
   /** Makes every change of the state. `isWaiting` says whether commands wait for room in the window. */
   update(isWaiting: boolean, now: number, window: Delays): void {
-    if (!isWaiting && this.#unbrokenSince < Infinity)
+    if (!isWaiting && this.#unbrokenSince < Infinity) {
       this.#restsUntil = 2 * now - this.#unbrokenSince;
+    }
     const hasRested = this.#unbrokenSince === Infinity && now >= this.#restsUntil;
     this.#unbrokenSince = isWaiting ? Math.min(this.#unbrokenSince, now) : Infinity;
     switch (this.#state) {
@@ -108,8 +109,9 @@ export class Load {
         return this.#enter("burst");
       case "burst":
         // Where a round ends many commands at once, the queue is empty for a while after each.
-        if (hasRested || (!isWaiting && window.count === 0))
+        if (hasRested || (!isWaiting && window.count === 0)) {
           return this.#calmDown(isWaiting, now, window);
+        }
         if (!isWaiting) return;
         this.#waitedAt = now;
         if (this.#servingMs < Math.max(burstMsMax, burstRoundCount * window.fixedMs)) return;
