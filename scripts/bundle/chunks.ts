@@ -16,6 +16,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Small modules that import next to nothing.
   small:
     /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys)\./,
+  "peer-texts": /runtime\/src\/api\/peer-texts\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
