@@ -1,7 +1,7 @@
 import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import type { Clock } from "../api/ports.ts";
-import { CommandQueue, marginMsOf, type Queued } from "../queues/command-queue.ts";
+import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queues/command-queue.ts";
 import type { Load } from "../queues/load.ts";
 import {
   type ApplyCosts,
@@ -10,6 +10,7 @@ import {
   leaderQueueMs,
   queuedMsMin,
   type Window,
+  type WindowOptions,
 } from "../queues/window.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
@@ -22,6 +23,8 @@ const partCount = 8;
 
 /** Less than this fits into the first packets of a connection, and so fills no link. */
 const smallBytesMax = 32 * 1024;
+
+const followerWindow: WindowOptions = { queueMs: callerQueueMs };
 
 /** What the rule needs to know of a command. */
 export interface Candidate extends Queued {
@@ -66,7 +69,7 @@ export interface AdmissionDeps<Command> {
  * a follower. A command that times out after that step has an unknown outcome, and still takes the group's
  * time. So the others are *held* in a `CommandQueue`, where they can be refused as not applied.
  */
-export class Admission<Command extends Candidate> {
+export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #options: AdmissionOptions;
   readonly #deps: AdmissionDeps<Command>;
   readonly #queue: CommandQueue<Command>;
@@ -89,10 +92,7 @@ export class Admission<Command extends Candidate> {
   constructor(options: AdmissionOptions, deps: AdmissionDeps<Command>) {
     this.#options = options;
     this.#deps = deps;
-    this.#queue = new CommandQueue(
-      { queueMs: callerQueueMs },
-      { pass: (command) => this.#dispatch(command), refuse: (command) => this.#refuse(command) },
-    );
+    this.#queue = new CommandQueue(followerWindow, this);
   }
 
   /** How many commands are held. */
@@ -110,9 +110,7 @@ export class Admission<Command extends Candidate> {
     if (leader !== this.#leader || term !== this.#term) {
       [this.#leader, this.#term, this.#open, this.#isStalled] = [leader, term, undefined, false];
       const { apply } = this.#deps;
-      this.#queue.replaceWindow(
-        this.#leads() ? { queueMs: leaderQueueMs, apply } : { queueMs: callerQueueMs },
-      );
+      this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
     }
     return this.#queue.window;
   }
@@ -298,11 +296,11 @@ export class Admission<Command extends Candidate> {
       const urgentCount =
         1 + commands.findLastIndex((one) => (this.#freeing.get(one) ?? Infinity) <= now);
       for (const command of commands.slice(0, urgentCount)) {
-        this.#dispatch(command);
+        this.pass(command);
         if (command.link !== undefined) this.#deps.refuse(command, this.delay());
       }
       for (const command of commands) {
-        if (command.link !== undefined && this.#isLate(command, now)) this.#refuse(command);
+        if (command.link !== undefined && this.#isLate(command, now)) this.refuse(command);
       }
     }
   }
@@ -310,6 +308,21 @@ export class Admission<Command extends Candidate> {
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
     for (const command of this.#queue.waiting.byOrigin().flat()) this.#deps.refuse(command, error);
+  }
+
+  /** Without a leader, a late command goes on to wait for one, with all the time that it has. */
+  refuse(command: Command): boolean {
+    if (this.#deps.node.leader === none || this.#freeing.has(command)) return false;
+    this.#deps.refuse(command, this.delay());
+    return true;
+  }
+
+  /** Tries again to hand over a held command. */
+  pass(command: Command): void {
+    if (command.link === undefined) return;
+    this.#first = command;
+    this.#deps.dispatch(command);
+    this.#first = undefined;
   }
 
   #update(now: number): void {
@@ -358,19 +371,5 @@ export class Admission<Command extends Candidate> {
   #isLate(command: Command, now: number): boolean {
     const marginMs = this.#lack === "memory" ? marginMsOf(command.timeoutMs) : 0;
     return command.deadlineAt - now <= marginMs || this.#queue.isLate(command, now);
-  }
-
-  /** Without a leader, a late command goes on to wait for one, with all the time that it has. */
-  #refuse(command: Command): boolean {
-    if (this.#deps.node.leader === none || this.#freeing.has(command)) return false;
-    this.#deps.refuse(command, this.delay());
-    return true;
-  }
-
-  #dispatch(command: Command): void {
-    if (command.link === undefined) return;
-    this.#first = command;
-    this.#deps.dispatch(command);
-    this.#first = undefined;
   }
 }
