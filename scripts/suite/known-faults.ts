@@ -68,14 +68,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
   },
   {
     service: "overload",
-    seeds: [4149],
-    failure: /capacity-not-used: .*"at":"follower".* 0\.[67]\d of the capacity/,
-    cause:
-      "With round trips of 300 ms and syncs of 100 ms, callers at a follower get less than three quarters " +
-      "of the capacity.",
-  },
-  {
-    service: "overload",
     seeds: [6024],
     failure:
       /write-not-applied: .* failed busy, with {"load":"waiting-callers","factor":1,"at":"all"/,

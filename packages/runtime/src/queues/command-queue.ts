@@ -85,7 +85,9 @@ export class CommandQueue<Command extends Queued> {
     const { state, servingMs } = this.load;
     // For a caller with a short timeout, a burst becomes an overload sooner.
     const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
-    if (isOverloaded) {
+    // A follower sends its overload in waves, between which the queue of its leader is empty.
+    const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
+    if (isOverloaded || isWave) {
       const delayMs = this.#window.nextDelayMs(weight);
       // If some must be refused anyway, it costs nothing to pass on only those with much time left.
       if (this.load.isGrowing) return delayMs + growingFactor * marginMsOf(timeoutMs);

@@ -74,6 +74,8 @@ export interface Flight {
   weight: number;
   count: number;
   readonly enteredAt: number;
+  /** Since when the group has been working on the commands before them, which may be nearly done. */
+  readonly begunAt: number;
   /** The weight that had been served, and the latest delay, when they entered. */
   readonly servedBefore: number;
   readonly earlierMs: number;
@@ -190,6 +192,11 @@ export class Window {
     return now - Math.max(this.#doneAt, enteredAt) > stallMs + 2 * this.#delayMs;
   }
 
+  /** Whether two rounds in a row have shown a queue. */
+  get hasStandingQueue(): boolean {
+    return this.#hasQueued && this.#showsQueue(this.#delayMs);
+  }
+
   /** Whether less is in flight than any group is assumed to take. */
   get isLight(): boolean {
     return this.#weight * (this.#options.path?.userCount ?? 1) < assumedWeight;
@@ -219,6 +226,7 @@ export class Window {
       weight: 0,
       count: 0,
       enteredAt: now,
+      begunAt: Math.max(this.#doneAt, this.#first?.enteredAt ?? now),
       servedBefore: this.#served,
       earlierMs: this.#latestMs,
       isProbe: this.#count === 0 && this.#isProbing,
@@ -317,7 +325,7 @@ export class Window {
     const fits = this.#weight + weight <= cost.amountWithin(queueMs);
     const isOverloaded = this.#state === "overloaded";
     if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
-    if (!isOverloaded && !(this.#hasQueued && this.#showsQueue(this.#delayMs))) return fits;
+    if (!isOverloaded && !this.hasStandingQueue) return fits;
     // Only two commands at a time can show that their delay is fixed.
     if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
     return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
@@ -373,13 +381,13 @@ export class Window {
     if (this.#options.apply?.wasStall === true) this.#resumedAt = now;
     if (newest.enteredAt < this.#resumedAt) return;
     const amount = this.#served - newest.servedBefore;
-    const ms = Math.max(0, now - newest.enteredAt);
+    const ms = Math.max(0, now - newest.begunAt);
     cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
     if (oldest.isProbe && this.#state === "overloaded") {
       cost.redraw();
       this.#planProbe(now);
     }
-    if (this.#showsQueue(ms)) this.#hasQueued = true;
+    if (this.#showsQueue(now - newest.enteredAt)) this.#hasQueued = true;
     else if (this.#state === "calm") this.#hasQueued = false;
   }
 }
