@@ -43,7 +43,7 @@ export class LeadershipHistory {
   #slow = nobody;
   #slowAt = 0;
   #handovers = noHandovers;
-  /** The members that have handed over for slowness since a handover last helped. */
+  /** The members that have handed over for slowness in the present run of futile handovers. */
   #blamed: readonly NodeId[] = nobodyBlamed;
   /** What holds again if the handover that this leader has begun fails. */
   #before: Handovers | undefined;

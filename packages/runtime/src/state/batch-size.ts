@@ -4,7 +4,7 @@ import { type ApplyCosts, burstCountOf, stallMs } from "../queues/window.ts";
 /** So many commands may follow a single cheap one. If they cost 30 ms each, they block for a second. */
 const firstCountMax = 32;
 
-/** A call during which the event loop goes on may take this many times the target: 100 ms by default. */
+/** A call during which the event loop goes on may take this many times the target. */
 const unblockedFactor = 8;
 
 /**
