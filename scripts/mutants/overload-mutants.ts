@@ -10,7 +10,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   [
     "distance-is-a-queue",
     `${queues}/window.ts`,
-    " + fixedFactor * this.fixedMs",
+    " + fixedFactor * fixedMs",
     "",
     inModel,
     "A distant group refuses a load that it could carry.",

@@ -12,6 +12,7 @@ import type { LeadershipEnd } from "../api/status.ts";
 import type { ApplyAnswer, SurveyListener } from "../calls/apply-survey.ts";
 import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
 import { HealthMonitor } from "../health/monitor.ts";
+import type { Loss } from "../health/waits.ts";
 import { Scope } from "../time/scope.ts";
 import type { ApplyMonitor } from "./apply-monitor.ts";
 import { failed, Handover, type HandoverDeps, type TransferReply } from "./handover.ts";
@@ -333,15 +334,13 @@ export class Leadership implements SurveyListener {
     if (reason === "priority" || reason === "placement") {
       this.history.setSlow(this.history.slow.filter(({ id }) => id !== node.leader));
     }
+    const loss = lossOf(reason);
+    if (loss === undefined) return;
+    if (loss === "slowness") this.history.onBlamed(former.id);
     // The record of a host holds for all its groups, so what concerns only this one stays out of it.
     const isOfHost =
       reason === undefined ? this.#deps.isAway(former.id) : reason !== "state-machine";
-    if (reason !== undefined && slownessReasons.includes(reason)) {
-      this.history.onBlamed(former.id);
-      if (host === undefined || isOfHost) waits.onLoss(former.id, "slowness", former.since);
-    } else if (reason === undefined || reason === "unreachable" || reason === "disk-stuck") {
-      if (host === undefined || isOfHost) waits.onLoss(former.id, "failure", former.since);
-    }
+    if (host === undefined || isOfHost) waits.onLoss(former.id, loss, former.since);
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
@@ -405,6 +404,12 @@ export class Leadership implements SurveyListener {
 
 function successorsFor(inquiry: Inquiry, wish: Wish): readonly NodeId[] {
   return chooseLeader(inquiry.situation({ wish }))?.successors ?? [];
+}
+
+/** What it counts as that a leader has handed over for `reason`, or has been replaced without one. */
+function lossOf(reason: HandoverReason | undefined): Loss | undefined {
+  if (reason === undefined || reason === "unreachable" || reason === "disk-stuck") return "failure";
+  return slownessReasons.includes(reason) ? "slowness" : undefined;
 }
 
 /** Why a leadership has ended, given what the core says and why the leader has handed over, if it has. */

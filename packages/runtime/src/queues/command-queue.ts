@@ -59,14 +59,14 @@ export class CommandQueue<Command extends Queued> {
 
   /** The commands up to `position` are served. */
   serveUpTo(position: number, now: number): void {
-    const endsStall = this.load.state !== "calm" && this.#window.isStalled(now, "first");
+    const endsStall = this.#isStalled(now);
     const weight = this.#window.serveUpTo(position, now);
     if (weight > 0) this.load.onServed(weight, now, endsStall);
     if (this.load.state !== "calm" && this.waiting.count === 0) this.update(false, now);
   }
 
   serve(flight: Flight, now: number): void {
-    this.load.onServed(flight.weight, now, this.#window.isStalled(now, "first"));
+    this.load.onServed(flight.weight, now, this.#isStalled(now));
     this.#window.serve(flight, now);
   }
 
@@ -116,5 +116,10 @@ export class CommandQueue<Command extends Queued> {
       this.waiting.onServed(next);
       if ((weight += next.weight) >= weightMax) return;
     }
+  }
+
+  /** A calm queue keeps no account of its service, so the usual write is spared this test. */
+  #isStalled(now: number): boolean {
+    return this.load.state !== "calm" && this.#window.isStalled(now, "first");
   }
 }

@@ -60,9 +60,15 @@ const probeFactor = 40;
 /** Nothing being done for two rounds and this many milliseconds is a stall: the default election timeout. */
 export const stallMs = 1000;
 
+/** For how long work may queue in `state`, if `standingMs` may stand under overload. */
+function queueMsOf(state: LoadState, standingMs: number, fixedMs: number): number {
+  const queueMs = standingMs + fixedFactor * fixedMs;
+  return state === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
+}
+
 /** The most commands that a leader lets in during a burst, if `cost` is that of its calls of `apply`. */
 export function burstCountOf(cost: CostModel): number {
-  const ms = Math.max(burstQueueMs, leaderQueueMs + fixedFactor * cost.fixedMs);
+  const ms = queueMsOf("burst", leaderQueueMs, cost.fixedMs);
   return Math.max(cost.hasLine ? 1 : contrastCount, cost.amountWithin(ms, assumedCount));
 }
 
@@ -358,8 +364,7 @@ export class Window {
   }
 
   #queueMs(): number {
-    const queueMs = this.#options.queueMs + fixedFactor * this.fixedMs;
-    return this.#state === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
+    return queueMsOf(this.#state, this.#options.queueMs, this.fixedMs);
   }
 
   #change(weight: number, count: number): void {
