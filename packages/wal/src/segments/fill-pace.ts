@@ -1,6 +1,7 @@
-/** The least that is filled and synced at once, and the size of the first chunk on an unknown disk. */
+/** The least that is filled and synced at once. */
 const chunkBytesMin = 64 * 1024;
-const firstChunkBytes = 256 * 1024;
+/** The size of the first chunk on an unknown disk. */
+export const firstChunkBytes: number = 256 * 1024;
 /** The most that is filled and synced at once. */
 export const chunkBytesMax: number = 4 * 1024 * 1024;
 

@@ -8,7 +8,7 @@ import type { Leftovers } from "../files/removal.ts";
 import { closeUnneeded } from "../files/with-file.ts";
 import { batchBytesIn } from "./batch.ts";
 import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
-import { FillPace, slowSyncMsMin } from "./fill-pace.ts";
+import { FillPace, firstChunkBytes, slowSyncMsMin } from "./fill-pace.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
@@ -235,7 +235,10 @@ export class NextSegment {
     const limited = { least: lengths.least, most: Math.min(lengths.most, this.limitBytes) };
     // A burst would wait for two slow syncs at each doubling, and a long sparse file costs no more.
     if (this.#areSyncsSlow && this.#staysSparse) return limited.most;
-    return nextLength(limited, usedBytesOf(segments) + waitingBytes, this.#isShortOfRoom);
+    // A file that is shorter than a chunk takes as many syncs to create, and is outgrown sooner.
+    const bytesMin = this.#areSyncsSlow ? firstChunkBytes : 0;
+    const usedBytes = Math.max(bytesMin, usedBytesOf(segments) + waitingBytes);
+    return nextLength(limited, usedBytes, this.#isShortOfRoom);
   }
 
   /** Goes on with the spare `segment`: only a longer one had no room. */
