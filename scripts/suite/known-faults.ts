@@ -43,30 +43,6 @@ export interface FailingTest extends Fault {
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
 export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
   {
-    days: [1674],
-    subject: "admission",
-    failure: /^call-failed: .* deadline_exceeded/,
-    cause:
-      "With syncs of 300 ms, a young log outgrows two short files in a row, and each new one costs three " +
-      "syncs. No command is held back.",
-  },
-  {
-    days: [1740],
-    subject: "admission",
-    failure: /^much-slower/,
-    cause:
-      "A steady load at a follower waits behind the 1.5 s of work that a burst at the leader may have in " +
-      "flight. 0.7.0 allowed 1 s.",
-  },
-  {
-    days: [1805],
-    subject: "admission",
-    failure: /^call-failed: .* busy/,
-    cause:
-      "With calls of `apply` of 1.5 s and a timeout of three such calls, a steady load is held back for a " +
-      "round, and then has too little time.",
-  },
-  {
     service: "overload",
     seeds: [6024],
     failure:

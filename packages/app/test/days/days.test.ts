@@ -1,6 +1,7 @@
 // @module-tag long
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
+import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
 import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
 import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
 import { subjects } from "./judge.ts";
@@ -8,6 +9,13 @@ import { admissionDays } from "./named.ts";
 
 /** Small days of replicas, sessions and stores. They are so fast that no release has to be loaded. */
 const seeds = [13, 23, 41, 401];
+
+/** Days on which an earlier rule did harm. Each is named after its fault. */
+const mended = [
+  ["a young log on slow syncs does not outgrow its files", 1674],
+  ["a steady load does not wait long behind a burst at another member", 1740],
+  ["a slope from two commands does not hold back hundreds", 1805],
+] as const;
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 
@@ -23,4 +31,16 @@ test.for(keys)("day %s shows no harm", async (key) => {
   const { violations } = await checkDay(dayOf(key));
   const unknown = violations.filter(({ name }) => !excusedOn(key).includes(subjects[name]));
   expect(describeViolations(unknown)).toEqual([]);
+});
+
+test.for(sized([], mended))("%s (day %d)", async ([, key]) => {
+  const { violations } = await checkDay(dayOf(key));
+  expect(describeViolations(violations)).toEqual([]);
+});
+
+const listed = faults.flatMap((fault) => fault.days.map((key) => [key, fault] as const));
+
+test.for(sized([], listed))("day %s fails as it is known to", async ([key, fault]) => {
+  const { violations } = await checkDay(dayOf(key), { only: fault.subject });
+  demandFault(fault, describeViolations(violations));
 });

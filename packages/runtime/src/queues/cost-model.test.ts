@@ -19,6 +19,13 @@ test("two amounts give the fixed part, and a slope that errs on the steep side",
   expect(model.unitMs).toBeLessThan(5.1);
 });
 
+test("a larger amount narrows a slope that a small one has left in doubt", () => {
+  const model = modelOf([1, 1500], [2, 1500]);
+  expect(model.unitMs).toBeGreaterThan(20);
+  model.observe(20, 1500);
+  expect(model.unitMs).toBeLessThan(2.5);
+});
+
 test("work that has waited for an earlier sync does not count as costly", () => {
   const model = modelOf([1, 40], [100, 40]);
   const { unitMs } = model;

@@ -131,7 +131,10 @@ export class CostModel {
     }
     const fixedMs = (this.#fixedMs = Math.min(this.#fixedMs, ms));
     const isSlower = ms > this.longestMs(amount);
-    if (isSlower || ms < fixedMs / fixedSpread + this.#unitMs * amount || this.#unitMs === 0) {
+    const isFaster = ms < fixedMs / fixedSpread + this.#unitMs * amount;
+    // The doubt about the fixed part is spread over the amount, so a larger one gives a closer slope.
+    const isCloser = amount > 2 * this.#largestAmount;
+    if (isSlower || isFaster || isCloser || this.#unitMs === 0) {
       this.#unitMs = (ms - trustedShare * fixedMs) / amount;
     }
     this.#provenRate = Math.max(isSlower ? 0 : this.#provenRate, amount / ms);

@@ -35,7 +35,7 @@ export const leaderQueueMs = 400;
 export const callerQueueMs: number = 2 * leaderQueueMs;
 
 /** The queue that a burst may build, in milliseconds. Reads and renewals still have time behind it. */
-const burstQueueMs = 1500;
+const burstQueueMs = 1000;
 
 /** A queue may also be this many times the fixed delay, so that a full round spends most time on work. */
 const fixedFactor = 3;
