@@ -20,6 +20,7 @@ export interface CallHooks
       ProposalsDeps,
       | "refusalOf"
       | "check"
+      | "isSameAttempt"
       | "isBootstrapping"
       | "isTransferring"
       | "unacknowledgedBytes"

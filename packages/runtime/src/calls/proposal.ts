@@ -70,6 +70,8 @@ export class Proposal implements Candidate {
   hasComeBack = false;
   /** Whether an earlier attempt, which was lost, may have taken effect. */
   mayHaveApplied = false;
+  /** What this replica's own state machine has made of a forwarded command, in case no answer comes. */
+  ownResult: Applied | undefined = undefined;
   deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
   link: Link<this> | undefined = undefined;

@@ -20,6 +20,7 @@ import {
   sizeHint,
   waiting,
 } from "./proposal.ts";
+import { type IsSameAttempt, noteOwnResults } from "./own-results.ts";
 import { WaitingProposals } from "./waiting.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
@@ -43,6 +44,7 @@ export interface ProposalsDeps extends CommandCopiesDeps {
   refusalOf(command: Uint8Array): RaftError | undefined;
   /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
   check?(command: Uint8Array): RaftError | "wait" | undefined;
+  readonly isSameAttempt: IsSameAttempt;
   /** Whether the leader still has to record who founded the group: no command may come before that. */
   isBootstrapping(): boolean;
   /** Whether this leader is handing over, so that commands belong with the next one. */
@@ -97,6 +99,7 @@ export class Proposals {
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
+    if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
     const { node } = this.#deps;
     const bytes = this.#deps.unacknowledgedBytes?.();
     if (this.#admission.delete(proposal)) this.#settle(proposal, this.#admission.delay());
@@ -115,7 +118,7 @@ export class Proposals {
       forwarded: this.#forwarded,
       dispatch: (proposal) => this.dispatch(proposal),
       lose: (proposal, loss) => this.#lose(proposal, loss),
-      refuse: (proposal, error) => this.#settle(proposal, error),
+      settle: (proposal, result) => this.#settle(proposal, result),
     });
   }
 
@@ -193,6 +196,8 @@ export class Proposals {
         this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
       } else this.#lose(proposal, supersededBy(entry, proposal.place.term));
     }
+    if (!this.awaitsAnswer) return;
+    noteOwnResults(this.#forwarded.values(), entries, results, this.#deps.isSameAttempt);
   }
 
   /**
@@ -254,7 +259,7 @@ export class Proposals {
     this.#admission.stop(untouched);
     for (const proposal of this.#waiting.all()) this.#settle(proposal, untouched);
     for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
-    for (const proposal of [...this.#forwarded.values()]) this.#settle(proposal, pending);
+    for (const one of [...this.#forwarded.values()]) this.#settle(one, one.ownResult ?? pending);
   }
 
   #accept(
@@ -311,6 +316,7 @@ export class Proposals {
   /** The attempt at `proposal` has ended with `loss`. The command is repeated if it may be. */
   #lose(proposal: Proposal, loss: RaftError): void {
     if (proposal.place === settled) return;
+    if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
     if (proposal.onRepeat === undefined) return this.#settle(proposal, loss);
     proposal.mayHaveApplied ||= loss.outcome === "unknown";
     this.#tally(loss);

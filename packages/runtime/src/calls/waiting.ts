@@ -1,6 +1,7 @@
 import { none, type RaftError, type Term } from "@quorate/core";
 import type { CoreView } from "../api/core.ts";
 import type { Clock } from "../api/ports.ts";
+import type { Applied } from "../api/replica.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { AppendedProposals } from "./appended.ts";
 import type { RequestId } from "./forwarding.ts";
@@ -19,7 +20,7 @@ export interface WaitingDeps {
   dispatch(proposal: Proposal): void;
   /** Gives up the present attempt at a command. */
   lose(proposal: Proposal, loss: RaftError): void;
-  refuse(proposal: Proposal, error: RaftError): void;
+  settle(proposal: Proposal, result: Applied | RaftError): void;
 }
 
 /**
@@ -104,7 +105,7 @@ export class WaitingProposals {
       const mayFail = proposal.hasPlace && proposal.hasComeBack && !proposal.mayHaveApplied;
       if (this.isBehind(proposal)) this.#isBlocked = true;
       else if (!mayFail || proposal.sequence > aheadSequence) deps.dispatch(proposal);
-      else deps.refuse(proposal, passedError(proposal, deps.node.leader));
+      else deps.settle(proposal, passedError(proposal, deps.node.leader));
     }
   }
 
@@ -123,6 +124,12 @@ export class WaitingProposals {
   /** Ends the wait for returns, unless an answer is still to be expected. */
   #reviewReturns(): void {
     const deps = this.#deps;
+    for (const proposal of deps.forwarded.values()) {
+      const { place, ownResult } = proposal;
+      // A former leader could add nothing to what this replica has applied itself.
+      if (ownResult === undefined || place.kind !== "forwarded") continue;
+      if (place.term < this.#term) deps.settle(proposal, ownResult);
+    }
     const inLog = deps.proposed.pending().filter((one) => this.#isRepeatableFromEarlierTerm(one));
     const pending = [...inLog, ...deps.forwarded.values()];
     const isSilent = deps.clock.now() - this.#silentSince >= silenceMsMax;

@@ -16,6 +16,7 @@ import { type NetworkHooks, NetworkParts } from "../network/parts.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import type { Observer } from "../observe/observer.ts";
 import { newObserver } from "../observe/parts.ts";
+import { isSameAttempt } from "../sessions/command.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { type SnapshotHooks, SnapshotParts } from "../snapshots/parts.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
@@ -173,6 +174,7 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
         return refusal && (rooms().gate?.ownRefusalOf(command) ?? refusal);
       },
       check: (command) => rooms().gate?.check(command),
+      isSameAttempt,
       isBootstrapping: () => rooms().members.isBootstrapping,
       isTransferring: () => rooms().leadership.own.isTransferring,
       hasTransferred: () => rooms().leadership.own.hasTransferred,

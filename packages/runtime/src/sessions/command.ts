@@ -233,6 +233,21 @@ export function hasSessionHead(bytes: Uint8Array): boolean {
   return bytes[0] === magic[0] && bytes[1] === magic[1] && bytes[2] === magic[2];
 }
 
+/** The bytes of a numbered command up to the end of its number. */
+const numberedBytes = headBytes + 3 * uint48Bytes;
+
+/**
+ * Whether `a` and `b` are the same attempt at one command of a session: they agree in their stamp, session
+ * and number. Commands of any other kind have no identity, even if all their bytes are equal.
+ */
+export function isSameAttempt(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length || a.length < numberedBytes) return false;
+  for (let offset = numberedBytes - 1; offset >= 0; offset--) {
+    if (a[offset] !== b[offset]) return false;
+  }
+  return hasSessionHead(a) && a[3] === version && a[4] === kinds.command;
+}
+
 /** Decodes a command for a machine that is wrapped in `exactlyOnce`. Never throws. */
 export function decodeSessionCommand(bytes: Uint8Array): DecodedSessionCommand {
   if (!hasSessionHead(bytes)) return { kind: "plain", command: bytes };
