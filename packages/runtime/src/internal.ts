@@ -130,6 +130,7 @@ export type { SharedPath } from "./queues/window.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";
+export { leadershipWaits } from "./health/waits.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
 export { type Context, currentContext, inCurrentContext } from "./time/context.ts";
 export { type DeadlineKey, Deadlines } from "./time/deadlines.ts";

@@ -1,5 +1,13 @@
 import type { NodeId, RoleKind, Term } from "@quorate/core";
-import type { Clock, Replica, ReplicaEvent, Timer } from "@quorate/runtime";
+import {
+  backoffMs,
+  type Clock,
+  leadershipWaits,
+  type Replica,
+  type ReplicaEvent,
+  type Timer,
+} from "@quorate/runtime";
+
 import { hostOf } from "../api/ids.ts";
 import { copyOn, type GroupRecord } from "../catalog/state.ts";
 import type { Turns } from "./turns.ts";
@@ -17,16 +25,6 @@ export interface LeaderReturnDeps {
 
 /** How many leaderships a host hands on at a time. */
 export const transferCountMax = 4;
-
-// In election timeouts:
-/** How long a host must have been back before it leads again. */
-const settleTimeouts = 2;
-/** How long a leadership stays that a program has transferred here. */
-const giftTimeouts = 600;
-/**
- * The longest pause between two attempts. It doubles, so a host that cannot keep leading does little harm.
- */
-const pauseTimeoutsMax = 256;
 
 /** Who has transferred the leadership to a copy because a program asked for that, and when. */
 interface Gift {
@@ -46,7 +44,8 @@ export class LeaderReturn {
   /** When this host ceased to be the one that should lead. Another may not have known that yet. */
   #passedOverMs = Number.NEGATIVE_INFINITY;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
-  #pauseTimeouts = 1;
+  /** How many offers in a row have not put the leadership in its place for good. */
+  #offerCount = 0;
   #timer: Timer | undefined;
   #isTrying = false;
 
@@ -84,7 +83,8 @@ export class LeaderReturn {
     if (host !== this.#group?.leader) return;
     const { clock, electionMs } = this.#deps;
     this.#gift = undefined;
-    this.#notBeforeMs = Math.max(this.#notBeforeMs, clock.now() + settleTimeouts * electionMs);
+    const settledAt = clock.now() + leadershipWaits.afterReturnTimeouts * electionMs;
+    this.#notBeforeMs = Math.max(this.#notBeforeMs, settledAt);
     this.#schedule();
   }
 
@@ -110,11 +110,12 @@ export class LeaderReturn {
   get #waitMs(): number {
     const { clock, electionMs } = this.#deps;
     const { from, atMs = -Infinity } = this.#gift ?? {};
+    const { afterReturnTimeouts, afterTransferTimeouts } = leadershipWaits;
     // A copy that leaves transfers its leadership too.
     const isKept =
       this.#group?.copies.some(({ node }) => node === from) === true &&
-      atMs - this.#passedOverMs > settleTimeouts * electionMs;
-    const keptUntilMs = isKept ? atMs + giftTimeouts * electionMs : -Infinity;
+      atMs - this.#passedOverMs > afterReturnTimeouts * electionMs;
+    const keptUntilMs = isKept ? atMs + afterTransferTimeouts * electionMs : -Infinity;
     const wellMs = this.#group === undefined ? 0 : this.#deps.returnWaitMs(this.#group.leader);
     return Math.max(wellMs, this.#notBeforeMs - clock.now(), keptUntilMs - clock.now());
   }
@@ -136,15 +137,13 @@ export class LeaderReturn {
     const { connected, progress } = this.#replica.status();
     const isThere = to !== undefined && connected.includes(to) && this.#deps.isAlive(hostOf(to));
     if (isThere && this.#waitMs === 0) {
-      if (clock.now() - this.#notBeforeMs > pauseTimeoutsMax * electionMs) this.#pauseTimeouts = 1;
+      const longestMs = leadershipWaits.afterOffersTimeoutsMax * electionMs;
+      if (clock.now() - this.#notBeforeMs > longestMs) this.#offerCount = 0;
       // Commands wait during a transfer, so the other copy must be able to take over at once.
       const isReady = progress.some(({ id, kind }) => id === to && kind === "replicate");
-      const pauseTimeouts = isReady ? this.#pauseTimeouts : 1;
-      this.#notBeforeMs = clock.now() + pauseTimeouts * electionMs;
-      if (isReady) {
-        this.#pauseTimeouts = Math.min(pauseTimeoutsMax, 2 * pauseTimeouts);
-        await this.#replica.offerLeadership?.(to);
-      }
+      const count = isReady ? ++this.#offerCount : 1;
+      this.#notBeforeMs = clock.now() + backoffMs(count, { firstMs: electionMs, longestMs });
+      if (isReady) await this.#replica.offerLeadership?.(to);
     }
     this.#isTrying = false;
     // Otherwise `onBack` goes on.

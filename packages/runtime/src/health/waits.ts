@@ -1,10 +1,35 @@
-import type { NodeId } from "@quorate/core";
+import { assert, type NodeId } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import { type Backoff, backoffMs } from "../time/backoff.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
-/** How long a member must have been well before it leads again, after its first loss and at most. */
-const waits: Backoff = { firstMs: 2000, longestMs: 600_000 };
+const tenMinutesMs = 600_000;
+
+/** Every wait before a leadership moves. `docs/internals/leadership.md` has the same table. */
+export interface LeadershipWaits {
+  /** How long a member must have been well before it leads again, by the number of its losses. */
+  readonly afterLosses: Backoff;
+  /** How long a group keeps a slow leader, by the number of handovers in a row that did not help. */
+  readonly afterFutileHandovers: Backoff;
+  /** For how many election timeouts a leader leads before it makes way for a higher priority. */
+  readonly afterElectionTimeouts: number;
+  /** For how many election timeouts a host must have been back before it is offered a group. */
+  readonly afterReturnTimeouts: number;
+  /** The most election timeouts between offers that a host has not taken. They double from one. */
+  readonly afterOffersTimeoutsMax: number;
+  /** For how many election timeouts a group of a host keeps a leader that a program has chosen. */
+  readonly afterTransferTimeouts: number;
+}
+
+/** See `LeadershipWaits`. */
+export const leadershipWaits: LeadershipWaits = {
+  afterLosses: { firstMs: 2000, longestMs: tenMinutesMs },
+  afterFutileHandovers: { firstMs: tenMinutesMs, longestMs: 16 * tenMinutesMs },
+  afterElectionTimeouts: 10,
+  afterReturnTimeouts: 2,
+  afterOffersTimeoutsMax: 256,
+  afterTransferTimeouts: 600,
+};
 
 /** How a member has lost the leadership. */
 export type Loss = "failure" | "slowness";
@@ -35,9 +60,7 @@ export class ReturnWaits {
   /** For how many milliseconds `id` must go on being well. */
   waitMs(id: NodeId): number {
     const losses = this.#lossesOf(id);
-    if (losses === undefined) return 0;
-    const wellAt = losses.failedAt + backoffMs(losses.count, waits);
-    return Math.max(0, Math.max(wellAt, losses.heldUntil) - this.#clock.now());
+    return losses === undefined ? 0 : Math.max(0, endOfWait(losses) - this.#clock.now());
   }
 
   /**
@@ -61,7 +84,7 @@ export class ReturnWaits {
     losses.count++;
     losses.lostAt = now;
     // A member may be slow only while it leads, which no measurement of a follower would show.
-    if (loss === "slowness" && losses.wasSlow) losses.heldUntil = now + waits.longestMs;
+    if (loss === "slowness" && losses.wasSlow) losses.heldUntil = now + tenMinutesMs;
     losses.wasSlow = loss === "slowness";
   }
 
@@ -81,7 +104,11 @@ export class ReturnWaits {
   #forgetIfWell(process: number): void {
     const losses = this.#losses.get(process);
     if (losses === undefined) return;
-    const endedAt = Math.max(losses.failedAt + backoffMs(losses.count, waits), losses.heldUntil);
-    if (this.#clock.now() - endedAt > waits.longestMs) this.#losses.delete(process);
+    if (this.#clock.now() - endOfWait(losses) > tenMinutesMs) this.#losses.delete(process);
   }
+}
+
+function endOfWait({ count, failedAt, heldUntil }: Losses): number {
+  assert(count >= 1, "a record begins with a loss");
+  return Math.max(failedAt + backoffMs(count, leadershipWaits.afterLosses), heldUntil);
 }

@@ -1,4 +1,4 @@
-import { type NodeId, none, RaftError, type Term, type Ticks } from "@quorate/core";
+import { assert, type NodeId, none, RaftError, type Term, type Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipHistory } from "./history.ts";
@@ -204,6 +204,7 @@ export class Handover {
   #transferTo(wanted: NodeId): void {
     const { node, clock } = this.#deps;
     const { inquiry, history } = this.#context;
+    assert(!this.#isOver && node.term === this.term, "a handover acts only in its own term");
     const to = node.transferLeadership(wanted);
     this.#asking?.timer.cancel();
     this.#asking = undefined;

@@ -3,10 +3,8 @@ import type { Clock } from "../api/ports.ts";
 import type { HandoverNews, HandoverReason, SlowMember } from "../api/slowness.ts";
 import { windowMs } from "../health/gauge.ts";
 import type { Notice } from "../health/messages.ts";
-import { type Backoff, backoffMs } from "../time/backoff.ts";
-
-/** How long a group waits after two handovers that did not help, and at most after more. */
-const waits: Backoff = { firstMs: 600_000, longestMs: 16 * 600_000 };
+import { leadershipWaits } from "../health/waits.ts";
+import { backoffMs } from "../time/backoff.ts";
 
 /** After this long, no figure is from before a handover, in milliseconds. */
 const trialMs = 4 * windowMs;
@@ -76,7 +74,8 @@ export class LeadershipHistory {
 
   /** Whether a handover of the last few hours is not known to have helped. */
   get hasLatelyFailedToHelp(): boolean {
-    return this.#handovers.futileCount > 0 && this.#futileAgoMs < waits.longestMs;
+    const { longestMs } = leadershipWaits.afterFutileHandovers;
+    return this.#handovers.futileCount > 0 && this.#futileAgoMs < longestMs;
   }
 
   /** Whether the effect of the latest handover shows in the figures by now. */
@@ -147,7 +146,8 @@ export class LeadershipHistory {
   onAttempt(news: HandoverNews): void {
     this.onFailed(news.term);
     const before = this.#handovers;
-    const isRecent = this.#futileAgoMs < this.#backoffMs + waits.firstMs;
+    const { firstMs } = leadershipWaits.afterFutileHandovers;
+    const isRecent = this.#futileAgoMs < this.#backoffMs + firstMs;
     const count = isRecent ? before.futileCount : 0;
     this.#term = news.term;
     this.#before = before;
@@ -178,6 +178,6 @@ export class LeadershipHistory {
   /** One handover without a proven gain costs nothing, since the former leader may simply have recovered. */
   get #backoffMs(): number {
     const { futileCount } = this.#handovers;
-    return futileCount < 2 ? 0 : backoffMs(futileCount - 1, waits);
+    return futileCount < 2 ? 0 : backoffMs(futileCount - 1, leadershipWaits.afterFutileHandovers);
   }
 }

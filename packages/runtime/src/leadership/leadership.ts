@@ -12,7 +12,7 @@ import type { LeadershipEnd } from "../api/status.ts";
 import type { ApplyAnswer, SurveyListener } from "../calls/apply-survey.ts";
 import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
 import { HealthMonitor } from "../health/monitor.ts";
-import type { Loss } from "../health/waits.ts";
+import { leadershipWaits, type Loss } from "../health/waits.ts";
 import { Scope } from "../time/scope.ts";
 import type { ApplyMonitor } from "./apply-monitor.ts";
 import { failed, Handover, type HandoverDeps, type TransferReply } from "./handover.ts";
@@ -30,9 +30,6 @@ export interface LeadershipDeps extends InquiryDeps, HandoverDeps {
 
 /** A handover waits for the reports of the voters for at most this share of its time. */
 const askingShare = 0.25;
-
-/** For how many election timeouts a leader leads before it makes way for a higher priority. */
-const settledTimeouts = 10;
 
 /**
  * Connects the parts that move the leadership away from this node. Data flows in one direction:
@@ -213,8 +210,8 @@ export class Leadership implements SurveyListener {
     this.history.onLeading(this.#deps.node.id, inquiry.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     this.#leadsTicks += count;
-    const isSettled = this.#leadsTicks > settledTimeouts * this.#options.electionTimeoutTicks;
-    const isPriorityDue = isSettled && this.#isOutranked;
+    const settledTicks = leadershipWaits.afterElectionTimeouts * this.#options.electionTimeoutTicks;
+    const isPriorityDue = this.#leadsTicks > settledTicks && this.#isOutranked;
     const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
     inquiry.onTicks(count, hasCause);
     if (hasCause || inquiry.isSurveying) this.#consult({ apply, isPriorityDue });

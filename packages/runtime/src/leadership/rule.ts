@@ -1,5 +1,5 @@
 // Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
-import { at, type NodeId } from "@quorate/core";
+import { assert, at, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {
   boundOf,
@@ -201,6 +201,7 @@ function decide(
     ranks.reduce((order, flaw) => order || Number(flaw(a)) - Number(flaw(b)), 0),
   );
   const first = at(sorted, 0);
+  assert(first.id !== situation.voters.leader.id, "a leader does not succeed itself");
   const mayBeBetter = ({ reportAgeMs, matchIndex, priority }: Follower): boolean =>
     reportAgeMs === undefined &&
     (Math.min(matchIndex, situation.commitIndex) > first.matchIndex || priority > first.priority);

@@ -51,7 +51,7 @@ const others: readonly Situation[] = [
   ],
   ["noise causes no handover in half an hour", { fault: "noise", on: "all", forMs: 3 * forMs }],
   ["equally distant regions keep their leader", { fault: "distance", on: "all", forMs }],
-  ["leadership rests under overload", { fault: "overloaded-links", on: "all", forMs: 240_000 }],
+  ["leadership rests under overload", { fault: "overloaded-links", on: "all", forMs }],
   ["leadership rests if slowness follows it", { fault: "late-loop", on: "each-leader", forMs }],
 ];
 
