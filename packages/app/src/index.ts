@@ -54,7 +54,7 @@ export {
   encodeSessionResult,
   decodeSessionResult,
 } from "@quorate/runtime";
-export { openSession, proposeOnce } from "@quorate/node";
+export { openSession, proposeOnce, whileLeader } from "@quorate/node";
 
 // Ask what is wrong with a node, a group or an entry. `none` is the id of no node.
 export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";

@@ -1,9 +1,10 @@
-import { assert, type NodeId, none, RaftError } from "@quorate/core";
+import { assert, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import {
   type Answered,
   type Applied,
   backUpTo,
   type CallOptions,
+  checkCallOptions,
   type Clock,
   type Disk,
   Events,
@@ -26,6 +27,7 @@ import {
   WaitQueue,
 } from "@quorate/runtime";
 import { Gate } from "./lease/gate.ts";
+import { LedTerms } from "./led-terms.ts";
 import { Links } from "./status.ts";
 
 /** Makes a call at `replica`, which may be a later one than the caller has seen. */
@@ -72,6 +74,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   readonly #events: Events;
   /** Keeps the proposals that wait, for the gate or for the next replica, ahead of later ones. */
   readonly #proposals: Line;
+  readonly #ledTerms = new LedTerms();
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait for the next replica. Undefined while the facade is serving. */
@@ -99,6 +102,9 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
+    const refusal =
+      options?.ifTerm === undefined ? undefined : this.#checkTerm(options, options.ifTerm);
+    if (refusal !== undefined) return Promise.reject(refusal);
     if (this.#waiting === undefined && !this.#mustWait && this.#proposals.isOpen) {
       return this.#gatedCall(options, (replica, left) => replica.propose(command, left), false);
     }
@@ -169,10 +175,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   /** Makes a newly started replica the current one, and forwards its events. */
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
+    this.#ledTerms.onReplaced();
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));
     links.onMembers(link.node.confState);
     link.replica.subscribe((event) => {
       if (event.kind === "members-changed") links.onMembers(event.confState);
+      else if (event.kind === "leader-changed" && event.leader === link.node.id) {
+        this.#ledTerms.onLed(event.term);
+      }
       if (event.kind === "removed") this.suspend();
       else if (event.kind !== "failed") this.#events.emit(event);
     });
@@ -258,6 +268,14 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   get #current(): LibraryHost<Query, Answer> {
     assert(this.#link !== undefined, "an instance is used only once it has a replica");
     return this.#link;
+  }
+
+  /** A command with `ifTerm` does not wait for another replica, so one check keeps it in its group. */
+  #checkTerm(options: ProposalOptions, ifTerm: Term): RaftError | undefined {
+    const link = this.#current;
+    return (
+      checkCallOptions(options) ?? this.#ledTerms.check(link, this.#waiting !== undefined, ifTerm)
+    );
   }
 
   async #proposeInTurn(command: Uint8Array | string, options: ProposalOptions): Promise<Applied> {

@@ -88,6 +88,7 @@ export {
 } from "./recovery/snapshot-archive.ts";
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export { proposeOnce } from "./replica/propose-once.ts";
+export { whileLeader } from "./replica/while-leader.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";

@@ -82,7 +82,7 @@ export { Recent } from "./observe/recent.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
 export { bytesOf } from "./options/bytes.ts";
 export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
-export { checkCallOptions, type ProposalOptions } from "./options/call.ts";
+export { checkCallOptions, checkTerm, type ProposalOptions } from "./options/call.ts";
 export { refuse, within } from "./options/check.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";
 export { readDemandOf } from "./options/read.ts";
@@ -114,7 +114,7 @@ export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts"
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { idempotencyKeyOf, onceTtlMs, outcomeOfNamed, proposeWithKey } from "./sessions/once.ts";
 export { ReplicaSession } from "./sessions/session.ts";
-export { submit, throwNotApplied } from "./sessions/submission.ts";
+export { submit, demandTerm, throwNotApplied } from "./sessions/submission.ts";
 export { encodeSessions } from "./sessions/snapshot.ts";
 export {
   decodeEntriesResponse,
@@ -130,6 +130,9 @@ export type { SharedPath } from "./queues/window.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";
+export type { TermOption } from "./api/replica.ts";
+export { LeaderWork } from "./leadership/leader-work.ts";
+export { withoutLeadership } from "./loop/status.ts";
 export { leadershipWaits } from "./health/waits.ts";
 export { type Backoff, backoffMs } from "./time/backoff.ts";
 export { type Context, currentContext, inCurrentContext } from "./time/context.ts";

@@ -13,6 +13,7 @@ import {
   type ReplicaEvent,
   type ReplicaStatus,
   type SnapshotTaken,
+  type TermOption,
 } from "@quorate/runtime";
 import type {
   Activity,
@@ -41,6 +42,7 @@ import type { Operands, PlainCalls } from "./calls.ts";
 
 /** The options of any call. */
 export type AnyOptions = CallOptions &
+  TermOption &
   StoreReadOptions &
   GrantOptions &
   ChangeOptions & { readonly granted?: Revision | undefined; readonly keys?: boolean | undefined };
@@ -62,6 +64,7 @@ const isSent: Readonly<Record<string, boolean>> = {
   keys: true,
   ifIndex: true,
   isTimeoutFixed: true,
+  ifTerm: true,
 } satisfies Record<keyof AnyOptions, boolean>;
 
 /**

@@ -8,6 +8,7 @@ import {
   type CallOptions,
   CallQueue,
   checkCallOptions,
+  checkTerm,
   type Disk,
   Events,
   MembersCalls,
@@ -21,6 +22,8 @@ import {
   setCallTimeout,
   type SharedPath,
   type SnapshotTaken,
+  type TermOption,
+  withoutLeadership,
 } from "@quorate/runtime";
 import { withLocalCopy } from "@quorate/typed";
 import type { GroupLimits } from "../api/host.ts";
@@ -105,7 +108,7 @@ export class Handle implements Replica<unknown, unknown> {
     return this.#route.copy?.id ?? this.#deps.id;
   }
 
-  propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
+  propose(command: Uint8Array | string, options?: CallOptions & TermOption): Promise<Applied> {
     const { copy, isFull, place } = this.#route;
     const mustQueue = isFull || place.isProvisional === true || this.#queue?.hasWaiters === true;
     if (copy === undefined || mustQueue || this.#end !== undefined) {
@@ -159,7 +162,7 @@ export class Handle implements Replica<unknown, unknown> {
       pending: { ...this.#pending },
       proposalBytes: this.#proposalBytes,
     };
-    return this.#end === undefined ? status : { ...status, state: this.#end };
+    return this.#end === undefined ? status : { ...withoutLeadership(status), state: this.#end };
   }
 
   /** See `Proposer.waitsForLeader`. Without a copy, a command may be with a leader that is not known here. */
@@ -192,12 +195,18 @@ export class Handle implements Replica<unknown, unknown> {
     this.#stop("closed");
   }
 
-  async #proposeAnywhere(given: Uint8Array | string, options: CallOptions = {}): Promise<Applied> {
+  async #proposeAnywhere(
+    given: Uint8Array | string,
+    options: CallOptions & TermOption = {},
+  ): Promise<Applied> {
     const { clock, limits, path } = this.#deps;
     const { proposalCountMax = 65_536, proposalBytesMax = 64 * mebi } = limits;
     const { raft: { commandBytesMax = 4 * mebi } = {} } = limits;
     if (this.#end !== undefined) throw this.#refusal();
     const scope = Scope.ofCall(clock, options, limits.callTimeoutMs);
+    const { ifTerm } = options;
+    const refusal = ifTerm === undefined ? undefined : checkTerm(this.status(), ifTerm);
+    if (refusal !== undefined) throw refusal;
     const command = bytesOf("a command", given);
     if (command instanceof RaftError) throw command;
     const { length } = command;
@@ -210,15 +219,27 @@ export class Handle implements Replica<unknown, unknown> {
       return (this.#refusals ??= new Refusals(clock)).next();
     }
     const call = proposing(this.#route.place.id, command);
+    const start = (): Promise<Applied> =>
+      ifTerm === undefined
+        ? this.#search(undefined, call, scope.left)
+        : this.#proposeHere(call, scope.left, ifTerm);
     this.#queue ??= new CallQueue(clock, { path });
     this.#proposalBytes += length;
     this.#pending.proposals += 1;
     try {
-      return await this.#queue.run(length, scope, () => this.#search(undefined, call, scope.left));
+      return await this.#queue.run(length, scope, start);
     } finally {
       this.#proposalBytes -= length;
       this.#pending.proposals -= 1;
     }
+  }
+
+  /** A command with `ifTerm` keeps its place among the others, but never leaves this host. */
+  async #proposeHere(call: GroupCall<Applied>, left: CallOptions, ifTerm: Term): Promise<Applied> {
+    const { copy } = this.#route;
+    if (copy === undefined) throw checkTerm(this.status(), ifTerm);
+    const options: CallOptions & TermOption = { ...left, ifTerm };
+    return call.here(copy, options).catch(this.#rethrow);
   }
 
   /** Throws unless another call of `kind` can be taken, with `options`. */
@@ -284,6 +305,10 @@ export class Handle implements Replica<unknown, unknown> {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#unfollow();
+    if (this.#isLeading) {
+      const { term } = this.#route;
+      this.#onEvent({ kind: "role-changed", term, role: "follower", reason: "shutting-down" });
+    }
     this.#queue?.fail(this.#refusal());
     for (const search of this.#searches) search.stop(this.#refusal());
     for (const watcher of [...this.#watchers]) watcher();

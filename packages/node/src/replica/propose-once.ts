@@ -1,6 +1,7 @@
 import {
   type AppliedOnce,
   type CallOptions,
+  type TermOption,
   type Proposer,
   proposeWithKey,
 } from "@quorate/runtime";
@@ -23,7 +24,7 @@ export function proposeOnce(
   replica: Proposer,
   idempotencyKey: Uint8Array | string,
   command: Uint8Array | string,
-  options: CallOptions = {},
+  options: CallOptions & TermOption = {},
 ): Promise<AppliedOnce> {
   return proposeWithKey({ replica, clock: new NodeClock() }, idempotencyKey, command, options);
 }

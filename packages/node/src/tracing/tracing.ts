@@ -14,7 +14,9 @@ import {
   type ReplicaMembers,
   type ReplicaStatus,
   retryingTimeoutMsOf,
+  lifeOf,
   setCallTimeout,
+  setLife,
   type SnapshotTaken,
 } from "@quorate/runtime";
 
@@ -74,6 +76,8 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
   constructor(replica: Replica<Query, Answer>, tracer: Tracer) {
     this.#replica = replica;
     setCallTimeout(this, retryingTimeoutMsOf(replica));
+    const life = lifeOf(replica);
+    if (life !== undefined) setLife(this, life);
     this.#tracer = tracer;
     this.members = this.#traced(replica.members);
     this.#term = replica.status().term;

@@ -100,6 +100,11 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return this.#queue.waiting.count;
   }
 
+  /** The commands that are held. */
+  held(): readonly Command[] {
+    return this.#queue.waiting.byOrigin().flat();
+  }
+
   get load(): Pick<Load, "state" | "waitingMs" | "isDraining"> {
     return this.#queue.load;
   }
@@ -307,7 +312,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
-    for (const command of this.#queue.waiting.byOrigin().flat()) this.#deps.refuse(command, error);
+    for (const command of this.held()) this.#deps.refuse(command, error);
   }
 
   /** Without a leader, a late command goes on to wait for one, with all the time that it has. */

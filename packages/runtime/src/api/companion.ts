@@ -91,6 +91,8 @@ export interface LibraryHost<Query, Answer> extends CompanionHost<Query, Answer>
    * done.
    */
   leave?(): Promise<void>;
+  /** Ends this replica's leadership, if it has one, so that an election follows. */
+  stepDown?(): void;
 }
 
 /** What a replica offers an `InnerCompanion`, which can read all of the core. */

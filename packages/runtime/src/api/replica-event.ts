@@ -5,7 +5,10 @@ import type { LeadershipEnd } from "./status.ts";
 export type ReplicaEvent =
   /** This replica learned of another leader, or that there is none (`leader` is `none`). */
   | { readonly kind: "leader-changed"; readonly term: Term; readonly leader: NodeId }
-  /** This replica changed its role. `reason` says why it stopped being leader, if it was one. */
+  /**
+   * This replica changed its role. `reason` says why it stopped being leader, if it was one. A leader that
+   * fails or closes becomes a follower first.
+   */
   | {
       readonly kind: "role-changed";
       readonly term: Term;

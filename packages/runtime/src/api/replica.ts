@@ -23,6 +23,18 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/** The option with which a leader makes sure that its command does not outlive its leadership. */
+export interface TermOption {
+  /**
+   * Lets the command enter the log only at this replica, while it leads in this term. So the command never
+   * takes effect after one of a later leader. Otherwise the call fails at once with `not_leader`, or with
+   * `leadership_lost` if an earlier attempt may have entered the log. `whileLeader` gives its work the term.
+   *
+   * @default any term, and a follower forwards the command
+   */
+  readonly ifTerm?: Term | undefined;
+}
+
 /** Options of a read. */
 export interface ReadOptions extends CallOptions {
   /**
@@ -290,7 +302,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * `deadline_exceeded`, `stopped`, `storage_failed`, `state_machine_failed`, `diverged`). `aborted` has
    * "not-applied" if no leader had been given the command yet.
    */
-  propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied>;
+  propose(command: Uint8Array | string, options?: CallOptions & TermOption): Promise<Applied>;
 
   /**
    * Queries this replica's state machine. Linearizable by default, on every replica (thesis §6.4). A read

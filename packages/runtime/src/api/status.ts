@@ -103,7 +103,7 @@ export type LeadershipEnd =
   | "event-loop-lag"
   /** The leader's disk was full, and another member took over. */
   | "disk-full"
-  /** The replica is being closed. */
+  /** The replica is being closed, or has failed. */
   | "shutting-down"
   /**
    * The leadership was transferred: by `transferLeadership`, or to a voter that has a higher priority, is

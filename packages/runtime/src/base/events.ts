@@ -23,6 +23,22 @@ export function isPassive(listener: (event: ReplicaEvent) => void): boolean {
   return passiveMark in listener;
 }
 
+const warnMark = Symbol.for("quorate.listenerWarns");
+
+/** Tells the user of an error that no call can reject with. */
+type Warn = (error: unknown) => void;
+
+/**
+ * Makes a replica give `take` its function for warnings, if it has one, when `listener` subscribes. That
+ * works through any wrapper of a replica, since all of them pass listeners on.
+ */
+export function takingWarn<Listener extends object>(
+  listener: Listener,
+  take: (warn: Warn) => void,
+): Listener {
+  return Object.assign(listener, { [warnMark]: take });
+}
+
 /** Reports what happens to a replica to its subscribers. */
 export class Events {
   readonly #clock: Clock;
@@ -49,6 +65,8 @@ export class Events {
         `a listener must be a function: got ${shown(listener)}`,
       );
     }
+    const take: unknown = Reflect.get(listener, warnMark);
+    if (typeof take === "function" && this.#warn !== undefined) take(this.#warn);
     // A separate function, so that a listener that subscribes twice is called twice.
     const subscriber = guarded(this.#clock, listener, this.#warn);
     this.#listeners.add(subscriber);

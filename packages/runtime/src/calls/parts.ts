@@ -98,7 +98,7 @@ export class CallParts {
   }
 
   onLeaderChanged(): void {
-    this.proposals.retry();
+    this.proposals.onLeaderChanged();
     this.reads.retry();
     this.#peers.calls.retry();
   }

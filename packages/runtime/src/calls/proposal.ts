@@ -66,6 +66,8 @@ export class Proposal implements Candidate {
   overtakes = false;
   /** See `ProposalOptions`. */
   onRepeat: ((loss: RaftError) => void) | undefined = undefined;
+  /** See `ProposalOptions`. */
+  ifTerm: Term | undefined = undefined;
   /** Whether it has been handed over before, and was refused or lost. */
   hasComeBack = false;
   /** Whether an earlier attempt, which was lost, may have taken effect. */

@@ -2,7 +2,7 @@ import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@qu
 import type { ForwardResult } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
-import { onRepeat, type ProposalOptions } from "../options/call.ts";
+import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import { apartFrom, CommandCopies, type CommandCopiesDeps } from "./copies.ts";
 import type { Deadlines } from "../time/deadlines.ts";
@@ -152,6 +152,7 @@ export class Proposals {
     if (proposal === undefined) return;
     proposal.overtakes = overtakes;
     proposal.onRepeat = options[onRepeat];
+    proposal.ifTerm = options.ifTerm;
     if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
   }
 
@@ -175,6 +176,14 @@ export class Proposals {
     this.#admission.refuseLate();
     this.#admission.release();
     if (this.#waiting.awaitsReturns || this.#admission.heldCount > 0) this.#retrySoon();
+  }
+
+  /** The leader or the term has changed, so no command with `ifTerm` has a reason to go on waiting. */
+  onLeaderChanged(): void {
+    for (const proposal of [...this.#waiting.all(), ...this.#admission.held()]) {
+      if (proposal.place === waiting) this.#refuseIfOutlived(proposal);
+    }
+    this.retry();
   }
 
   /** Ends a command that was held. */
@@ -329,6 +338,15 @@ export class Proposals {
     this.#waiting.onReturned(proposal);
     this.#leave(proposal);
     this.#wait(proposal);
+    this.#refuseIfOutlived(proposal);
+  }
+
+  /** Refuses a waiting command whose `ifTerm` does not hold, and returns whether it has. */
+  #refuseIfOutlived(proposal: Proposal): boolean {
+    const { ifTerm } = proposal;
+    const refusal = ifTerm === undefined ? undefined : checkTerm(this.#deps.node, ifTerm);
+    if (refusal !== undefined) this.#settle(proposal, refusal);
+    return refusal !== undefined;
   }
 
   /** Hands over a waiting command, if it can. */
@@ -345,6 +363,7 @@ export class Proposals {
    * commands.
    */
   #handOver(proposal: Proposal): void {
+    if (proposal.ifTerm !== undefined && this.#refuseIfOutlived(proposal)) return;
     const isLeader = this.#deps.node.role === "leader";
     if (proposal.remote && !isLeader) {
       const { leader, id } = this.#deps.node;

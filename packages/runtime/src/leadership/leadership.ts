@@ -173,10 +173,10 @@ export class Leadership implements SurveyListener {
     return this.#awaitEnd(handover, timeoutMs);
   }
 
-  /** Stops being leader, if it is one: the group has removed this node. */
-  retire(): void {
+  /** Stops being leader, if it is one, and asks nobody to take over. */
+  resign(reason: "removed" | undefined): void {
     if (this.#leading() === undefined) return;
-    this.#reason = "removed";
+    this.#reason = reason;
     this.#deps.node.stepDown();
     this.#deps.wake();
   }

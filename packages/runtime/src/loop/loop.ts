@@ -6,12 +6,12 @@ import {
   type Message,
   type NodeId,
   none,
-  RaftError,
+  type RaftError,
   type RaftNode,
   type Snapshot,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
-import { failureOf, interruptionOf } from "../api/failure.ts";
+import { failureOf } from "../api/failure.ts";
 import type { Receiver } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
@@ -27,7 +27,14 @@ import { type Context, currentContext } from "../time/context.ts";
 import { Inbox } from "./inbox.ts";
 import type { LoopOptions, Opened } from "./opened.ts";
 import { assembleRooms, type Rooms } from "./rooms.ts";
-import { isOver, refusalIn, type ReplicaState, unhandedIn } from "./state.ts";
+import {
+  type FinalState,
+  isOver,
+  pendingIn,
+  refusalIn,
+  type ReplicaState,
+  unhandedIn,
+} from "./state.ts";
 import { replicaStatusOf } from "./status.ts";
 import {
   startCompanions,
@@ -360,7 +367,7 @@ export class ReplicaLoop {
   #onRemoved(by: NodeId): void {
     if (isOver(this.#state)) return;
     this.#removedBy = by;
-    this.rooms.leadership.own.retire();
+    this.rooms.leadership.own.resign("removed");
     this.#wake();
   }
 
@@ -446,34 +453,25 @@ export class ReplicaLoop {
   }
 
   close(): Promise<void> {
-    if (this.#closing === undefined) {
-      const shutdown = this.rooms.leadership.shutdown.begin(this.#options.handOverTimeoutMs);
-      this.#closing = shutdown === undefined ? this.#close() : this.#closeAfter(shutdown);
-    }
-    return this.#closing;
-  }
-
-  async #closeAfter(shutdown: Promise<void>): Promise<void> {
-    await shutdown;
-    await (isOver(this.#state) ? this.#closing : this.#close());
+    if (this.#closing !== undefined) return this.#closing;
+    const shutdown = this.rooms.leadership.shutdown.begin(this.#options.handOverTimeoutMs);
+    if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#close()));
+    return this.#close();
   }
 
   async #close(): Promise<void> {
-    this.#state = { kind: "closed" };
-    const stopped = new RaftError("stopped", "the replica was closed while the call was pending");
-    await this.#shutDown(stopped);
+    this.#end({ kind: "closed" });
+    await this.#closing;
   }
 
-  /** Stops the replica because of an error, or because the group has removed it. */
-  #end(state: Extract<ReplicaState, { readonly kind: "failed" | "removed" }>): void {
+  /** Stops the replica, unless it has stopped. */
+  #end(state: FinalState): void {
     if (isOver(this.#state)) return;
+    const { events } = this.rooms.base;
     this.#state = state;
-    const pending =
-      state.kind === "failed"
-        ? interruptionOf(state.error)
-        : new RaftError("stopped", `node ${this.#node.id} was removed from the group`);
-    this.#closing = this.#shutDown(pending);
-    this.rooms.base.events.emit(state);
+    this.#closing = this.#shutDown(pendingIn(state, this.#node.id));
+    for (const event of this.#roleMonitor.endings()) events.emit(event);
+    if (state.kind !== "closed") events.emit(state);
   }
 
   /**

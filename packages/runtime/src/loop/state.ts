@@ -1,4 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
+import { interruptionOf } from "../api/failure.ts";
 
 /**
  * The state of a replica:
@@ -19,6 +20,9 @@ export type ReplicaState =
   | { readonly kind: "removed"; readonly by: NodeId }
   | { readonly kind: "failed"; readonly error: Error }
   | { readonly kind: "closed" };
+
+/** A state that a replica never leaves. */
+export type FinalState = Exclude<ReplicaState, { readonly kind: "running" | "full" }>;
 
 /** Whether the state is final. */
 export function isOver({ kind }: ReplicaState): boolean {
@@ -51,4 +55,16 @@ export function unhandedIn(state: ReplicaState): RaftError {
   if (state.kind !== "failed") return new RaftError("closed", `the replica closed ${when}`);
   const cause = state.error;
   return new RaftError("closed", `the replica failed ${when}: ${cause.message}`, { cause });
+}
+
+/** Returns the error for the calls that node `id` had handed over when it ended in `state`. */
+export function pendingIn(state: FinalState, id: NodeId): RaftError {
+  switch (state.kind) {
+    case "failed":
+      return interruptionOf(state.error);
+    case "removed":
+      return new RaftError("stopped", `node ${id} was removed from the group`);
+    case "closed":
+      return new RaftError("stopped", "the replica was closed while the call was pending");
+  }
 }

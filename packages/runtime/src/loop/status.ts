@@ -1,8 +1,8 @@
-import type { Status } from "@quorate/core";
+import { none, type Status } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { figuresOf, type FigureSources } from "../observe/figures.ts";
 import type { Rooms } from "./rooms.ts";
-import type { ReplicaState } from "./state.ts";
+import { isOver, type ReplicaState } from "./state.ts";
 
 /** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
 export function replicaStatusOf(
@@ -24,7 +24,7 @@ export function replicaStatusOf(
     events: base.events,
   });
   // Spreading objects of this size would take a hundred times as long.
-  return Object.assign(status, observer.report(status), figures, {
+  const whole = Object.assign(status, observer.report(status), figures, {
     clusterId: base.options.clusterId,
     state: state.kind,
     failure: state.kind === "failed" ? state.error.message : undefined,
@@ -43,4 +43,17 @@ export function replicaStatusOf(
     format: gate?.format,
     failingTasks: base.background.failing(),
   });
+  return isOver(state) ? withoutLeadership(whole) : whole;
+}
+
+/** The status of a replica that has ended. Its core stays as it was, even if it has led. */
+export function withoutLeadership(status: ReplicaStatus): ReplicaStatus {
+  if (status.role !== "leader") return status;
+  return {
+    ...status,
+    role: "follower",
+    leader: none,
+    progress: [],
+    leadershipEnd: "shutting-down",
+  };
 }

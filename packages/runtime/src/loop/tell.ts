@@ -85,6 +85,7 @@ export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>
       restoredIndex: () => members.membership.table.restoredIndex,
       lease: () => members.membership.table.lease,
       proposeLease: (lease, index) => members.proposeLease(lease, index),
+      stepDown: () => rooms.leadership.own.resign(undefined),
       connected: () => network.contacts.connected,
       isUnfit: (id) => checkVoter(rooms, id) instanceof RaftError,
       prepareSnapshot: () =>

@@ -53,6 +53,17 @@ export class RoleMonitor {
     return { kind: "leader-changed", term, leader };
   }
 
+  /** The events to report when the replica has ended, whose core stays as it was. */
+  endings(): readonly ReplicaEvent[] {
+    if (this.#role !== "leader") return [];
+    const { term } = this.#node;
+    this.#role = "follower";
+    return [
+      { kind: "role-changed", term, role: "follower", reason: "shutting-down" },
+      { kind: "leader-changed", term, leader: none },
+    ];
+  }
+
   /** A candidate votes for itself, in a new term. It may have won or lost before this check. */
   #countElection(): void {
     const { term, id } = this.#node;

@@ -1,6 +1,6 @@
-import { RaftError, shown, shownForNumber } from "@quorate/core";
+import { isSafe, RaftError, shown, shownForNumber, type Status, type Term } from "@quorate/core";
 import { abortedUntouched, isSignal } from "./abort-signal.ts";
-import type { CallOptions } from "../api/replica.ts";
+import type { CallOptions, TermOption } from "../api/replica.ts";
 
 /**
  * The key of an option of proposals. It is a symbol, so that a user's proposer can still send its options
@@ -9,7 +9,7 @@ import type { CallOptions } from "../api/replica.ts";
 export const onRepeat: unique symbol = Symbol("onRepeat");
 
 /** The options of a proposal, with those that only a companion uses. */
-export interface ProposalOptions extends CallOptions {
+export interface ProposalOptions extends CallOptions, TermOption {
   /** Whether the command may pass those that its leader holds back, since it depends on none of them. */
   readonly overtakes?: boolean;
   /**
@@ -32,15 +32,18 @@ export const callTimeoutMsMax = 0x7fff_ffff;
  * Returns the error for `options` that no replica could accept, whatever its state. Returns
  * undefined if the options are valid and their signal has not aborted.
  */
-export function checkCallOptions(options: CallOptions): RaftError | undefined {
+export function checkCallOptions(options: CallOptions & TermOption): RaftError | undefined {
   if (typeof options !== "object" || options === null) {
     return invalid(`options must be an object, such as { timeoutMs: 5000 }: got ${shown(options)}`);
   }
-  const { timeoutMs, signal } = options;
+  const { timeoutMs, signal, ifTerm } = options;
   const isTimeout = typeof timeoutMs === "number" && timeoutMs > 0 && timeoutMs <= callTimeoutMsMax;
   if (timeoutMs !== undefined && !isTimeout) {
     const range = `a number of more than 0 and at most ${callTimeoutMsMax}`;
     return invalid(`timeoutMs must be ${range}: got ${shownForNumber(timeoutMs)}`);
+  }
+  if (ifTerm !== undefined && !isSafe(ifTerm)) {
+    return invalid(`ifTerm must be the number of a term: got ${shownForNumber(ifTerm)}`);
   }
   if (signal === undefined) return undefined;
   if (!isSignal(signal)) return invalid("signal must be an AbortSignal");
@@ -51,6 +54,16 @@ export function checkCallOptions(options: CallOptions): RaftError | undefined {
 export function checkNotAborted({ signal }: CallOptions): RaftError | undefined {
   if (!signal?.aborted) return undefined;
   return abortedUntouched("aborted before the call began", signal.reason);
+}
+
+/** Returns the error for a command with `ifTerm`, unless `node` leads in that term. */
+export function checkTerm(
+  { id, role, term, leader }: Pick<Status, "id" | "role" | "term" | "leader">,
+  ifTerm: Term,
+): RaftError | undefined {
+  if (role === "leader" && term === ifTerm) return undefined;
+  const reason = `node ${id} does not lead term ${ifTerm}, which the option ifTerm demands`;
+  return new RaftError("not_leader", reason, { leader });
 }
 
 /** The error for an invalid option of a call. */

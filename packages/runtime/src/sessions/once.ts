@@ -1,7 +1,7 @@
 import { ignoreError, RaftError } from "@quorate/core";
 import { subcodeOfPeer } from "../api/peer-texts.ts";
 import type { Clock } from "../api/ports.ts";
-import type { Applied, CallOptions } from "../api/replica.ts";
+import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import { subcodeOf } from "../api/subcode.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
@@ -13,6 +13,7 @@ import { decodeSessionResult } from "./result.ts";
 import { type AppliedOnce, appliedOnce } from "./session.ts";
 import {
   defaultRetryMs,
+  demandTerm,
   type Proposer,
   submit,
   type Submitter,
@@ -45,7 +46,7 @@ export async function proposeWithKey(
   { replica, clock }: { readonly replica: Proposer; readonly clock: Clock },
   idempotencyKey: Uint8Array | string,
   given: Uint8Array | string,
-  options: CallOptions = {},
+  options: CallOptions & TermOption = {},
 ): Promise<AppliedOnce> {
   if (typeof replica?.propose !== "function") {
     throw invalid("proposeOnce needs a replica: await startReplica(…) first");
@@ -54,6 +55,8 @@ export async function proposeWithKey(
   const command = bytesOf("a command", given);
   if (command instanceof RaftError) throw command;
   const scope = Scope.ofCall(clock, options, retryingTimeoutMsOf(replica));
+  const { ifTerm } = options;
+  demandTerm(replica, ifTerm);
   const stamp = stampOf(clock.wall());
   const encoded = encodeSessionCommand({ kind: "once", stamp, ttlMs: onceTtlMs, key, command });
   const submitter: Submitter = {
@@ -65,7 +68,7 @@ export async function proposeWithKey(
   };
   const propose = async (): Promise<Applied> => {
     scope.checkInTime();
-    return (await submit(submitter, () => encoded, scope)).applied;
+    return (await submit(submitter, () => encoded, scope, undefined, ifTerm)).applied;
   };
   while (!expiredAt.has(replica)) await shareCheck(submitter, scope);
   const applied = await propose().catch(async (error: unknown) => {

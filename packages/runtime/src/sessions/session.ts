@@ -4,7 +4,7 @@ import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { callTimeoutMsMax, type ProposalOptions } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
-import type { Applied, CallOptions } from "../api/replica.ts";
+import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import { CallQueue } from "../queues/call-queue.ts";
 import { Line } from "../queues/line.ts";
 import { Refusals } from "../time/refusals.ts";
@@ -17,7 +17,14 @@ import { type InstanceLife, lifeOf } from "./life.ts";
 import { sessionResultCountMax } from "./limits.ts";
 import { EffectOrder } from "./order.ts";
 import type { SessionResult } from "./result.ts";
-import { defaultRetryMs, type Proposer, submit, type Submitter, type Turn } from "./submission.ts";
+import {
+  defaultRetryMs,
+  demandTerm,
+  type Proposer,
+  submit,
+  type Submitter,
+  type Turn,
+} from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
 
 /** Options of a session. */
@@ -77,7 +84,7 @@ export interface Session {
    * commands back. Rejects with "unknown" if time runs out, or the replica stops, after an attempt that may
    * have been applied; and with `session_expired` if the group has forgotten the session since that attempt.
    */
-  propose(command: Uint8Array | string, options?: CallOptions): Promise<AppliedOnce>;
+  propose(command: Uint8Array | string, options?: CallOptions & TermOption): Promise<AppliedOnce>;
 
   /** Lets the group forget the session now rather than when it expires. Rejects as `propose` does. */
   close(options?: CallOptions): Promise<void>;
@@ -113,7 +120,7 @@ interface InternalOptions {
 }
 
 /** How one command of the library's own session differs from another. */
-export interface CommandTraits {
+export interface CommandTraits extends TermOption {
   /** See `CallQueue.run`. */
   readonly isEssential?: boolean;
   /** Whether the command succeeds only if it takes effect in the order of the calls that have this trait. */
@@ -190,11 +197,16 @@ export class ReplicaSession implements Submitter {
   /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
   async open(): Promise<Session> {
     await this.#register(new Scope(this.clock, undefined, this.#timeoutMs));
-    const propose = async (command: unknown, options: CallOptions = {}): Promise<AppliedOnce> => {
+    const propose = async (
+      command: unknown,
+      options: CallOptions & TermOption = {},
+    ): Promise<AppliedOnce> => {
       const bytes = bytesOf("a command", command);
       if (bytes instanceof RaftError) throw bytes;
       const scope = Scope.ofCall(this.clock, options, this.#timeoutMs);
-      return this.propose(new Envelope(bytes), scope);
+      const { ifTerm } = options;
+      demandTerm(this.replica, ifTerm);
+      return this.propose(new Envelope(bytes), scope, { ifTerm });
     };
     return { propose, close: (options) => this.close(options) };
   }
@@ -268,7 +280,7 @@ export class ReplicaSession implements Submitter {
       for (;;) {
         const atHand = line.isBehind(place) ? undefined : this.#current(scope);
         const identity = atHand ?? (await this.#untilIdentity(place, scope));
-        const applied = await this.#proposeAs(identity, envelope, scope, turn);
+        const applied = await this.#proposeAs(identity, envelope, scope, turn, traits);
         if (applied !== undefined) return this.#confirm(turn, applied);
         turn.order?.onRepeat(line.lastPlace);
       }
@@ -303,6 +315,7 @@ export class ReplicaSession implements Submitter {
     envelope: Envelope,
     scope: Scope,
     turn: Turn,
+    { ifTerm }: TermOption,
   ): Promise<AppliedOnce | undefined> {
     scope.checkInTime();
     const sequence = identity.window.begin();
@@ -316,7 +329,7 @@ export class ReplicaSession implements Submitter {
         floor: identity.window.floor,
       });
     try {
-      const { applied, result, isRepeated } = await submit(this, encode, scope, turn);
+      const { applied, result, isRepeated } = await submit(this, encode, scope, turn, ifTerm);
       this.#usedAt = this.clock.now();
       if (result.kind !== "expired") return appliedOnce(applied.index, result) ?? numberReused();
       identity.isExpired = true;

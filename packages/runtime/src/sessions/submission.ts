@@ -1,8 +1,8 @@
-import { type ErrorCode, hasCode, type NodeId, none, RaftError } from "@quorate/core";
+import { type ErrorCode, hasCode, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
-import type { Applied, CallOptions } from "../api/replica.ts";
+import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import { onRepeat, type ProposalOptions } from "../options/call.ts";
+import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
 import type { Line } from "../queues/line.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
@@ -14,7 +14,7 @@ import { decodeSessionResult, type SessionResult } from "./result.ts";
  * `exactlyOnce`.
  */
 export interface Proposer {
-  propose(command: Uint8Array, options?: CallOptions): Promise<Applied>;
+  propose(command: Uint8Array, options?: CallOptions & TermOption): Promise<Applied>;
   /**
    * Returns the proposer's status, whose `leader` is `none` while commands wait for a leader.
    * Without this method, a leader is assumed to exist.
@@ -83,16 +83,31 @@ const silenceMsMin = 100;
  * error whose outcome is unknown if there is one, and otherwise with the last error.
  *
  * With a `turn`, the command keeps its place when it is repeated. The caller releases it at the end.
+ * Every attempt has the option `ifTerm`.
  */
 export function submit(
   submitter: Submitter,
   encode: () => Uint8Array,
   scope: Scope,
   turn?: Turn,
+  ifTerm?: Term,
 ): Promise<Attempted> {
   return new Promise((resolve, reject) => {
-    void new Submission(submitter, encode, scope, turn, { resolve, reject }).attempt();
+    void new Submission(submitter, encode, scope, turn, { resolve, reject, ifTerm }).attempt();
   });
+}
+
+/**
+ * Throws `not_leader` if the status of `replica` shows that `ifTerm` does not hold. A call does this before
+ * it waits for anything, such as a session. Only the replica's check at the append is binding.
+ */
+export function demandTerm(replica: Proposer, ifTerm: Term | undefined): void {
+  if (ifTerm === undefined) return;
+  const status: Partial<ReplicaStatus> | undefined = replica.status?.();
+  const { id, role, term, leader = none } = status ?? {};
+  if (id === undefined || role === undefined || term === undefined) return;
+  const refusal = checkTerm({ id, role, term, leader }, ifTerm);
+  if (refusal !== undefined) throw refusal;
 }
 
 /** Throws the `error` of a step that comes before a command, as the error of that command. */
@@ -148,7 +163,8 @@ class Submission {
 
   #handOver(): Promise<Applied> {
     const turn = this.#turn;
-    const { left } = this.#scope;
+    const { ifTerm } = this.#caller;
+    const left = ifTerm === undefined ? this.#scope.left : { ifTerm, ...this.#scope.left };
     this.#next?.cancel();
     this.#repeatIfSilent(left.timeoutMs);
     if (turn === undefined) return this.#submitter.handOver(this.#encode(), left);
@@ -186,6 +202,7 @@ class Submission {
   /** Whether another attempt may succeed after `error`. */
   #mayPass(error: unknown): boolean {
     if (!(error instanceof RaftError) || final.has(error.code)) return false;
+    if (error.code === "not_leader" && this.#caller.ifTerm !== undefined) return false;
     if (!this.#scope.isRunning || this.#scope.isOverdue(this.#submitter.retryMs)) return false;
     return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
@@ -229,6 +246,7 @@ class Submission {
 
 /** Who waits for a command. */
 interface Caller {
+  readonly ifTerm: Term | undefined;
   resolve(attempted: Attempted): void;
   reject(error: unknown): void;
 }

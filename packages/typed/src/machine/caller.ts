@@ -3,6 +3,7 @@ import {
   type ArgumentSchema,
   type CallOptions,
   type Clock,
+  demandTerm,
   idempotencyKeyOf,
   type InstanceLife,
   issuesText,
@@ -15,6 +16,7 @@ import {
   retryingTimeoutMsOf,
   Scope,
   type Session,
+  type TermOption,
   throwNotApplied,
 } from "@quorate/runtime";
 import { copyOf, itemsOf } from "../values/plain.ts";
@@ -32,6 +34,12 @@ export type ReplicatedReplica = Replica<ReplicatedQuery, unknown>;
 const openingMs = 10_000;
 /** How often a replica of a host is asked whether its group has a newer format, in milliseconds. */
 const formatMs = 1000;
+
+/** What a caller demands of a command. */
+interface Conditions extends TermOption {
+  /** The idempotency key, if any. */
+  readonly key: Uint8Array | undefined;
+}
 
 /** Makes the calls of a definition on one replica. Its commands share a session. */
 export class Caller {
@@ -66,13 +74,15 @@ export class Caller {
   async command(
     name: string,
     given: readonly unknown[],
-    options: CallOptions & { readonly idempotencyKey?: unknown },
+    options: CallOptions & TermOption & { readonly idempotencyKey?: unknown },
   ): Promise<unknown> {
     const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
-    const { idempotencyKey } = options;
+    const { idempotencyKey, ifTerm } = options;
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
     const args = await this.#arguments(name, given, scope);
-    const { format, result } = await this.#inAnyGroup(() => this.#propose(name, args, key, scope));
+    const { format, result } = await this.#inAnyGroup(() =>
+      this.#propose(name, args, { key, ifTerm }, scope),
+    );
     const { isThrown, value } = format.decodeResult(result, this.#definition.errors);
     if (isThrown) throw value;
     return value;
@@ -109,7 +119,8 @@ export class Caller {
     }
   }
 
-  async #propose(name: string, args: unknown[], key: Uint8Array | undefined, scope: Scope) {
+  async #propose(name: string, args: unknown[], { key, ifTerm }: Conditions, scope: Scope) {
+    demandTerm(this.#replica, ifTerm);
     while (this.#opened?.originCount !== this.#originCount) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
       await scope.wait("a leader: is a majority of the group running?", this.#opening);
@@ -124,7 +135,7 @@ export class Caller {
     if (this.#definition.rehearse) {
       await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(throwNotApplied);
     }
-    const left = scope.leftToWrite();
+    const left = ifTerm === undefined ? scope.leftToWrite() : { ifTerm, ...scope.leftToWrite() };
     const { result } = await (key === undefined
       ? session.propose(command, left)
       : proposeWithKey({ replica: proposer, clock: this.#clock }, key, command, left));

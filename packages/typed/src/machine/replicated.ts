@@ -4,6 +4,7 @@ import {
   inCurrentContext,
   type ReadOptions,
   type StateMachineMaker,
+  type TermOption,
   withRegistry,
   makersKeepingNoCommands,
 } from "@quorate/runtime";
@@ -61,28 +62,29 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
    * A command takes effect at most once, and is repeated across changes of leader until its
    * timeout, by default 5 seconds. It rejects with the error that it has thrown, or with a
    * `RaftError` as a session does. `options` apply to each call, except that the options for reads
-   * apply only to queries.
+   * apply only to queries, and `ifTerm` only to commands.
    */
   on(
     replica: ReplicatedReplica,
-    options?: ReadOptions & {
-      /**
-       * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same key
-       * and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors: a
-       * command whose key has been forgotten is applied again.
-       *
-       * @default none, so each call is a new command
-       */
-      readonly idempotencyKey?: Uint8Array | string | undefined;
-    },
+    options?: ReadOptions &
+      TermOption & {
+        /**
+         * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same key
+         * and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors: a
+         * command whose key has been forgotten is applied again.
+         *
+         * @default none, so each call is a new command
+         */
+        readonly idempotencyKey?: Uint8Array | string | undefined;
+      },
   ): ReplicatedCalls<Commands & Queries>;
 
   /**
    * Calls `listener` once with `restored`, and then, in order, for every command that `replica`
    * applies without an error. Resolves with a function that removes the listener.
    *
-   * `state` is valid only until the listener returns, and the replica waits for the listener. An
-   * error that the listener throws becomes a warning of the process.
+   * `state` is valid only until the listener returns. The listener runs between two commands, and a
+   * promise that it returns is not awaited. An error that it throws becomes a warning of the process.
    *
    * With a replica of a `Host`, the group must have a copy on that host, or this call rejects with
    * `invalid_argument`. If the copy moves away, the process gets a warning. When a copy is back,

@@ -1,0 +1,31 @@
+import { RaftError, type Term } from "@quorate/core";
+import { LeaderWork, type Replica } from "@quorate/runtime";
+import { NodeClock } from "../system/clock.ts";
+import { printWarning } from "../system/warnings.ts";
+
+/**
+ * Runs `work` whenever `replica` leads its group, once it has applied the commands of all earlier leaders.
+ * Returns a function that stops this, and resolves when the work has ended.
+ *
+ * `signal` aborts when that leadership ends, also because the replica fails or closes, or because an instance
+ * may no longer acknowledge. Work that throws before then is reported to `onError`, and starts again after a
+ * pause. Work that returns waits for the next term.
+ *
+ * Runs of one call never overlap. But a leader that was paused learns late of its successor, so give each
+ * command the option `ifTerm: term`.
+ */
+export function whileLeader(
+  replica: Pick<Replica<never, unknown>, "status" | "subscribe">,
+  work: (leadership: { readonly signal: AbortSignal; readonly term: Term }) => unknown,
+): () => Promise<void> {
+  if (typeof replica?.subscribe !== "function" || typeof work !== "function") {
+    const reason = "whileLeader takes a replica and a function: await startReplica(…) first";
+    throw new RaftError("invalid_argument", reason);
+  }
+  const running = new LeaderWork(replica, work, {
+    clock: new NodeClock(),
+    newAbortController: () => new AbortController(),
+    warn: printWarning,
+  });
+  return () => running.stop();
+}

@@ -1,0 +1,158 @@
+import { type LogIndex, none, RaftError, type Term } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import type { ReplicaEvent } from "../api/replica-event.ts";
+import type { Replica } from "../api/replica.ts";
+import type { ReplicaStatus } from "../api/status.ts";
+import { passive, takingWarn } from "../base/events.ts";
+import { type InstanceLife, lifeOf } from "../sessions/life.ts";
+import { type Backoff, backoffMs } from "../time/backoff.ts";
+import { Scope } from "../time/scope.ts";
+
+/** The pause before work that has thrown starts again. */
+const restarts: Backoff = { firstMs: 1000, longestMs: 30_000 };
+
+/** The pause between two looks at a new leader that is not ready. Most are within a round trip. */
+const looks: Backoff = { firstMs: 1, longestMs: 100 };
+
+/** Work that goes on for this many milliseconds after its signal has aborted causes a warning. */
+const lingeringMs = 10_000;
+
+const ofLeadership: ReadonlySet<ReplicaEvent["kind"]> = new Set([
+  "role-changed",
+  "leader-changed",
+  "failed",
+  "removed",
+]);
+
+/** What the work of a leader needs of its platform. */
+export interface LeaderWorkDeps<Signal> {
+  readonly clock: Clock;
+  newAbortController(): { readonly signal: Signal; abort(reason: unknown): void };
+  /** Gets the warnings, unless the replica has a function of its own for them. */
+  readonly warn: (error: unknown) => void;
+}
+
+/** What is known of the term that the replica leads. */
+interface Tenure {
+  readonly term: Term;
+  /** Once the replica has applied this entry of the term, it has applied all earlier terms. */
+  readonly readyIndex: LogIndex;
+  /** Whether the work has returned. */
+  isDone: boolean;
+  failureCount: number;
+  lookCount: number;
+}
+
+/** Does what `whileLeader` of `quorate` describes. One loop starts every run, so runs cannot overlap. */
+export class LeaderWork<Signal> {
+  readonly #replica: Pick<Replica<never, unknown>, "status" | "subscribe">;
+  readonly #work: (context: { readonly signal: Signal; readonly term: Term }) => unknown;
+  readonly #deps: LeaderWorkDeps<Signal>;
+  readonly #life: InstanceLife | undefined;
+  readonly #scope: Scope;
+  readonly #unsubscribe: () => void;
+  readonly #ended: Promise<void>;
+  #warn: (error: unknown) => void;
+  #tenure: Tenure | undefined;
+  /** Aborts the run in progress. Undefined if there is none, or if it has been aborted. */
+  #abortRun: ((reason: RaftError) => void) | undefined;
+
+  constructor(
+    replica: Pick<Replica<never, unknown>, "status" | "subscribe">,
+    work: (context: { readonly signal: Signal; readonly term: Term }) => unknown,
+    deps: LeaderWorkDeps<Signal>,
+  ) {
+    this.#replica = replica;
+    this.#work = work;
+    this.#deps = deps;
+    this.#warn = deps.warn;
+    this.#life = lifeOf(replica);
+    this.#scope = new Scope(deps.clock);
+    const listener = passive(({ kind }) => {
+      if (ofLeadership.has(kind)) this.#onChange();
+    });
+    this.#unsubscribe = replica.subscribe(takingWarn(listener, (warn) => (this.#warn = warn)));
+    this.#life?.heldBackListeners.add(this.#onChange);
+    // The caller gets its way to stop before the work can begin.
+    this.#ended = Promise.resolve().then(() => this.#loop());
+  }
+
+  /** Aborts the work for good, and resolves once it has ended. */
+  stop(): Promise<void> {
+    this.#scope.stop();
+    this.#unsubscribe();
+    this.#life?.heldBackListeners.delete(this.#onChange);
+    this.#abortRun?.(new RaftError("aborted", "the work of whileLeader was stopped"));
+    return this.#ended;
+  }
+
+  readonly #onChange = (): void => {
+    this.#look();
+    this.#scope.wake();
+  };
+
+  async #loop(): Promise<void> {
+    const scope = this.#scope;
+    while (scope.isRunning) {
+      const { appliedIndex } = this.#look();
+      const tenure = this.#tenure;
+      if (tenure === undefined || tenure.isDone || this.#life?.isHeldBack === true) {
+        await scope.idle(Infinity);
+      } else if (appliedIndex < tenure.readyIndex || this.#life?.isRejoining === true) {
+        await scope.sleep(backoffMs(++tenure.lookCount, looks), { keepAlive: false });
+      } else await this.#run(tenure);
+    }
+  }
+
+  /** Brings the tenure up to date, and aborts a run that has outlasted it. Returns the status. */
+  #look(): ReplicaStatus {
+    const status = this.#replica.status();
+    const { state, role, term, last } = status;
+    const leads = role === "leader" && (state === "running" || state === "full");
+    const before = this.#tenure;
+    if (!leads) this.#tenure = undefined;
+    else if (before?.term !== term) {
+      this.#tenure = { term, readyIndex: last.index, isDone: false, failureCount: 0, lookCount: 0 };
+    }
+    if (this.#tenure !== before || this.#life?.isHeldBack === true) {
+      const reason = `this replica no longer acts as the leader of term ${before?.term ?? none}`;
+      this.#abortRun?.(new RaftError("leadership_lost", reason));
+    }
+    return status;
+  }
+
+  async #run(tenure: Tenure): Promise<void> {
+    const { term } = tenure;
+    const controller = this.#deps.newAbortController();
+    const running = new Scope(this.#deps.clock);
+    this.#abortRun = (reason) => {
+      this.#abortRun = undefined;
+      controller.abort(reason);
+      void this.#warnIfLingering(running, term);
+    };
+    let failure: { readonly error: unknown } | undefined;
+    try {
+      await this.#work({ signal: controller.signal, term });
+    } catch (error) {
+      failure = { error };
+    }
+    running.stop();
+    // A command can learn of the end of a leadership a moment before the listeners do.
+    this.#look();
+    if (this.#abortRun === undefined) return;
+    this.#abortRun = undefined;
+    tenure.isDone = failure === undefined;
+    if (failure === undefined) return;
+    this.#warn(failure.error);
+    await this.#scope.sleep(backoffMs(++tenure.failureCount, restarts), { keepAlive: false });
+  }
+
+  async #warnIfLingering(running: Scope, term: Term): Promise<void> {
+    await running.sleep(lingeringMs, { keepAlive: false });
+    if (!running.isRunning) return;
+    const reason =
+      `the work of whileLeader for term ${term} goes on ${lingeringMs / 1000} s after its signal has ` +
+      "aborted, and the next run waits for it: pass the signal to whatever the work awaits";
+    this.#warn(new RaftError("deadline_exceeded", reason));
+  }
+}
