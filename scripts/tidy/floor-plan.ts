@@ -24,6 +24,7 @@ export const floorPlan: FloorPlan = {
     "sessions/",
     "versions/",
     "members/",
+    "witness/",
     "health/",
     "leadership/",
     "observe/",

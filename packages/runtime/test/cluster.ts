@@ -20,7 +20,10 @@ import type { ProcessClock } from "./process-clock.ts";
 import { roomsOf } from "./rooms.ts";
 
 /** What a test may choose about its replicas. */
-export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>>;
+export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>> & {
+  /** The member is a witness, so its journal stays empty. */
+  readonly witness?: true;
+};
 
 /** How a call ended, or that it has not. */
 export type Ending<T> =
@@ -198,7 +201,8 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
       ...ports,
       network: this.links.around(network, id, clock),
       voters: this.voters,
-      stateMachine: journal,
+      // The types know a witness only by an overload of its own.
+      stateMachine: options.witness === true ? (undefined as never) : journal,
       disk,
       random: new SeededRandom(id * 1000 + serial - 1),
       segmentBytes: 16 * 1024,

@@ -85,6 +85,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   peer_unreachable: peerAway,
   peer_silent: peerAway,
   peer_stalled: peerAway,
+  witness_log_grows: { subject: "witness", code: "disk_full", afterCount: 1 },
   no_spare_voter: { subject: "spare voter", code: "unavailable", afterCount: 60 },
 };
 

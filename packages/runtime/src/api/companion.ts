@@ -61,6 +61,8 @@ export interface LibraryCompanion<Query, Answer> extends Companion<Query, Answer
    * accepted entries. Must not throw.
    */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
+  /** Why a group with this companion takes no witness, in words that follow "but". */
+  readonly witnessRefusal?: string;
   /**
    * Called when the replica has been closed and another will replace it, since in a group that
    * forms itself one companion outlasts several replicas. The state machine is about to be restored

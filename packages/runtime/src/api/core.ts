@@ -33,6 +33,7 @@ interface Inputs {
   readonly disk: "evict";
   readonly calls: "propose" | "readIndexInTerm";
   readonly members: "proposeChange";
+  readonly witness: "campaign" | "stepDown";
   readonly leadership:
     | "campaign"
     | "forgetLeader"

@@ -68,7 +68,8 @@ export const findingCodes = [
   "peer_stalled",
   "instance_silent",
   "member_slow",
-  // What the next loss would cost a group that forms itself, or the groups on hosts.
+  // What the next loss would cost a group with a witness, one that forms itself, or the groups on hosts.
+  "witness_log_grows",
   "no_spare_voter",
   "voters_not_spread",
   "copies_not_spread",

@@ -14,6 +14,8 @@ export interface MemberView {
   readonly priority: number;
   /** The 16 bytes that identify the member's log. Undefined until the group has learned them. */
   readonly incarnation: Uint8Array | undefined;
+  /** Present if the member is a witness, once the group has learned its `incarnation`. */
+  readonly isWitness?: true;
 }
 
 /** The current and the removed members of a group. */

@@ -15,7 +15,7 @@ import {
 import type { FormingStatus } from "./forming.ts";
 import type { MemberChangeWait, PeerContact } from "./observations.ts";
 import type { HandoverNews, SlowMember } from "./slowness.ts";
-import type { ReplicaStatus } from "./status.ts";
+import type { ReplicaStatus, WitnessTrouble } from "./status.ts";
 
 /** The shape of one field of a status. */
 type Field<Name extends keyof ReplicaStatus> = Shape<NonNullable<ReplicaStatus[Name]>>;
@@ -221,6 +221,21 @@ const forming: Field<"forming"> = objectOf({
   }),
 });
 
+const witnessTrouble = objectOf<WitnessTrouble>({
+  id: whole,
+  refusal: optional(text),
+  growth: optional(
+    objectOf({
+      lacking: ids,
+      forMs: figure,
+      entryCount: whole,
+      bytesPerMs: figure,
+      roomBytes: optional(figure),
+      refusedAgoMs: optional(figure),
+    }),
+  ),
+});
+
 /** The status of another member. A field that is added later needs a default: older members lack it. */
 export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   id: whole,
@@ -280,6 +295,8 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   forming: optional(forming),
   slowMembers: optional(slowMembersShape),
   lastHandover: optional(handoverShape),
+  isWitness: optional(flag),
+  witnessTrouble: optional(witnessTrouble),
   failingTasks: optional(
     shortListOf(
       objectOf({

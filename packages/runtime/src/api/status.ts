@@ -56,6 +56,10 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly failingTasks?: readonly FailingTask[] | undefined;
   /** The voters that the leader has found to be slow, if any. It tells all voters. @internal */
   readonly slowMembers?: readonly SlowMember[] | undefined;
+  /** True if this replica is a witness, and otherwise undefined. */
+  readonly isWitness?: boolean | undefined;
+  /** What this leader knows to be wrong with a witness. @internal */
+  readonly witnessTrouble?: WitnessTrouble | undefined;
   /** The latest handover that this replica has begun or was told of, unless it has failed. @internal */
   readonly lastHandover?: HandoverNews | undefined;
 }
@@ -85,6 +89,27 @@ export interface DigestStatus {
   readonly differ: readonly NodeId[];
   /** The members without a digest to compare with: they are behind, not connected, or do not compute one. */
   readonly unknown: readonly NodeId[];
+}
+
+/** What is wrong with the witness `id`. @internal */
+export interface WitnessTrouble {
+  readonly id: NodeId;
+  /** Why the group does not take it. */
+  readonly refusal?: string | undefined;
+  /** Present while its log grows, because the voters `lacking` do not follow. */
+  readonly growth?:
+    | {
+        readonly lacking: readonly NodeId[];
+        readonly forMs: number;
+        /** How many entries were committed in that time, and at what rate. */
+        readonly entryCount: number;
+        readonly bytesPerMs: number;
+        /** How much the witness has last offered to take. */
+        readonly roomBytes: number | undefined;
+        /** How long ago a command was refused for want of that room. */
+        readonly refusedAgoMs: number | undefined;
+      }
+    | undefined;
 }
 
 /** Why a replica stopped being leader. */

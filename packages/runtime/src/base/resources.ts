@@ -11,7 +11,7 @@ import type { Events } from "./events.ts";
 
 /**
  * The options of a replica, with the additions for a member of a group that forms itself
- * (`instance`) and for a copy on a host (`liveness`).
+ * (`instance`), for a copy on a host (`liveness`), and for a witness.
  */
 export interface BaseOptions<Query = unknown, Answer = unknown> extends CompleteReplicaOptions<
   Query,
@@ -19,6 +19,7 @@ export interface BaseOptions<Query = unknown, Answer = unknown> extends Complete
 > {
   readonly instance?: InnerCompanion<Query, Answer> | undefined;
   readonly liveness?: Liveness | undefined;
+  readonly isWitness?: boolean | undefined;
 }
 
 /** What every room of a replica is built on. `Core` is as much of the core as that room may use. */

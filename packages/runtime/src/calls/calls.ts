@@ -36,6 +36,7 @@ export const methods = {
   askApplied: 9,
   extendCall: 10,
   abandonCall: 11,
+  askWitness: 12,
 } as const;
 
 /** What the table of calls works with. */

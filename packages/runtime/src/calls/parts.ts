@@ -21,7 +21,7 @@ export interface CallHooks
       | "refusalOf"
       | "check"
       | "isSameAttempt"
-      | "isBootstrapping"
+      | "isPreparing"
       | "isTransferring"
       | "unacknowledgedBytes"
       | "monitor"

@@ -39,7 +39,7 @@ export class PeerCalls {
       resume: loop.resume,
     };
     this.calls = new Calls(this.deps);
-    this.ownReport = () => reportOf(node, state, hooks);
+    this.ownReport = () => reportOf(node, state, hooks, options.isWitness === true);
     this.survey = new ApplySurvey(this.deps, tickMs / 2, this.ownReport);
     this.companions = [
       new CompanionLink(methods.askCompanion, options.companion, this.deps),
@@ -60,10 +60,15 @@ export class PeerCalls {
   }
 }
 
-function reportOf(node: CoreView, { lag, pace }: StateParts, hooks: PeerCallHooks): ApplyReport {
+function reportOf(
+  node: CoreView,
+  { lag, pace }: StateParts,
+  hooks: PeerCallHooks,
+  isWitness: boolean,
+): ApplyReport {
   const { id, appliedIndex, commitIndex, firstIndex, lastIndex, confState } = node;
   const isRestoring = appliedIndex < firstIndex - 1;
-  const canLead = confState.voters.includes(id) && !isRestoring && !lag.isStalled;
+  const canLead = confState.voters.includes(id) && !isWitness && !isRestoring && !lag.isStalled;
   return {
     appliedIndex,
     commitIndex,

@@ -45,8 +45,8 @@ export interface ProposalsDeps extends CommandCopiesDeps {
   /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
   check?(command: Uint8Array): RaftError | "wait" | undefined;
   readonly isSameAttempt: IsSameAttempt;
-  /** Whether the leader still has to record who founded the group: no command may come before that. */
-  isBootstrapping(): boolean;
+  /** Whether the leader has yet to record who founded the group, or to hear from its witness. */
+  isPreparing(): boolean;
   /** Whether this leader is handing over, so that commands belong with the next one. */
   isTransferring(): boolean;
   /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
@@ -82,6 +82,8 @@ export class Proposals {
     notApplied: 0,
     unknown: 0,
   };
+  /** The length of all commands that this replica has appended. */
+  appendedBytes = 0;
   readonly #deps: ProposalsDeps;
   readonly #limits: ProposalLimits;
   #count = 0;
@@ -376,7 +378,7 @@ export class Proposals {
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.#settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
-    else if (this.#deps.isBootstrapping()) this.#wait(proposal);
+    else if (this.#deps.isPreparing()) this.#wait(proposal);
     else this.#propose(proposal);
   }
 
@@ -411,6 +413,7 @@ export class Proposals {
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.push(proposal);
+    this.appendedBytes += proposal.bytes;
     this.#admission.onAppended(proposal, index);
     this.#deps.monitor?.proposed(proposal, index);
     this.#deps.wake();

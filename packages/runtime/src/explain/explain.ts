@@ -9,6 +9,7 @@ import { explainOrigins } from "./origin.ts";
 import { explainOverload } from "./overload.ts";
 import { explainLinks, explainPeers, explainWork } from "./peers.ts";
 import { explainSlowness } from "./slowness.ts";
+import { explainWitness } from "./witness.ts";
 import { type Finding, ranked } from "../api/finding.ts";
 
 /** What the status of a node of an earlier version may lack. */
@@ -41,6 +42,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
       ? [...explainOrigins(status), ...explainLeader(status), ...explainPeers(status)]
       : explainForming({ ...status, forming })),
     ...explainSlowness(status),
+    ...explainWitness(status),
     ...explainWork(status),
   ];
   return ranked([...findings, ...explainBackground(status, findings)]);

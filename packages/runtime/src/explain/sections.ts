@@ -58,6 +58,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "peer_stalled",
     "instance_silent",
     "snapshot_under_way",
+    "witness_log_grows",
   ],
   ["one-member-is-slow", "member_slow"],
   ["one-more-failure-would-stop-the-group", "no_spare_voter", "voters_not_spread"],

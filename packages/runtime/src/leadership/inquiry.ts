@@ -33,6 +33,7 @@ export interface InquiryOptions extends HealthTiming {
 export interface InquiryDeps extends HealthDeps {
   /** The priority of a member for becoming leader; 0 if it is unknown. */
   priorityOf(id: NodeId): number;
+  isWitness(id: NodeId): boolean;
   /** Whether this leader is making a membership change, which the next leader would not continue. */
   isChangingMembers(): boolean;
   /** Whether the host of `id` does not answer. False if this replica does not run on a host. */
@@ -209,6 +210,7 @@ export class Inquiry {
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
       commitIndex,
       recentIndex: this.#recentIndex,
+      witnessIndex: deps.isWitness(id) ? deps.node.lastIndex : undefined,
       // If the other disks are stuck too, nobody could be elected, and this leader still serves reads.
       // Disks that are all slow take turns in being ahead, so only a disk that has become worse counts.
       isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
@@ -318,11 +320,12 @@ export class Inquiry {
     const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(this.#options);
     const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
+    const role = deps.node.confState.voters.includes(id) ? "voter" : otherRole;
     return {
       id,
       priority: deps.priorityOf(id),
       health: answer?.health,
-      role: deps.node.confState.voters.includes(id) ? "voter" : otherRole,
+      role: deps.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
       silentMs: this.followers.silentTicks(id) * this.#options.tickMs,
       isReplicating: kind === "replicate" && deps.isConnected(id),

@@ -108,7 +108,8 @@ export class LeaderWork<Signal> {
   #look(): ReplicaStatus {
     const status = this.#replica.status();
     const { state, role, term, last } = status;
-    const leads = role === "leader" && (state === "running" || state === "full");
+    const isRunning = state === "running" || state === "full";
+    const leads = role === "leader" && isRunning && status.isWitness !== true;
     const before = this.#tenure;
     if (!leads) this.#tenure = undefined;
     else if (before?.term !== term) {

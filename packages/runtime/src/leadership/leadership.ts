@@ -114,10 +114,16 @@ export class Leadership implements SurveyListener {
    * Returns a function that drops `reply`; the handover continues.
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
-    const { id, term, leader } = this.#deps.node;
+    const { id, term, leader, confState } = this.#deps.node;
     const inquiry = this.#leading();
     if (inquiry === undefined) {
       throw new RaftError("not_leader", `node ${id} is not the leader of term ${term}`, { leader });
+    }
+    if (to !== none && this.#deps.isWitness(to)) {
+      throw new RaftError(
+        "invalid_argument",
+        `node ${to} is a witness, which has no state to lead with`,
+      );
     }
     if (to === id) {
       inquiry.onChosen();
@@ -134,6 +140,10 @@ export class Leadership implements SurveyListener {
     }
     const wish = { reason: "requested" } as const;
     const successors = to === none ? successorsFor(inquiry, wish) : [to];
+    // Otherwise the core chooses, and it does not know witnesses.
+    if (successors.length === 0 && confState.voters.some((voter) => this.#deps.isWitness(voter))) {
+      throw failed("no other voter with state can take over now");
+    }
     const handover = this.#newHandover(inquiry, wish.reason);
     if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
     else handover.begin(successors);
@@ -224,7 +234,12 @@ export class Leadership implements SurveyListener {
     const inquiry = this.#leading();
     const { node } = this.#deps;
     if (node.leader !== none && node.term !== this.#leader?.term) this.#onNewLeader();
-    if (inquiry === undefined || node.confState.voters.includes(node.id)) return;
+    if (inquiry === undefined) return;
+    if (node.confState.voters.includes(node.id)) {
+      // Commands wait while a witness leads, so it does not wait for a tick.
+      if (this.#deps.isWitness(node.id)) this.#consult({});
+      return;
+    }
     if (this.#retirement?.term !== node.term) inquiry.askAll();
     this.#planRetirement(inquiry);
   }

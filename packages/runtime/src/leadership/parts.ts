@@ -144,7 +144,12 @@ class WiredLeadershipDeps implements LeadershipDeps {
     this.#earlier = earlier;
   }
 
+  isWitness(id: NodeId): boolean {
+    return this.#earlier.members.isWitness(id);
+  }
+
   priorityOf(id: NodeId): number {
+    if (this.isWitness(id)) return 0;
     return memberOf(this.#earlier.members.membership.table, id)?.priority ?? 0;
   }
 

@@ -1,5 +1,5 @@
 // Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
-import { assert, at, type NodeId } from "@quorate/core";
+import { assert, at, type LogIndex, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {
   boundOf,
@@ -52,6 +52,9 @@ const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Fol
 export function chooseLeader(situation: Situation): Decision | undefined {
   const { wish } = situation;
   if (wish !== undefined) return decide(situation, wish.reason, wishedFor(situation, wish));
+  if (situation.witnessIndex !== undefined) {
+    return decide(situation, "priority", withWholeLog(situation, situation.witnessIndex));
+  }
   for (const [reason, find] of reasons) {
     const decision = decide(situation, reason, find(situation));
     if (decision !== undefined) return decision;
@@ -84,14 +87,21 @@ function wishedFor(situation: Situation, wish: Wish): Followers {
       const well = all.filter(
         (one) => !isBehind(situation, one) && !situation.slow.includes(one.id),
       );
-      if (well.length === all.length) return [];
-      return well.filter(
+      const hasWitness = situation.followers.some(({ role }) => role === "witness");
+      if (well.length === all.length && !hasWitness) return [];
+      const fit = well.filter(
         (one) => one.role === "voter" && isAble(one) && one.matchIndex >= situation.recentIndex,
       );
+      return fit.length === 0 && hasWitness ? all : fit;
     }
     case "placement":
       return all.filter((one) => one.id === wish.to && mayBePreferred(situation, one, "nothing"));
   }
+}
+
+/** Any voter with state outranks a witness, once it has caught up. */
+function withWholeLog(situation: Situation, lastIndex: LogIndex): Followers {
+  return candidatesOf(situation).filter(({ matchIndex }) => matchIndex >= lastIndex);
 }
 
 function withWorkingDisk(situation: Situation): Followers {
@@ -211,7 +221,9 @@ function decide(
 
 /** The followers that can be asked to take over at all. */
 function candidatesOf({ followers }: Situation): Followers {
-  return followers.filter(({ role, isReplicating }) => role !== "learner" && isReplicating);
+  return followers.filter(
+    ({ role, isReplicating }) => (role === "voter" || role === "outgoing") && isReplicating,
+  );
 }
 
 /** The followers to which a leader that works may hand over for a gain. */

@@ -4,8 +4,8 @@ import type { Voter, Voters } from "../health/compare.ts";
 
 /** Another member, as the leader sees it. */
 export interface Follower extends Voter {
-  /** "outgoing" is a voter that a change of members is removing. */
-  readonly role: "voter" | "outgoing" | "learner";
+  /** "outgoing" is a voter that a change of members is removing. A witness may or may not vote. */
+  readonly role: "voter" | "outgoing" | "learner" | "witness";
   /** Whether it is connected, and has answered within about an election timeout. */
   readonly isReached: boolean;
   /** For how long it has not answered. */
@@ -58,6 +58,8 @@ export interface Situation {
   readonly commitIndex: LogIndex;
   /** What was committed a tick ago. A follower that has this much can take over at once. */
   readonly recentIndex: LogIndex;
+  /** The end of the leader's log, if the leader is a witness. */
+  readonly witnessIndex?: LogIndex | undefined;
   /** Whether the leader's disk is stuck, while the disks of a majority commit without it. */
   readonly isDiskStuck: boolean;
   /** Present once in an election timeout, while the leader's state machine is behind. */

@@ -76,7 +76,7 @@ export class Inbox {
     if (from === this.#base.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { calls, peers, gate, leadership } = this.#rooms;
+    const { calls, peers, gate, witnesses, leadership } = this.#rooms;
     const { sender, receiver } = this.#rooms.snapshots;
     switch (frame.type) {
       case "raft":
@@ -100,10 +100,12 @@ export class Inbox {
         peers.calls.onResult(from, result);
         if (peers.survey.onResult(from, result, leadership.own)) this.#base.loop.wake();
         for (const companion of peers.companions) companion.onResult(from, result);
+        witnesses.keeper?.onResult(from, result);
         gate?.onResult(from, result);
         break;
       }
       case "snapshot-offer":
+        if (witnesses.own?.takesEntries === false) break;
         receiver.onOffer(from, decodeSnapshotOffer(frame.payload));
         break;
       case "snapshot-chunk":
@@ -156,14 +158,16 @@ export class Inbox {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
     const { state, calls, members, leadership, observer } = this.#rooms;
+    const witness = this.#rooms.witnesses.own;
     // A silent leader starts no reads. The sender will repeat its request.
     if (message.kind === "read-index" && this.#base.loop.isSilent()) return;
     // A node whose state machine is far behind declines the leadership.
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
-    if (members.isFutile(message)) return;
+    if (members.isFutile(message) || witness?.ignores(message) === true) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (message.kind === "append-entries-rejection") this.#stepRejection(message);
     else if (!isAppend || !this.#isBehind()) this.#step(message);
+    witness?.onMessage(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);
     calls.reads.onMessage(message);
@@ -236,10 +240,14 @@ export class Inbox {
       peers.calls.onAbandoned(from, call);
       return;
     }
-    // A joining node is asked three things before it knows the members: any node may ask how far it
-    // has applied and which commands it has, and its leader may ask its companion.
+    // A joining node is asked some things before it knows the members: any node may ask how far it has
+    // applied, whether it knows witnesses and which commands it has, and its leader may ask its companion.
     if (call.method === methods.askApplied) {
       peers.survey.onCall(from, call, leadership.own);
+      return;
+    }
+    if (call.method === methods.askWitness) {
+      this.#rooms.witnesses.onCall(from, call);
       return;
     }
     if (call.method === methods.listCommands && gate !== undefined) {
@@ -260,7 +268,8 @@ export class Inbox {
       if (this.#base.loop.maySend()) forwarding.answer(from, requestId, result);
       if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
     };
-    const refusal = forwarding.refusalOfTerm(term, this.#base.node.term);
+    const refusal =
+      forwarding.refusalOfTerm(term, this.#base.node.term) ?? this.#rooms.witnesses.own?.refusal();
     if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
     else reply(refusal);
   }

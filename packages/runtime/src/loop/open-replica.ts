@@ -1,8 +1,11 @@
 import {
   assert,
+  checkFlag,
   confStateOf,
   joiningSnapshot,
   type LogIndex,
+  type NodeId,
+  none,
   RaftError,
   snapshotAtStart,
   type Storage,
@@ -18,7 +21,7 @@ import {
   restoredMembership,
 } from "../members/table.ts";
 import { CountedNetwork } from "../network/counted.ts";
-import { newIncarnation } from "../network/incarnation.ts";
+import { isOfWitness, newIncarnation } from "../network/incarnation.ts";
 import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
@@ -48,7 +51,8 @@ import { StartDisk } from "../start/disk.ts";
 import { Scope } from "../time/scope.ts";
 import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 import { allEnded } from "../time/all-ended.ts";
-import { RunningReplica } from "./replica.ts";
+import { replicaOptionsOf, type WitnessOptions } from "../witness/options.ts";
+import { RunningReplica, WitnessReplica } from "./replica.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
 type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
@@ -80,18 +84,26 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
 export function openReplica<Query, Answer>(
   options: OpenReplicaOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;
+/** Starts a witness: a voter that keeps the log of its group, and has no state machine. */
+export function openReplica(
+  options: WitnessOptions & DiskLockOptions,
+): Promise<Replica<never, never>>;
 /** Starts a replica of a state machine. Types that are derived from `openReplica` refer to this overload. */
 export function openReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;
 export async function openReplica<Query, Answer>(
-  options: OpenReplicaOptions<Query, Answer>,
-): Promise<Replica<Query, Answer>> {
+  options: OpenReplicaOptions<Query, Answer> | (WitnessOptions & DiskLockOptions),
+): Promise<Replica<Query, Answer> | Replica<never, never>> {
   for (const name of ["disk", "network", "clock", "random"] as const) {
     const port: unknown = options?.[name];
     if (Object(port) !== port || port instanceof Promise) {
       refuse(`${name} must be an object that implements it; in Node.js, startReplica provides one`);
     }
+  }
+  if (isForWitness(options)) {
+    const complete = validateReplicaOptions(replicaOptionsOf(options));
+    return openLocked({ ...complete, isWitness: true }, options);
   }
   const { stateMachine: given, clock } = options;
   const stateMachine = isMaker(given) ? machineFrom(given, clock) : given;
@@ -99,12 +111,25 @@ export async function openReplica<Query, Answer>(
   if (typeof stateMachine !== "object" || typeof stateMachine?.apply !== "function") {
     checkStateMachine(stateMachine);
   }
-  const { lockDisk } = options;
   const complete = validateReplicaOptions(
     hasMachine(options) ? options : { ...options, stateMachine },
   );
-  if (lockDisk === undefined) return open(complete);
-  return withDiskLock(lockDisk, (unlockDisk) => open({ ...complete, unlockDisk }));
+  return openLocked(complete, options);
+}
+
+/** Whether `options`, which may come from JavaScript, ask for a witness. Throws `invalid_options`. */
+export function isForWitness(options: object): options is { readonly witness: true } {
+  const witness: unknown = Reflect.get(options, "witness");
+  if (witness !== undefined) checkFlag("witness", witness);
+  return witness === true;
+}
+
+function openLocked<Query, Answer>(
+  options: LoopOptions<Query, Answer>,
+  { lockDisk }: DiskLockOptions,
+): Promise<Replica<Query, Answer>> {
+  if (lockDisk === undefined) return open(options);
+  return withDiskLock(lockDisk, (unlockDisk) => open({ ...options, unlockDisk }));
 }
 
 /** Such options are used as they are, because a copy would lack what they inherit. */
@@ -162,7 +187,8 @@ async function open(given: LoopOptions): Promise<Replica<unknown, unknown>> {
       opened,
       entriesOf(wal.storage),
     );
-    const replica = new RunningReplica(loop);
+    const replica =
+      options.isWitness === true ? new WitnessReplica(loop) : new RunningReplica(loop);
     await counted.open(loop.receiver(), wal.wal.incarnation);
     loop.start(replica);
     return replica;
@@ -191,16 +217,16 @@ export async function createLog<Query, Answer>(
 }
 
 function walOptionsOf<Query, Answer>(
-  options: Omit<CompleteReplicaOptions<Query, Answer>, "network">,
+  options: Omit<LoopOptions<Query, Answer>, "network">,
 ): WalOptions {
-  const { id, clusterId, random, segmentBytes, reserveBytes, reserveGrows } = options;
+  const { id, clusterId, random, segmentBytes, reserveBytes, reserveGrows, isWitness } = options;
   return {
     identity: { clusterId, nodeId: id },
-    incarnation: newIncarnation(random, options.join ? [] : options.voters),
+    incarnation: newIncarnation(random, options.join ? [] : options.voters, isWitness),
     start: startOf(options),
     reserveBytes,
     reserveGrows,
-    coveredBytesMax: keptWithinMemory(options).snapshotKeepBytesMax,
+    coveredBytesMax: isWitness === true ? Infinity : keptWithinMemory(options).snapshotKeepBytesMax,
     tailBytes: options.logTailBytes,
     now: () => options.clock.now(),
     keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
@@ -224,21 +250,31 @@ function startOf<Query, Answer>({
 
 /** Restores the state machine to the start of the log, and creates the node. */
 async function begin<Query, Answer>(
-  options: CompleteReplicaOptions<Query, Answer>,
+  options: LoopOptions<Query, Answer>,
   { wal: log, snapshots: store, reserve, storage, members }: OpenedWal,
 ): Promise<Omit<Opened, "network">> {
   const { id, stateMachine, raft, random } = options;
   checkWanted(options.signal);
-  const appliedIndex = await restoreAtStart(
-    stateMachine,
-    store,
-    new Scope(options.clock, options.signal),
-  );
+  checkKind(id, log.incarnation, options.isWitness === true);
+  const appliedIndex =
+    options.isWitness === true
+      ? (store.newest?.snapshot.index ?? none)
+      : await restoreAtStart(stateMachine, store, new Scope(options.clock, options.signal));
   checkHolds(storage, appliedIndex);
   const start = { ...raft, storage, appliedIndex, seed: newSeed(random) };
   const node = newNode(id, start, options.flightRecorderBytes);
   const membership = membershipAt(storage, members, appliedIndex);
   return { node, log, store, reserve, membership };
+}
+
+/** Throws `wrong_identity` unless the log with `incarnation` is of the kind that is being started. */
+function checkKind(id: NodeId, incarnation: Uint8Array, isWitness: boolean): void {
+  if (isOfWitness(incarnation) === isWitness) return;
+  const reason = isWitness
+    ? `the log of node ${id} is that of a member with state, which cannot become a witness`
+    : `the log of node ${id} is that of a witness, which has no state: start it with witness: true`;
+  const remedy = "To change its kind, replace it by a node with a new id and an empty directory";
+  throw new RaftError("wrong_identity", `${reason}. ${remedy}`);
 }
 
 /**

@@ -19,6 +19,7 @@ import { membersCallsOf } from "../members/calls.ts";
 import { setCallTimeout } from "../options/call-timeout.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
+import { lacksState } from "../witness/options.ts";
 import type { ReplicaLoop } from "./loop.ts";
 import type { Rooms } from "./rooms.ts";
 import { isOver, refusalIn } from "./state.ts";
@@ -124,5 +125,24 @@ export class RunningReplica implements Replica<unknown, unknown> {
 
   close(): Promise<void> {
     return this.#loop.close();
+  }
+}
+
+/** The replica of a witness. It changes members and transfers leadership like any other. */
+export class WitnessReplica extends RunningReplica {
+  override propose(): Promise<never> {
+    return Promise.reject(lacksState());
+  }
+
+  override read(): Promise<never> {
+    return Promise.reject(lacksState());
+  }
+
+  override snapshot(): Promise<never> {
+    return Promise.reject(lacksState());
+  }
+
+  override backUpTo(): Promise<never> {
+    return Promise.reject(lacksState());
   }
 }

@@ -25,6 +25,7 @@ import { type ApplyListener, type StateHooks, StateParts } from "../state/parts.
 import { BackgroundTasks } from "../time/background.ts";
 import type { CommandGate } from "../versions/gate.ts";
 import { newGate } from "../versions/parts.ts";
+import { WitnessParts } from "../witness/parts.ts";
 import type { LoopOptions, Opened } from "./opened.ts";
 
 /** What the rooms have built for one replica. */
@@ -39,6 +40,7 @@ export interface Rooms extends MemberParts {
   readonly disk: DiskParts;
   readonly calls: CallParts;
   readonly gate: CommandGate | undefined;
+  readonly witnesses: WitnessParts;
   readonly leadership: LeadershipParts;
   readonly observer: Observer;
   readonly digests: Digests;
@@ -74,14 +76,16 @@ export function assembleRooms(
   );
   const monitor = instrumentation?.monitor;
   const calls = new CallParts(base, { state, peers, snapshots, disk }, { monitor, ...hooks.calls });
-  const gate = newGate(base, { peers, calls });
+  const gate = newGate(base, { peers, calls }, hooks.witnesses);
   const { members, bootstrap } = newMemberParts(
     base,
     { network, snapshots, peers, calls, gate },
     opened.membership,
     read,
+    hooks.witnesses,
   );
   const working = { network, state, snapshots, disk, peers, calls, members };
+  const witnesses = new WitnessParts(base, working);
   const leadership = new LeadershipParts(base, working, {
     hostHealth,
     prober: opened.network,
@@ -105,6 +109,7 @@ export function assembleRooms(
     backups,
     gate,
     bootstrap,
+    witnesses,
     leadership,
     observer,
     digests,
@@ -132,13 +137,16 @@ interface Hooks {
   readonly snapshots: SnapshotHooks;
   readonly disk: Pick<DiskHooks, "timed">;
   readonly calls: CallHooks;
+  readonly witnesses: () => WitnessParts;
   readonly leadership: Pick<LeadershipHooks, "applyOverloadedMs">;
 }
 
 /** Returns the hooks through which rooms call later ones. `rooms` throws until all rooms are built. */
 function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
   const table = (): MemberTable => rooms().members.membership.table;
+  const witnesses = (): WitnessParts => rooms().witnesses;
   return {
+    witnesses,
     backups: {
       members: () => encodeMembers(table()),
       interrupt: (task) => rooms().state.interrupt(task),
@@ -153,7 +161,8 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
         rooms().observer.onSent(messages);
         rooms().leadership.onSent(messages);
       },
-      isFutile: (message) => rooms().members.isFutile(message),
+      isFutile: (message) =>
+        rooms().members.isFutile(message) || witnesses().own?.withholds(message) === true,
     },
     state: { onTimed: (ms, now) => rooms().leadership.own.health.onApplied(ms, now) },
     peers: {
@@ -162,6 +171,7 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
     },
     snapshots: {
       table,
+      witnesses,
       isDiskRoomy: () => rooms().disk.guard.isRoomy,
       onProgress: () => rooms().disk.guard.onSnapshotProgress(),
     },
@@ -173,9 +183,11 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
         const refusal = sessions.refusalOf(command);
         return refusal && (rooms().gate?.ownRefusalOf(command) ?? refusal);
       },
-      check: (command) => rooms().gate?.check(command),
+      check: (command) =>
+        rooms().gate?.check(command) ?? witnesses().keeper?.checkCommand(command.length),
       isSameAttempt,
-      isBootstrapping: () => rooms().members.isBootstrapping,
+      isPreparing: () =>
+        rooms().members.isBootstrapping || witnesses().keeper?.holdsCommands === true,
       isTransferring: () => rooms().leadership.own.isTransferring,
       hasTransferred: () => rooms().leadership.own.hasTransferred,
       unacknowledgedBytes: () => rooms().observer.unacknowledgedBytes,

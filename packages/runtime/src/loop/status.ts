@@ -41,6 +41,8 @@ export function replicaStatusOf(
     diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
+    isWitness: base.options.isWitness,
+    witnessTrouble: rooms.witnesses.trouble,
     failingTasks: base.background.failing(),
   });
   return isOver(state) ? withoutLeadership(whole) : whole;

@@ -39,6 +39,7 @@ export function tellDisconnected(rooms: Rooms, peer: NodeId, reason: string): vo
   rooms.base.loop.wake();
   rooms.calls.onDisconnected(peer);
   rooms.gate?.onDisconnected(peer);
+  rooms.witnesses.keeper?.onDisconnected(peer);
   rooms.base.events.emit({ kind: "peer-disconnected", peer, reason });
 }
 

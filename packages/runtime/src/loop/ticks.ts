@@ -72,6 +72,7 @@ export class ReplicaTicks {
     calls.onTicks(lateMs);
     observer.onTicks(lateMs, base.loop.isDiskFull());
     gate?.onTicks();
+    this.#rooms.witnesses.onTicks(count);
     const unheld = this.schedule?.onTicks(count) ?? count;
     if (unheld === 0) calls.memory.onTicksHeld();
     if (!disk.guard.isAtRest) {

@@ -16,9 +16,9 @@ import type { MemberTable, Origin } from "@quorate/wire";
 import type { MemberPlan } from "../api/member-plan.ts";
 import type { ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallReply, CallBody, ExtendCall } from "../calls/call.ts";
-import { isForeign, isOfFounders } from "../network/incarnation.ts";
+import { isForeign, isOfFounders, isOfWitness } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
-import { MemberOperation, type MemberOperationDeps } from "./operation.ts";
+import { MemberOperation, type MemberOperationDeps, type WitnessRules } from "./operation.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { MemberRecorder } from "./recorder.ts";
 import {
@@ -58,6 +58,8 @@ export interface MembersDeps {
   isAway?(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
+  /** The rules that a leader follows for the witnesses of its group; undefined if there is none. */
+  witnessRules(): WitnessRules | undefined;
   /** Tells how far the state machines of learners have come. */
   readonly survey: Pick<ApplySurvey, "poll">;
   /** Why nothing can be appended now; undefined if something can. */
@@ -119,6 +121,7 @@ export class Members {
   #changedIndex: LogIndex;
   /** Changes that the state machine has passed, but the core has not been told about. */
   #passed: Entry[] = [];
+  #mayHaveWitness = false;
   /** The changes in progress, the oldest first. All but at most one of them wait for learners. */
   readonly #operations = new LazySet<MemberOperation>();
 
@@ -143,6 +146,7 @@ export class Members {
     this.#self = self;
     this.#recorder = new MemberRecorder((id) => id === self.id || deps.isConnected(id));
     this.#recorder.onSeen(self);
+    this.#mayHaveWitness = isOfWitness(self.incarnation);
   }
 
   /** The membership according to what has been applied, as needed in a snapshot that is taken now. */
@@ -185,6 +189,17 @@ export class Members {
     return [...this.#claims.values()].flatMap(({ node: { id, origin }, isForeign: is }) =>
       is ? [{ id, origin: origin && readableOrigin(origin) }] : [],
     );
+  }
+
+  /** False unless this node has ever heard of a witness. Much cheaper than `isWitness`. */
+  get mayHaveWitness(): boolean {
+    return this.#mayHaveWitness;
+  }
+
+  /** Whether node `id` is known to be a witness, by the log or by what it has said itself. */
+  isWitness(id: NodeId): boolean {
+    if (!this.#mayHaveWitness) return false;
+    return isOfWitness(incarnationOf(this.#latest.table, id) ?? this.#recorder.incarnationOf(id));
   }
 
   /** Tells the network about the members. Called once, before the network is opened. */
@@ -250,6 +265,7 @@ export class Members {
       isAway: (id) => this.#deps.isAway?.(id) === true,
       isForeign: (id) => this.#isForeign(id),
       checkVoter: (id) => this.#deps.checkVoter?.(id),
+      witnessRules: () => this.#deps.witnessRules(),
       refusal: () => this.#deps.refusal(),
       wake: () => this.#deps.wake(),
     };
@@ -284,6 +300,7 @@ export class Members {
     this.#claims.delete(node.id);
     if (node.origin !== undefined) this.#claim({ node, isForeign: false });
     this.#recorder.onSeen(node);
+    this.#mayHaveWitness ||= isOfWitness(node.incarnation);
     this.#deps.wake();
   }
 
@@ -412,6 +429,7 @@ export class Members {
 
   #tell(): void {
     const peers = peersOf(this.#latest, this.#deps.node.id);
+    this.#mayHaveWitness ||= peers.some(({ incarnation }) => isOfWitness(incarnation));
     this.#deps.onChanged(this.#membership, peers, goneOf(this.#latest.table));
     const { origin } = this.#latest.table;
     if (origin === undefined) return;

@@ -23,6 +23,14 @@ import type { MemberChangeReport, MemberChangeWait } from "../api/observations.t
 import type { Clock } from "../api/ports.ts";
 import type { CoreOf } from "../api/core.ts";
 
+/** What the leader of a group with a witness demands of a change. */
+export interface WitnessRules {
+  /** Why the group does not take the witness `id`; undefined for any other node. */
+  checkWitness(id: NodeId): RaftError | undefined;
+  /** Why the voters must not become `voters` yet. */
+  checkVoters(voters: readonly NodeId[]): RaftError | undefined;
+}
+
 /** What an operation works with. */
 export interface MemberOperationDeps {
   readonly node: CoreOf<"members">;
@@ -39,6 +47,7 @@ export interface MemberOperationDeps {
   isAway(id: NodeId): boolean;
   /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
   checkVoter(id: NodeId): RaftError | "wait" | undefined;
+  witnessRules(): WitnessRules | undefined;
   /** Tells how far the state machines of learners have come. */
   readonly survey: Pick<ApplySurvey, "poll">;
   /** Adds time to the timeout of the change. */
@@ -207,6 +216,7 @@ export class MemberOperation implements CallBody {
       case "catching-up": {
         const { catchUp } = this.#waiting;
         this.#checkJoined(catchUp.ids);
+        this.#checkWitnesses(catchUp.ids);
         const look = this.#look();
         const state = catchUp.look(look);
         if (state === "failed") throw this.#catchUpFailed(catchUp, look, "the log grows too fast");
@@ -254,7 +264,7 @@ export class MemberOperation implements CallBody {
       this.#isClosing = false;
       const missing = step.catchUp.filter((id) => !this.#ready.includes(id));
       if (missing.length > 0) this.#catchUp(step);
-      else if (this.#isBorne(step)) this.#propose(step.change);
+      else if (this.#isBorne(step) && this.#keepsEntries(step)) this.#propose(step.change);
       return;
     }
     const changed = encodeChanged({ membership, index: node.appliedIndex });
@@ -289,6 +299,24 @@ export class MemberOperation implements CallBody {
       `node ${id} did not join this group, but was first started as a member of another: remove it, and ` +
         "add a node with another id and an empty disk, which is first started to join",
     );
+  }
+
+  /** Refuses a witness that the group cannot take, also because it would be a second one. */
+  #checkWitnesses(ids: readonly NodeId[]): void {
+    const rules = this.#deps.witnessRules();
+    if (rules === undefined) return;
+    const refusal = ids.map((id) => rules.checkWitness(id)).find((each) => each !== undefined);
+    if (refusal !== undefined) throw refusal;
+    planMembers(this.#deps.membership(), this.#asked.wish, none);
+  }
+
+  /** Whether every entry is still on enough machines after `step`, although a witness may lack it. */
+  #keepsEntries({ confState: { voters } }: PlannedStep): boolean {
+    const before = this.#deps.node.confState.voters;
+    if (voters.length === before.length && voters.every((id) => before.includes(id))) return true;
+    const objection = this.#deps.witnessRules()?.checkVoters(voters);
+    this.#postponement = objection ?? this.#postponement;
+    return objection === undefined;
   }
 
   /** Whether all of `ids` are known to be able to apply the log. Refuses one that is known not to be. */

@@ -11,6 +11,7 @@ import type { SnapshotParts } from "../snapshots/parts.ts";
 import type { CommandGate } from "../versions/gate.ts";
 import { Bootstrap, replaceStart } from "./bootstrap.ts";
 import { Members } from "./members.ts";
+import type { WitnessRules } from "./operation.ts";
 import { foldMembership, type Membership } from "./table.ts";
 
 type Base = ReplicaBase<CoreOf<"members">>;
@@ -21,6 +22,12 @@ interface Earlier {
   readonly peers: PeerCalls;
   readonly calls: CallParts;
   readonly gate: CommandGate | undefined;
+}
+
+/** What changes of members need of the room for witnesses, which is built later. */
+interface WitnessHooks {
+  readonly own: { refusal(): RaftError } | undefined;
+  readonly keeper: WitnessRules | undefined;
 }
 
 /** The parts that follow the members of the group, and change them. */
@@ -36,10 +43,13 @@ export function newMemberParts(
   earlier: Earlier,
   membership: Membership,
   read: Entries,
+  witnesses: () => WitnessHooks,
 ): MemberParts {
-  const members = newMembers(base, earlier, membership, read);
+  const members = newMembers(base, earlier, membership, read, witnesses);
   earlier.peers.calls.define(methods.changeMembers, (payload, _, reply, extend) => {
     base.loop.stir();
+    const refusal = witnesses().own?.refusal();
+    if (refusal !== undefined) throw refusal;
     return members.perform(payload, reply, extend);
   });
   return { members, bootstrap: newBootstrap(base, earlier.network, members) };
@@ -53,7 +63,13 @@ export function checkVoter({ gate, peers }: Earlier, id: NodeId): RaftError | "w
   return gate?.checkVoter(id) ?? peers.companions[0].checkVoter(id);
 }
 
-function newMembers(base: Base, earlier: Earlier, membership: Membership, read: Entries): Members {
+function newMembers(
+  base: Base,
+  earlier: Earlier,
+  membership: Membership,
+  read: Entries,
+  witnesses: () => WitnessHooks,
+): Members {
   const { options, node, log, loop, events } = base;
   const { id, clock, random, network, tickMs, electionTimeoutTicks, address } = options;
   const { snapshots, peers, calls } = earlier;
@@ -73,6 +89,7 @@ function newMembers(base: Base, earlier: Earlier, membership: Membership, read: 
     isAway: (peer) => options.liveness?.isAway(peer) === true,
     survey: peers.survey,
     checkVoter: (peer) => checkVoter(earlier, peer),
+    witnessRules: () => witnesses().keeper,
     refusal: () => calls.admission.refusal(),
     wake: loop.wake,
     onChanged: ({ confState, table }, addressed, gone) => {

@@ -15,10 +15,12 @@ import {
 } from "@quorate/core";
 import type { MemberTable } from "@quorate/wire";
 import type { PlanWarning, PlannedStep, MemberPlan } from "../api/member-plan.ts";
+import { isOfWitness } from "../network/incarnation.ts";
 import { goalOf } from "./goal.ts";
 import {
   applyMembersDelta,
   contextOf,
+  incarnationOf,
   type Membership,
   membershipChanged,
   memberOf,
@@ -124,7 +126,35 @@ function stepOf(
     faultsToleratedJoint: joint && faultsToleratedBy(joint),
     faultsTolerated: faultsToleratedBy(after.confState),
   };
-  return { step: { ...step, warnings: warningsOf(before.confState, step, leader) }, after };
+  const stateCount = checkWitnesses(before, after);
+  const warnings = warningsOf(before.confState, step, leader).map((warning) =>
+    stateCount === 1 && after.confState.voters.length > 1 && warning.kind === "no-faults-tolerated"
+      ? {
+          ...warning,
+          message: `${warning.message}, and the loss of its only voter with state loses all data`,
+        }
+      : warning,
+  );
+  return { step: { ...step, warnings }, after };
+}
+
+/**
+ * Throws `invalid_change` if a step adds a second witness to the voters, or leaves only witnesses. Returns
+ * how many voters with state there are after it.
+ */
+function checkWitnesses(before: Membership, after: Membership): number {
+  const witnessesOf = ({ confState, table }: Membership): NodeId[] =>
+    confState.voters.filter((id) => isOfWitness(incarnationOf(table, id)));
+  const witnesses = witnessesOf(after);
+  const stateCount = after.confState.voters.length - witnesses.length;
+  if (stateCount === 0 && witnesses.length > 0) {
+    throw new RaftError("invalid_change", "no voter with state would be left, only a witness");
+  }
+  if (witnesses.length > Math.max(1, witnessesOf(before).length)) {
+    const reason = `nodes ${witnesses.join(" and ")} are witnesses, and only one may vote: use replace`;
+    throw new RaftError("invalid_change", reason);
+  }
+  return stateCount;
 }
 
 /** Warns about what the step changes. If the voters stay the same, there is nothing to warn about. */

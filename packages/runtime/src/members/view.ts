@@ -1,12 +1,14 @@
 import { type ConfState, type LogIndex, membersOf, type NodeId, none } from "@quorate/core";
 import type { MembersView, MemberView } from "../api/members-view.ts";
+import { isOfWitness } from "../network/incarnation.ts";
 import { type Membership, memberOf } from "./table.ts";
 
 /** The view of `membership` at `index`. */
 export function viewOf({ confState, table }: Membership, index: LogIndex): MembersView {
   const members = membersOf(confState).map((id): MemberView => {
     const { address = "", priority = 0, incarnation } = memberOf(table, id) ?? {};
-    return { id, role: roleOf(confState, id), address, priority, incarnation };
+    const member = { id, role: roleOf(confState, id), address, priority, incarnation };
+    return isOfWitness(incarnation) ? { ...member, isWitness: true } : member;
   });
   return { index, confState, members, removed: table.removed };
 }

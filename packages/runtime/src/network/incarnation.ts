@@ -7,24 +7,40 @@ import type { Random } from "../api/ports.ts";
  * members of its group, they begin with a mark: `foundersTag`, and a checksum of the ids of these members. So
  * a leader can tell a node that joined from one that began with a group of its own, by mistake: its log may
  * look like a part of the leader's, but holds other entries.
+ *
+ * The log of a witness begins with a tag of its own. So its files, its handshake and the table of members all
+ * say that it is one, and none of them can ever say otherwise.
  */
 const foundersTag = Uint8Array.of(0x51, 0xf0, 0x0d, 0xed);
+const foundingWitnessTag = Uint8Array.of(0x51, 0xf0, 0x0d, 0xee);
+const joiningWitnessTag = Uint8Array.of(0x51, 0xf0, 0x0d, 0xef, 0x77, 0x69);
 const markBytes = 8;
 
 /**
  * Creates the incarnation that identifies a new log. `founders` are the first voters of the group,
  * or empty for a node that joins.
  */
-export function newIncarnation(random: Random, founders: readonly NodeId[]): Uint8Array {
+export function newIncarnation(
+  random: Random,
+  founders: readonly NodeId[],
+  isWitness = false,
+): Uint8Array {
   const bytes = new Uint8Array(incarnationBytes);
   for (const offset of bytes.keys()) bytes[offset] = random.uint32() & 0xff;
   if (founders.length > 0) bytes.set(newMark(founders));
+  if (isWitness) bytes.set(founders.length > 0 ? foundingWitnessTag : joiningWitnessTag);
   return bytes;
+}
+
+/** Whether `incarnation` is known, and is that of a witness. */
+export function isOfWitness(incarnation: Uint8Array | undefined): boolean {
+  if (incarnation === undefined) return false;
+  return hasTag(incarnation, foundingWitnessTag) || hasTag(incarnation, joiningWitnessTag);
 }
 
 /** Whether the log `incarnation` is one of a group that `founders` began. */
 export function isOfFounders(incarnation: Uint8Array, founders: readonly NodeId[]): boolean {
-  return newMark(founders).every((byte, offset) => incarnation[offset] === byte);
+  return markOf(incarnation) === markOf(newMark(founders));
 }
 
 /**
@@ -47,6 +63,10 @@ function newMark(founders: readonly NodeId[]): Uint8Array {
 }
 
 function markOf(incarnation: Uint8Array): string | undefined {
-  const isMarked = foundersTag.every((byte, offset) => incarnation[offset] === byte);
+  const isMarked = hasTag(incarnation, foundersTag) || hasTag(incarnation, foundingWitnessTag);
   return isMarked ? incarnation.subarray(foundersTag.length, markBytes).join() : undefined;
+}
+
+function hasTag(incarnation: Uint8Array, tag: Uint8Array): boolean {
+  return tag.every((byte, offset) => incarnation[offset] === byte);
 }

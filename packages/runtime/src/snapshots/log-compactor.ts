@@ -4,6 +4,7 @@ import type { Background } from "../api/background.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import type { SnapshotWitnesses } from "./sender.ts";
 import type { CoreOf } from "../api/core.ts";
 
 /** What compacting the log works with. */
@@ -22,6 +23,8 @@ export interface LogCompactorDeps {
    * The size of the snapshot that was sent to a follower, if the disk has room for a log that grows with it.
    */
   sentBytes?(): number;
+  /** A witness drops only what its leader allows, whatever else limits its log. */
+  readonly witnesses?: () => Pick<SnapshotWitnesses, "own">;
   /** Whether the first entry goes with the first snapshot, so that a node without a log is sent that. */
   readonly dropsFirstEntry?: boolean;
   /** The disk can no longer be trusted. */
@@ -92,7 +95,7 @@ export class LogCompactor {
     const snapshot = store.newest?.snapshot;
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
-    const index = this.#compactionIndex(snapshot.index);
+    const index = this.#compactionIndex(this.droppableIndex(snapshot.index));
     node.compact(snapshot, index);
     this.#meter.forget(index);
     this.#nextIndex = index;
@@ -109,7 +112,7 @@ export class LogCompactor {
    */
   async compactAll(keepsNeeded = false): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
-    const index = this.#deps.store.newest?.snapshot.index ?? none;
+    const index = this.droppableIndex(this.#deps.store.newest?.snapshot.index ?? none);
     if (this.#isStopped || index === none) return;
     this.#nextIndex = Math.max(
       keepsNeeded ? this.unneededIndex(index) : index,
@@ -153,6 +156,11 @@ export class LogCompactor {
     this.#keptTimer?.cancel();
     this.#againTimer?.cancel();
     await this.#working;
+  }
+
+  /** How much of what a snapshot that ends at `index` covers may ever be dropped. */
+  droppableIndex(index: LogIndex): LogIndex {
+    return Math.min(index, this.#deps.witnesses?.().own?.droppableIndex ?? index);
   }
 
   /**

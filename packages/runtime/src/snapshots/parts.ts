@@ -6,7 +6,7 @@ import type { NetworkParts } from "../network/parts.ts";
 import { keptWithinMemory } from "../options/memory.ts";
 import type { StateParts } from "../state/parts.ts";
 import { SnapshotReceiver } from "./receiver.ts";
-import { isInstall, SnapshotSender } from "./sender.ts";
+import { isInstall, SnapshotSender, type SnapshotWitnesses } from "./sender.ts";
 import { Snapshotter } from "./snapshotter.ts";
 
 type Base = ReplicaBase<CoreOf<"snapshots">>;
@@ -24,6 +24,7 @@ export interface SnapshotHooks {
   readonly isDiskRoomy: () => boolean;
   /** Called when more of a snapshot has been written. */
   readonly onProgress: () => void;
+  readonly witnesses: () => SnapshotWitnesses;
 }
 
 /** Takes, sends and receives snapshots, and compacts the log. */
@@ -73,6 +74,7 @@ export class SnapshotParts {
         members: () => encodeMembers(hooks.table()),
         interrupt: state.interrupt,
         dropsFirstEntry: options.instance !== undefined,
+        witnesses: hooks.witnesses,
         neededIndex: () => this.sender.neededIndex,
         sentBytes: () => (hooks.isDiskRoomy() ? this.sender.sentBytes : 0),
         isFounding: () =>
@@ -109,6 +111,7 @@ export class SnapshotParts {
       interrupt: state.interrupt,
       background,
       electionTimeoutMs: options.tickMs * options.electionTimeoutTicks,
+      witnesses: hooks.witnesses,
       silentMs: (peer) => contacts.silentMs(peer),
       onSent: (peer, index, ms) => events.emit({ kind: "snapshot-sent", peer, index, ms }),
       onGivenUp: (peer, failure) => {
@@ -131,6 +134,7 @@ function newReceiver({ options, node, store, loop, events, background }: Base): 
     network,
     store,
     background,
+    isWitness: options.isWitness,
     canRestore: stateMachine.snapshots !== undefined,
     onReceived: ({ snapshot: { index }, contentBytes: bytes }, peer, ms) =>
       events.emit({ kind: "snapshot-received", peer, index, bytes, ms }),

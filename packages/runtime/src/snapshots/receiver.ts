@@ -22,6 +22,7 @@ import type { Clock, Network, Timer } from "../api/ports.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
+import { isStateless } from "./source.ts";
 import { Scope } from "../time/scope.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -35,6 +36,7 @@ export interface SnapshotReceiverDeps {
   readonly background: Background;
   /** Whether the state machine can be restored. */
   readonly canRestore: boolean;
+  readonly isWitness?: boolean | undefined;
   /**
    * A snapshot is durable, `ms` milliseconds after it was first offered, and the core has been told: the
    * next Ready says what to do with it, if anything.
@@ -125,6 +127,8 @@ export class SnapshotReceiver {
     } else if (!this.#deps.canRestore) {
       const detail = "the state machine cannot be restored from snapshots";
       this.#refuse(stream, new RaftError("snapshot_failed", detail));
+    } else if (isStateless(offer.snapshotId) && this.#deps.isWitness !== true) {
+      this.#refuse(stream, new RaftError("snapshot_failed", "the snapshot is meant for a witness"));
     } else if (this.#installing !== undefined) {
       const detail = `the snapshot at ${this.#installing.snapshot.index} is still being restored`;
       this.#refuse(stream, new RaftError("busy", detail));

@@ -24,7 +24,13 @@ import type { ExclusiveTask } from "../state/apply-queue.ts";
 import type { Clock, Network, Random, Timer } from "../api/ports.ts";
 import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
-import { newSnapshotId, PinnedSource, type SnapshotSource, storedSource } from "./source.ts";
+import {
+  newSnapshotId,
+  PinnedSource,
+  type SnapshotSource,
+  statelessSource,
+  storedSource,
+} from "./source.ts";
 import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
 import type { StateMachine } from "../api/state-machine.ts";
@@ -32,6 +38,14 @@ import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 import { pinWait } from "../api/peer-texts.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
+
+/** What snapshots need to know of the witnesses of their group. */
+export interface SnapshotWitnesses {
+  /** Present if this replica is one. */
+  readonly own: { readonly droppableIndex: LogIndex } | undefined;
+  readonly keeper: { maySkip(id: NodeId, index: LogIndex): boolean } | undefined;
+  isWitness(id: NodeId): boolean;
+}
 
 /** What the sender of snapshots works with. */
 export interface SnapshotSenderDeps {
@@ -49,6 +63,7 @@ export interface SnapshotSenderDeps {
   readonly electionTimeoutMs: number;
   /** For how long nothing has arrived from `peer`, in milliseconds. */
   silentMs(peer: NodeId): number;
+  readonly witnesses?: () => SnapshotWitnesses;
   /** A follower has the snapshot, `ms` after it was started. */
   onSent(peer: NodeId, index: LogIndex, ms: number): void;
   /** A snapshot could not be sent; it will be retried. If `error` is `corrupt`, the stored one is damaged. */
@@ -158,7 +173,8 @@ export class SnapshotSender {
 
   /** Handles an `install-snapshot` from a Ready: sends the state that belongs to it. */
   send(message: InstallSnapshot): void {
-    if (this.#isStopped) return;
+    // The follower waits for a leader with state, to which a witness hands over as soon as it can.
+    if (this.#isStopped || this.#deps.witnesses?.().own !== undefined) return;
     const { to: peer, term, snapshot } = message;
     this.#pauses.get(peer)?.cancel();
     this.#pauses.delete(peer);
@@ -305,6 +321,15 @@ export class SnapshotSender {
   async #open(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
     const { newest } = this.#deps.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
+    const witnesses = this.#deps.witnesses?.();
+    if (witnesses?.isWitness(peer) === true) {
+      if (witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true) {
+        return statelessSource(newest, this.#deps.random);
+      }
+      const reason =
+        "the witness must wait until the new voters have the entries that it would skip";
+      throw new RaftError("unavailable", reason);
+    }
     if (!newest.external) return storedSource(await this.#deps.store.read(newest));
     return new Promise((resolve, reject) => {
       this.#deps.interrupt({

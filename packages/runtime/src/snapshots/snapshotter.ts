@@ -190,8 +190,9 @@ export class Snapshotter {
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
     const keepsNeeded = extent === "some";
+    const compactor = this.#compactor;
     const frees = (end: LogIndex): boolean =>
-      log.frees(keepsNeeded ? this.#compactor.unneededIndex(end) : end);
+      log.frees(compactor.droppableIndex(keepsNeeded ? compactor.unneededIndex(end) : end));
     const newestIndex = store.newest?.snapshot.index ?? none;
     const index = Math.max(newestIndex, this.#point()?.index ?? none);
     if (!frees(index)) return hasDropped;

@@ -43,6 +43,33 @@ export function storedSource(reader: SnapshotReader): SnapshotSource {
   };
 }
 
+/** The id of a snapshot without a state begins with these bytes, so that only a witness takes it. */
+const statelessTag = Uint8Array.of(0x51, 0xf0, 0x0d, 0xef, 0x73, 0x6e, 0x61, 0x70);
+
+/** Whether the snapshot with `id` is one for a witness. */
+export function isStateless(id: Uint8Array): boolean {
+  return statelessTag.every((byte, offset) => id[offset] === byte);
+}
+
+/** A source for a witness, which needs only the members of a snapshot, and the entry that it ends with. */
+export function statelessSource(
+  { snapshot, members }: Pick<SnapshotMetadata, "snapshot" | "members">,
+  random: Random,
+): SnapshotSource {
+  const id = newSnapshotId(random);
+  id.set(statelessTag);
+  const nothing = new Uint8Array(0);
+  return {
+    snapshot,
+    members,
+    id,
+    bytes: 0,
+    checksum: crc32c(nothing),
+    read: () => Promise.resolve(nothing),
+    close: () => Promise.resolve(),
+  };
+}
+
 /**
  * A source for a state that a state machine has pinned. It can be read only from its beginning: going back
  * starts again, and skips what is not needed.

@@ -1,7 +1,6 @@
 import {
   type ConfState,
   type LogIndex,
-  membersOf,
   type NodeId,
   none,
   type RaftError,
@@ -74,7 +73,7 @@ export class CommandGate {
     if (this.#isOpen) return undefined;
     const name = this.#nameOf(command);
     if (name === undefined) return undefined;
-    const members = membersOf(this.#deps.node.confState);
+    const members = this.#deps.members();
     const verdicts = members.map((id) => this.#verdict(id, name));
     if (verdicts.every((verdict) => verdict === "has")) return undefined;
     return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
@@ -93,6 +92,7 @@ export class CommandGate {
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     const { format, migrations } = this.#registry;
     if (format === 1 && migrations.size === 0) return undefined;
+    if (!this.#deps.members().includes(id)) return undefined;
     const answer = this.#survey.answerOf(id);
     if (answer === undefined) return "wait";
     if (answer.formatNewest < format) return voterRefusal(id, `format ${format}`, "Quorate");
@@ -158,7 +158,7 @@ export class CommandGate {
       const { confState } = node;
       const hasAll = (id: NodeId): boolean =>
         [...names].every((name) => this.#verdict(id, name) === "has");
-      this.#open = membersOf(confState).every(hasAll) ? { reports, confState } : undefined;
+      this.#open = this.#deps.members().every(hasAll) ? { reports, confState } : undefined;
     }
     if (!this.#isCurrent) return;
     this.#startIndex ??= node.commitIndex;
@@ -188,8 +188,8 @@ export class CommandGate {
   }
 
   #refusal(name: string): RaftError {
-    const { id: own, confState } = this.#deps.node;
-    const ids = new Set([own, ...membersOf(confState)].sort((a, b) => a - b));
+    const { id: own } = this.#deps.node;
+    const ids = new Set([own, ...this.#deps.members()].sort((a, b) => a - b));
     const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
     const absent = lacking.filter((id) => id !== own && !this.#survey.isConnected(id));
     return lackRefusal(name, lacking, absent, this.#registry.uses.has(name));

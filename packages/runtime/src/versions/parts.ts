@@ -1,3 +1,4 @@
+import { membersOf, type NodeId } from "@quorate/core";
 import type { ReplicaBase } from "../base/resources.ts";
 import type { CallParts } from "../calls/parts.ts";
 import type { PeerCalls } from "../calls/peers.ts";
@@ -6,8 +7,9 @@ import { registryOf } from "./registry.ts";
 
 /** Creates the gate for the commands of typed state. Returns undefined for any other state machine. */
 export function newGate(
-  { options, background }: ReplicaBase,
+  { options, node, background }: ReplicaBase,
   { peers, calls: { proposals } }: { readonly peers: PeerCalls; readonly calls: CallParts },
+  witnesses: () => { isWitness(id: NodeId): boolean },
 ): CommandGate | undefined {
   const { stateMachine, tickMs, callTimeoutMs } = options;
   const registry = registryOf(stateMachine);
@@ -15,6 +17,7 @@ export function newGate(
   return new CommandGate(registry, {
     background,
     tickMs,
+    members: () => membersOf(node.confState).filter((id) => !witnesses().isWitness(id)),
     propose: (command, reply) => proposals.submit(command, callTimeoutMs, {}, reply, reply),
     onChanged: () => proposals.retry(),
     ...peers.deps,

@@ -1,11 +1,4 @@
-import {
-  type LogIndex,
-  membersOf,
-  type NodeId,
-  none,
-  RaftError,
-  type RaftNode,
-} from "@quorate/core";
+import { type LogIndex, type NodeId, none, RaftError, type RaftNode } from "@quorate/core";
 import type { Background, BackgroundTask } from "../api/background.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
@@ -29,6 +22,8 @@ export interface ReporterDeps {
   readonly node: Pick<RaftNode, "id" | "confState" | "appliedIndex">;
   readonly clock: Clock;
   readonly background: Background;
+  /** The members that apply commands. A witness does not, so it agrees to every version. */
+  members(): readonly NodeId[];
   /** Proposes `command`, and calls `reply` once. */
   propose(command: Uint8Array, reply: (result: Applied | RaftError) => void): void;
 }
@@ -66,7 +61,7 @@ export class Reporter {
   run(): void {
     const { node, clock } = this.#deps;
     if (clock.now() < this.#nextAt || node.appliedIndex < this.#nextIndex) return;
-    const members = membersOf(node.confState);
+    const members = this.#deps.members();
     if (!members.includes(node.id)) return;
     const reports = new Map<NodeId, CommandReport | undefined>();
     const answers: PeerAnswer[] = [];

@@ -1,4 +1,4 @@
-import { membersOf, type NodeId } from "@quorate/core";
+import type { NodeId } from "@quorate/core";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
 import { pauseAfter, type ReporterDeps } from "./reporter.ts";
@@ -64,9 +64,9 @@ export class Upgrader {
   }
 
   #members(): FormatStatus["waitsFor"] {
-    const { id: own, confState } = this.#deps.node;
+    const { id: own } = this.#deps.node;
     const newestOf = (id: NodeId): number =>
       (id === own ? this.#registry : this.#survey.answerOf(id))?.formatMax ?? 0;
-    return membersOf(confState).map((id) => ({ id, newest: newestOf(id) }));
+    return this.#deps.members().map((id) => ({ id, newest: newestOf(id) }));
   }
 }

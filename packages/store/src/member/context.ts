@@ -87,6 +87,7 @@ export class MemberContext {
       }),
       answer: async (request) => this.running.answer(request),
       checkVoter: (id) => this.parts?.voters.check(id),
+      witnessRefusal: "the leases of a store need a majority of members that run the store",
       stop: () => {
         this.counters.retire();
         this.watches.stop(this.running.stop());

@@ -1,0 +1,299 @@
+import {
+  type ConfState,
+  decodeConfChange,
+  isJoint,
+  type LogIndex,
+  membersOf,
+  type NodeId,
+  none,
+  RaftError,
+  type Term,
+  type Ticks,
+} from "@quorate/core";
+import { type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
+import type { CoreView } from "../api/core.ts";
+import type { Clock } from "../api/ports.ts";
+import type { WitnessTrouble } from "../api/status.ts";
+import { type CallsDeps, methods } from "../calls/calls.ts";
+import type { RequestId } from "../calls/forwarding.ts";
+import { decodeRoom, encodeDroppable } from "./messages.ts";
+import {
+  droppableIndex,
+  type Holdings,
+  needsWitness,
+  votersLacking,
+  votersWithState,
+} from "./rules.ts";
+
+/** What an entry takes on a disk besides its command, at most: it may have a batch to itself. */
+const entryOverheadBytes = 128;
+
+/** What the leader of a group with a witness works with. */
+export interface KeeperDeps extends Pick<CallsDeps, "forwarding" | "send"> {
+  readonly node: CoreView;
+  readonly clock: Pick<Clock, "now">;
+  readonly electionTimeoutTicks: Ticks;
+  /** Why this kind of group takes no witness; undefined if it does. */
+  readonly refusal: string | undefined;
+  isWitness(id: NodeId): boolean;
+  isConnected(id: NodeId): boolean;
+  /** Whether anything has arrived from `id` within an election timeout. */
+  isHeard(id: NodeId): boolean;
+  /** The size of the committed entries after `index`, in bytes, or slightly more. */
+  committedBytesAfter(index: LogIndex): number;
+  /** The length of all commands that this replica has ever appended. */
+  appendedBytes(): number;
+  /** Commands that have waited for an answer of a witness may go on. */
+  onAnswered(): void;
+}
+
+/** What a member was asked on its present connection, and has answered. */
+interface Member {
+  /** The latest questions that have no answer yet, each with the volume that the member had by then. */
+  asked: readonly { readonly requestId: RequestId; readonly volume: number }[];
+  /** Undefined until the member has answered. */
+  knowsWitnesses: boolean | undefined;
+  /** How many bytes a witness has last offered to take, and the volume of the log at which they are used. */
+  room: { readonly bytes: number; readonly volumeMax: number } | undefined;
+}
+
+/**
+ * Looks after the witnesses of a group, for the leader of one term. It tells them how far they may drop their
+ * logs, keeps commands from filling their disks, and holds back what would leave an entry on too few
+ * machines. `docs/internals/witness.md` gives the reasons.
+ */
+export class WitnessKeeper {
+  readonly term: Term;
+  readonly #deps: KeeperDeps;
+  /** An entry of this term. Whatever an earlier leader has let a witness drop comes before it. */
+  readonly #startIndex: LogIndex;
+  readonly #members = new Map<NodeId, Member>();
+  #ticks: Ticks = 0;
+  /** What the witnesses are told, and what they may be told in the next round. */
+  #toldIndex: LogIndex = none;
+  #nextIndex: LogIndex = none;
+  /** Since when a voter with state has kept that index from growing, and what was committed then. */
+  #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
+  /** The witnesses without which nothing is committed, as of the last tick. */
+  #needed: readonly NodeId[] = [];
+  #refusedAt = -Infinity;
+
+  constructor(deps: KeeperDeps) {
+    this.#deps = deps;
+    this.term = deps.node.term;
+    this.#startIndex = deps.node.lastIndex;
+    this.onTicks(0);
+  }
+
+  /** Whether commands must wait, since they depend on a witness that has yet to say how much room it has. */
+  get holdsCommands(): boolean {
+    if (this.#needed.every((id) => this.#members.get(id)?.room !== undefined)) return false;
+    this.#noteNeeded();
+    return this.#needed.some((id) => this.#members.get(id)?.room === undefined);
+  }
+
+  /** What an operator should know; undefined if all is well. */
+  get trouble(): WitnessTrouble | undefined {
+    const deps = this.#deps;
+    const [id] = this.#witnesses();
+    if (id === undefined) return undefined;
+    const refusal = this.#refusalOf(id)?.reason;
+    if (refusal !== undefined) return { id, refusal };
+    if (this.#stall === undefined) return undefined;
+    const now = deps.clock.now();
+    const { since, index, volume } = this.#stall;
+    const holdings = this.#holdings();
+    const lacking = votersWithState([deps.node.confState], holdings).filter(
+      (voter) => holdings.matchIndexOf(voter) <= index,
+    );
+    const growth = {
+      lacking,
+      forMs: now - since,
+      entryCount: deps.node.commitIndex - index,
+      bytesPerMs: (this.#volume - volume) / Math.max(1, now - since),
+      roomBytes: this.#members.get(id)?.room?.bytes,
+      refusedAgoMs: this.#refusedAt === -Infinity ? undefined : now - this.#refusedAt,
+    };
+    return { id, growth };
+  }
+
+  onTicks(count: Ticks): void {
+    this.#ticks += count;
+    const isRound = this.#ticks >= this.#deps.electionTimeoutTicks;
+    if (isRound) this.#beginRound();
+    this.#noteNeeded();
+    for (const id of membersOf(this.#deps.node.confState)) {
+      if (id === this.#deps.node.id || !this.#deps.isConnected(id)) continue;
+      const isWitness = this.#deps.isWitness(id);
+      if (isWitness && this.#refusalOf(id) !== undefined) continue;
+      const isNew = this.#members.get(id)?.knowsWitnesses === undefined;
+      if (isNew || (isWitness && isRound)) this.#ask(id);
+    }
+  }
+
+  /** A `call-result` frame has arrived, possibly for another part. Throws `malformed`. */
+  onResult(from: NodeId, result: CallResult): void {
+    const member = this.#members.get(from);
+    const question = member?.asked.find(({ requestId }) => requestId === result.requestId);
+    if (member === undefined || question === undefined) return;
+    const bytes = result.ok ? decodeRoom(result.result) : undefined;
+    member.asked = member.asked.filter(({ requestId }) => requestId > result.requestId);
+    member.knowsWitnesses = result.ok;
+    member.room = bytes === undefined ? undefined : { bytes, volumeMax: question.volume + bytes };
+    this.#deps.onAnswered();
+  }
+
+  /** The next process of `id` may be of another version. */
+  onDisconnected(id: NodeId): void {
+    this.#members.delete(id);
+  }
+
+  /** Why a command of `bytes` must not be appended: a witness that the group needs would fill its disk. */
+  checkCommand(bytes: number): RaftError | undefined {
+    for (const id of this.#needed) {
+      const { volumeMax = Infinity } = this.#members.get(id)?.room ?? {};
+      if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;
+      this.#refusedAt = this.#deps.clock.now();
+      const reason =
+        `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
+        "that voter back, replace it, or give the witness more room";
+      return new RaftError("disk_full", reason);
+    }
+    return undefined;
+  }
+
+  /**
+   * Why the voters must not become `voters`. An error with the code `unavailable` may pass by itself, so the
+   * change waits.
+   */
+  checkVoters(voters: readonly NodeId[]): RaftError | undefined {
+    const { node, isWitness } = this.#deps;
+    const { confState, snapshot } = node;
+    const witness = voters.find((id) => isWitness(id));
+    if (witness === undefined) return undefined;
+    const isFirst = !confState.voters.some((id) => isWitness(id));
+    const unknown = (isFirst ? membersOf(confState) : []).find(
+      (id) => id !== node.id && this.#members.get(id)?.knowsWitnesses === undefined,
+    );
+    if (unknown !== undefined) {
+      return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
+    }
+    // The witness may lack whatever it was allowed to drop, and whatever a snapshot has replaced.
+    const index = Math.max(this.#startIndex, this.#toldIndex, snapshot?.index ?? none);
+    const [lacking] = votersLacking(voters, index, this.#holdings());
+    if (lacking === undefined) return undefined;
+    const reason =
+      `node ${lacking} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
+      "leave them on too few machines: let that node catch up, or replace it first";
+    return new RaftError("unavailable", reason);
+  }
+
+  /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
+  checkWitness(id: NodeId): RaftError | undefined {
+    return this.#deps.isWitness(id) ? this.#refusalOf(id) : undefined;
+  }
+
+  /**
+   * Whether the witness `id` may be sent a snapshot that ends at `index`. Usually a majority has committed
+   * those entries without it. But that was a majority of the old voters, if the configuration is joint.
+   */
+  maySkip(id: NodeId, index: LogIndex): boolean {
+    const holdings = this.#holdings();
+    return this.#configurations()
+      .filter((each) => isJoint(each) && each.voters.includes(id))
+      .every(({ voters }) => votersLacking(voters, index, holdings).length === 0);
+  }
+
+  /** A witness is told what held a round ago, so that a new voter that follows closely has as much. */
+  #beginRound(): void {
+    const { node, clock } = this.#deps;
+    const { commitIndex } = node;
+    this.#ticks = 0;
+    // Until then, a change of members that this log lacks may still be committed.
+    if (commitIndex < this.#startIndex) return;
+    const index = droppableIndex(this.#configurations(), commitIndex, this.#holdings());
+    const isStalled = index < commitIndex && index <= this.#nextIndex;
+    const stall = this.#stall ?? { since: clock.now(), index: commitIndex, volume: this.#volume };
+    this.#stall = isStalled ? stall : undefined;
+    this.#toldIndex = Math.max(this.#toldIndex, Math.min(this.#nextIndex, index));
+    this.#nextIndex = index;
+  }
+
+  #noteNeeded(): void {
+    const deps = this.#deps;
+    const { id: own, confState, progress } = deps.node.status();
+    const keepsUp = (id: NodeId): boolean =>
+      id === own ||
+      progress.some((peer) => peer.id === id && peer.kind === "replicate" && deps.isHeard(id));
+    const isNeeded = needsWitness(confState, keepsUp, deps);
+    const witnesses = isNeeded ? this.#witnesses() : [];
+    this.#needed = witnesses.filter((id) => !confState.learners.includes(id) && deps.isHeard(id));
+  }
+
+  #ask(id: NodeId): void {
+    const { forwarding, send, electionTimeoutTicks } = this.#deps;
+    const requestId = forwarding.newRequestId();
+    const member = this.#members.get(id) ?? {
+      asked: [],
+      knowsWitnesses: undefined,
+      room: undefined,
+    };
+    this.#members.set(id, member);
+    // An answer may take several ticks, in which the question is repeated.
+    const question = { requestId, volume: this.#volume - this.#bytesOwedTo(id) };
+    member.asked = [...member.asked, question].slice(-4 * electionTimeoutTicks);
+    const payload = encodeDroppable(this.#toldIndex);
+    const call = { requestId, method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
+    send(id, encodeFrame("call", encodeCall(call)));
+  }
+
+  #refusalOf(id: NodeId): RaftError | undefined {
+    const { node, refusal, isWitness } = this.#deps;
+    const stays = `node ${id} is a witness`;
+    if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
+    // A witness that has entries is needed, whatever version another member has gone back to.
+    if (this.#holdings().matchIndexOf(id) > none && !node.confState.learners.includes(id))
+      return undefined;
+    const older = membersOf(node.confState).find(
+      (other) => !isWitness(other) && this.#members.get(other)?.knowsWitnesses === false,
+    );
+    if (older === undefined) return undefined;
+    const reason = `${stays}, but node ${older} runs a version of Quorate without witnesses: upgrade it first`;
+    return new RaftError("invalid_change", reason);
+  }
+
+  #witnesses(): NodeId[] {
+    const { node, isWitness } = this.#deps;
+    return membersOf(node.confState).filter((id) => isWitness(id));
+  }
+
+  /** The applied configuration, and those that the changes later in the log lead to. */
+  #configurations(): ConfState[] {
+    const { node } = this.#deps;
+    const from = Math.max(node.appliedIndex + 1, node.firstIndex);
+    const changes = node.entries(from, node.lastIndex).filter(({ kind }) => kind === "conf-change");
+    return [node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])];
+  }
+
+  #holdings(): Holdings {
+    const { id: own, persistedIndex, progress } = this.#deps.node.status();
+    return {
+      isWitness: this.#deps.isWitness,
+      matchIndexOf: (id) =>
+        id === own ? persistedIndex : (progress.find((peer) => peer.id === id)?.matchIndex ?? none),
+    };
+  }
+
+  /** A count of bytes that grows by what each new entry takes on a disk. */
+  get #volume(): number {
+    return this.#deps.appendedBytes() + entryOverheadBytes * this.#deps.node.lastIndex;
+  }
+
+  /** What the entries that `id` has yet to acknowledge will take on its disk, at most. */
+  #bytesOwedTo(id: NodeId): number {
+    const { firstIndex, last, uncommittedBytes } = this.#deps.node.status();
+    const index = Math.max(this.#holdings().matchIndexOf(id), firstIndex - 1);
+    const overheadBytes = entryOverheadBytes * (last.index - index);
+    return this.#deps.committedBytesAfter(index) + uncommittedBytes + overheadBytes;
+  }
+}

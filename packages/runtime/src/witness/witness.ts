@@ -1,0 +1,152 @@
+import {
+  isUpToDate,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  none,
+  orElse,
+  RaftError,
+  type Ticks,
+} from "@quorate/core";
+import type { Call } from "@quorate/wire";
+import type { CoreOf } from "../api/core.ts";
+import type { Disk } from "../api/ports.ts";
+import { encodeReply } from "../calls/calls.ts";
+import { decodeDroppable, encodeRoom } from "./messages.ts";
+
+/** After this many election timeouts without a leader, every voter with state has had its chance. */
+const patienceTimeouts = 2;
+
+/** A witness stops leading once no voter has come closer for this many election timeouts. */
+const fruitlessTimeouts = 10;
+
+/**
+ * The share of the free space that a leader may use before the next answer. The rest allows for the headers
+ * of batches, and for the next segment.
+ */
+const offeredShare = 1 / 2;
+
+/** The options that a witness needs. */
+export interface WitnessLimits {
+  readonly disk: Pick<Disk, "freeBytes">;
+  readonly electionTimeoutTicks: Ticks;
+  readonly reserveBytes: number;
+}
+
+/** What a witness works with. */
+export interface WitnessDeps {
+  readonly node: CoreOf<"witness">;
+  isDiskFull(): boolean;
+  /** More of the log may be dropped. */
+  compact(): void;
+  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+  /** Runs `work`, which the disk delayed, as a separate event. */
+  resume(work: () => void): void;
+}
+
+/**
+ * What a replica does differently because it is a witness. To Raft it is an ordinary voter. But it drops only
+ * the entries that its leader allows, and it leads only to give a voter with state what that lacks.
+ */
+export class Witness {
+  readonly #limits: WitnessLimits;
+  readonly #deps: WitnessDeps;
+  #droppableIndex: LogIndex = none;
+  /** Whether a leader has called. One that does not know witnesses never does. */
+  #isAdmitted = false;
+  #isMeasuring = false;
+  #leaderlessTicks: Ticks = 0;
+  /** Whether a candidate with a shorter log has asked, since this node last had a leader. */
+  #hasRefused = false;
+  /** While this node leads: how much its followers have in sum, and for how long that has not grown. */
+  #progress = { sum: 0, idleTicks: 0 };
+
+  constructor(limits: WitnessLimits, deps: WitnessDeps) {
+    this.#limits = limits;
+    this.#deps = deps;
+  }
+
+  /** The index up to which the log may be dropped. It is not stored, so a restart drops nothing. */
+  get droppableIndex(): LogIndex {
+    return this.#droppableIndex;
+  }
+
+  /** Whether this node takes entries and snapshots. An empty one waits for a leader that knows its rules. */
+  get takesEntries(): boolean {
+    return this.#isAdmitted || this.#deps.node.lastIndex > none;
+  }
+
+  /** Whether `message`, which has arrived, must not reach the core. */
+  ignores({ kind }: Message): boolean {
+    return kind === "timeout-now" || (kind === "append-entries" && !this.takesEntries);
+  }
+
+  /** Whether `message` must not leave: it would begin a campaign that a voter with state should win. */
+  withholds({ kind }: Message): boolean {
+    if (kind !== "pre-vote") return false;
+    const hasWaited = this.#leaderlessTicks >= patienceTimeouts * this.#limits.electionTimeoutTicks;
+    return this.#deps.node.lastIndex === none || !(hasWaited || this.#hasRefused);
+  }
+
+  /** The core has taken `message`. */
+  onMessage(message: Message): void {
+    const { node } = this.#deps;
+    if (node.leader !== none) {
+      if (message.from === node.leader) [this.#leaderlessTicks, this.#hasRefused] = [0, false];
+    } else if (message.kind === "pre-vote" || message.kind === "request-vote") {
+      if (isUpToDate(message.last, node.status().last)) return;
+      this.#hasRefused = true;
+      // Another campaign would cut short the one that waits for its votes.
+      if (node.role !== "candidate") node.campaign();
+    }
+  }
+
+  onTicks(count: Ticks): void {
+    const { node } = this.#deps;
+    if (node.role !== "leader") {
+      this.#leaderlessTicks += count;
+      this.#progress = { sum: 0, idleTicks: 0 };
+      return;
+    }
+    [this.#leaderlessTicks, this.#hasRefused] = [0, false];
+    const sum = node.status().progress.reduce((total, peer) => total + peer.matchIndex, 0);
+    const idleTicks = sum > this.#progress.sum ? 0 : this.#progress.idleTicks + count;
+    this.#progress = { sum, idleTicks };
+    if (idleTicks >= fruitlessTimeouts * this.#limits.electionTimeoutTicks) node.stepDown();
+  }
+
+  /** Why a command or a change of members that another member has sent here is not taken. */
+  refusal(): RaftError {
+    const { id, role, leader } = this.#deps.node;
+    if (role !== "leader") {
+      return new RaftError("not_leader", `node ${id} is not the leader`, { leader });
+    }
+    const reason = `node ${id} is a witness, and leads only until a voter with state has caught up`;
+    return new RaftError("transferring", reason);
+  }
+
+  /** The leader says how far the log may be dropped, and asks how much room is left. Throws `malformed`. */
+  onCall(from: NodeId, { requestId, payload, term }: Call): void {
+    const deps = this.#deps;
+    if (from !== deps.node.leader || term !== deps.node.term) return;
+    this.#isAdmitted = true;
+    const index = decodeDroppable(payload);
+    const freesMore = this.#droppableIndex < Math.min(index, deps.node.snapshot?.index ?? none);
+    this.#droppableIndex = Math.max(this.#droppableIndex, index);
+    if (freesMore) deps.compact();
+    if (!this.#isMeasuring) void this.#answer(from, requestId);
+  }
+
+  async #answer(leader: NodeId, requestId: number): Promise<void> {
+    const deps = this.#deps;
+    const { disk, reserveBytes } = this.#limits;
+    this.#isMeasuring = true;
+    const freeBytes = (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
+    this.#isMeasuring = false;
+    deps.resume(() => {
+      const offered = deps.isDiskFull() ? 0 : Math.floor(offeredShare * freeBytes - reserveBytes);
+      const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
+      deps.send(leader, encodeReply(requestId, encodeRoom(bytes)));
+    });
+  }
+}
