@@ -91,7 +91,7 @@ export interface DigestStatus {
   readonly unknown: readonly NodeId[];
 }
 
-/** What is wrong with the witness `id`. @internal */
+/** What is wrong with the witness `id`. */
 export interface WitnessTrouble {
   readonly id: NodeId;
   /** Why the group does not take it. */
