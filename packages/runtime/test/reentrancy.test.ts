@@ -70,3 +70,15 @@ test("a state machine that closes its replica while it applies leaves nothing ru
   expect(call.code).toBe("stopped");
   await cluster.close();
 });
+
+test("all listeners hear that a leader has closed after they have heard that it leads", async () => {
+  const cluster = new Cluster(1);
+  const { replica } = await cluster.start(1);
+  const roles: string[] = [];
+  replica.subscribe((event) => {
+    if (event.kind === "role-changed" && event.role === "leader") void replica.close();
+  });
+  replica.subscribe((event) => void (event.kind === "role-changed" && roles.push(event.role)));
+  await cluster.until(() => replica.status().state === "closed");
+  expect(roles.slice(-2)).toEqual(["leader", "follower"]);
+});

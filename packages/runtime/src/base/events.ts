@@ -47,6 +47,8 @@ export class Events {
   readonly #listeners = new Set<(event: ReplicaEvent) => void>();
   /** The recent refusals, by member; `none` stands for all other nodes. */
   readonly #refusals: Alerts<NodeId>;
+  /** The events that are being told. One that a listener causes waits, so that all hear the same order. */
+  #due: ReplicaEvent[] | undefined;
   readonly #counts = new Map<ReplicaEvent["kind"], number>();
 
   /** `isMember` distinguishes members from others, who may use any id. `warn` gets what listeners throw. */
@@ -83,6 +85,13 @@ export class Events {
   /** Calls all subscribers. Without `warn`, what one throws surfaces separately, outside the replica. */
   emit(event: ReplicaEvent): void {
     this.#counts.set(event.kind, this.countOf(event.kind) + 1);
+    if (this.#due !== undefined) return void this.#due.push(event);
+    this.#due = [event];
+    for (const next of this.#due) this.#tell(next);
+    this.#due = undefined;
+  }
+
+  #tell(event: ReplicaEvent): void {
     for (const listener of [...this.#listeners]) {
       try {
         listener(event);

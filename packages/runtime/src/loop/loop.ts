@@ -372,6 +372,7 @@ export class ReplicaLoop {
   }
 
   #onDiskState(kind: "full" | "running"): void {
+    if (isOver(this.#state)) return;
     this.#state = { kind };
     this.rooms.base.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
     this.#ticks.idleGroup?.stir();
@@ -454,6 +455,7 @@ export class ReplicaLoop {
 
   close(): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
+    if (isOver(this.#state)) return this.#close();
     const shutdown = this.rooms.leadership.shutdown.begin(this.#options.handOverTimeoutMs);
     if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#close()));
     return this.#close();
@@ -461,6 +463,8 @@ export class ReplicaLoop {
 
   async #close(): Promise<void> {
     this.#end({ kind: "closed" });
+    // A companion that closes its replica while it is being stopped comes here before `#end` has returned.
+    if (this.#closing === undefined) await Promise.resolve();
     await this.#closing;
   }
 
