@@ -118,26 +118,34 @@ describe("the log of a witness", () => {
     expect(finding?.message).toMatch(/that node 2 would need.* MiB left, which last \d+/);
   });
 
-  test("leaves room to remove a dead voter, since commands are refused first", async () => {
-    const disk = new MemoryDisk({ capacityBytes: 200_000 });
-    const { cluster, leader, other, witness } = await witnessed(3, {}, disk);
-    cluster.kill(other.id);
-    const { lastIndex } = other.raft;
-    await cluster.run(2000);
-    const codes = new Set<string>();
-    for (let round = 0; round < 30; round++) {
-      const calls = Array.from({ length: 20 }, () => cluster.propose(leader, ".".repeat(1000)));
-      await cluster.untilSettled(calls);
-      for (const { code } of calls) codes.add(code);
-      await cluster.run(500);
-    }
-    expect(codes).toEqual(new Set(["resolved", "disk_full"]));
-    expect(witness.raft.firstIndex).toBeLessThanOrEqual(lastIndex + 1);
-    expect(findingsOf(leader)[0]).toMatchObject({ code: "witness_log_grows", severity: "error" });
-    await cluster.done(leader.replica.members.remove(other.id));
-    await cluster.run(4000);
-    await cluster.write(leader, ".".repeat(1000));
-  });
+  test.for(["is dead", "has a stuck disk"])(
+    "leaves room to remove a voter that %s, since commands are refused first",
+    async (fault) => {
+      const disk = new MemoryDisk({ capacityBytes: 200_000 });
+      const { cluster, leader, other, witness } = await witnessed(
+        3,
+        { snapshotEveryCount: 100_000 },
+        disk,
+      );
+      if (fault === "is dead") cluster.kill(other.id);
+      else other.disk.holdsSyncs = true;
+      const { lastIndex } = other.raft;
+      await cluster.run(2000);
+      const codes = new Set<string>();
+      for (let round = 0; round < 30; round++) {
+        const calls = Array.from({ length: 20 }, () => cluster.propose(leader, ".".repeat(1000)));
+        await cluster.untilSettled(calls);
+        for (const { code } of calls) codes.add(code);
+        await cluster.run(500);
+      }
+      expect(codes).toEqual(new Set(["resolved", "disk_full"]));
+      expect(witness.raft.firstIndex).toBeLessThanOrEqual(lastIndex + 1);
+      expect(findingsOf(leader)[0]).toMatchObject({ code: "witness_log_grows", severity: "error" });
+      await cluster.done(leader.replica.members.remove(other.id));
+      await cluster.run(4000);
+      await cluster.write(leader, ".".repeat(1000));
+    },
+  );
 
   test("is not cut when other files fill its disk", async () => {
     const { cluster, leader, other, witness } = await witnessed();
@@ -243,6 +251,7 @@ describe("a witness and snapshots", () => {
     expect(back.events.filter(({ kind }) => kind === "snapshot-received")).toMatchObject([
       { bytes: 0 },
     ]);
+    expect(back.rooms.base.store.newest?.external).toBe(true);
   });
 
   test("it sends none to a member that is behind its log", async () => {
@@ -310,6 +319,18 @@ describe("changes of members", () => {
     expect(await cluster.read(fresh)).toHaveLength(60);
     await cluster.run(4000);
     expect(witness.raft.lastIndex - witness.raft.firstIndex).toBeLessThan(20);
+  });
+
+  test("the first witness replaces a member that is lost for good", async () => {
+    const cluster = newCluster(3, eager);
+    for (const id of [1, 2, 3]) await startMember(cluster, id, { leadsFirst: id === 1 });
+    await cluster.untilLed();
+    cluster.kill(3);
+    await startWitness(cluster, 4, joining);
+    const view = await cluster.done(
+      cluster.leader.replica.members.replace(3, { id: 4, address: "" }),
+    );
+    expect(view.confState.voters).toEqual([1, 2, 4]);
   });
 
   test("a voter with state must stay, and the plan warns if it is the only one", async () => {

@@ -229,7 +229,7 @@ export class SnapshotReceiver {
     const beganAt = clock.now();
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
-    const metadata = { snapshot, members: members.slice(), id, external: false };
+    const metadata = { snapshot, members: members.slice(), id, external: isStateless(id) };
     const download = new IncomingSnapshot(store, metadata, bytes, {
       windowBytes: this.#options.snapshotWindowBytes,
       onOpened: () => this.#answerMore(incoming),

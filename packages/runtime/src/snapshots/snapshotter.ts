@@ -310,7 +310,8 @@ export class Snapshotter {
     const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
     const isJoining = confState.voters.length === 0;
     if (isRestoring || isJoining || stateMachine.snapshots === undefined) return undefined;
-    if (stateMachine.snapshots.kind === "memory") return node.snapshotPoint();
+    const isWitness = this.#deps.witnesses?.().own !== undefined;
+    if (stateMachine.snapshots.kind === "memory" || isWitness) return node.snapshotPoint();
     const { term, index } = this.#lastCommand;
     return confIndex <= index ? { term, index, confState } : undefined;
   }

@@ -72,6 +72,9 @@ export class WitnessKeeper {
   /** What the witnesses are told, and what they may be told in the next round. */
   #toldIndex: LogIndex = none;
   #nextIndex: LogIndex = none;
+  /** What was committed when this round began, and when the one before did. A sound voter has the latter. */
+  #roundIndex: LogIndex = none;
+  #dueIndex: LogIndex = none;
   /** Since when a voter with state has kept that index from growing, and what was committed then. */
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
   /** The witnesses without which nothing is committed, as of the last tick. */
@@ -122,13 +125,8 @@ export class WitnessKeeper {
     const isRound = this.#ticks >= this.#deps.electionTimeoutTicks;
     if (isRound) this.#beginRound();
     this.#noteNeeded();
-    for (const id of membersOf(this.#deps.node.confState)) {
-      if (id === this.#deps.node.id || !this.#deps.isConnected(id)) continue;
-      const isWitness = this.#deps.isWitness(id);
-      if (isWitness && this.#refusalOf(id) !== undefined) continue;
-      const isNew = this.#members.get(id)?.knowsWitnesses === undefined;
-      if (isNew || (isWitness && isRound)) this.#ask(id);
-    }
+    this.#askOthers();
+    this.#askWitnesses(isRound);
   }
 
   /** A `call-result` frame has arrived, possibly for another part. Throws `malformed`. */
@@ -140,6 +138,7 @@ export class WitnessKeeper {
     member.asked = member.asked.filter(({ requestId }) => requestId > result.requestId);
     member.knowsWitnesses = result.ok;
     member.room = bytes === undefined ? undefined : { bytes, volumeMax: question.volume + bytes };
+    if (!this.#deps.isWitness(from)) this.#askWitnesses(false);
     this.#deps.onAnswered();
   }
 
@@ -172,7 +171,7 @@ export class WitnessKeeper {
     const witness = voters.find((id) => isWitness(id));
     if (witness === undefined) return undefined;
     const isFirst = !confState.voters.some((id) => isWitness(id));
-    const unknown = (isFirst ? membersOf(confState) : []).find(
+    const unknown = (isFirst ? voters : []).find(
       (id) => id !== node.id && this.#members.get(id)?.knowsWitnesses === undefined,
     );
     if (unknown !== undefined) {
@@ -209,6 +208,7 @@ export class WitnessKeeper {
     const { node, clock } = this.#deps;
     const { commitIndex } = node;
     this.#ticks = 0;
+    [this.#dueIndex, this.#roundIndex] = [this.#roundIndex, commitIndex];
     // Until then, a change of members that this log lacks may still be committed.
     if (commitIndex < this.#startIndex) return;
     const index = droppableIndex(this.#configurations(), commitIndex, this.#holdings());
@@ -224,10 +224,38 @@ export class WitnessKeeper {
     const { id: own, confState, progress } = deps.node.status();
     const keepsUp = (id: NodeId): boolean =>
       id === own ||
-      progress.some((peer) => peer.id === id && peer.kind === "replicate" && deps.isHeard(id));
+      (deps.isHeard(id) &&
+        progress.some(
+          (peer) =>
+            peer.id === id && peer.kind === "replicate" && peer.matchIndex >= this.#dueIndex,
+        ));
     const isNeeded = needsWitness(confState, keepsUp, deps);
     const witnesses = isNeeded ? this.#witnesses() : [];
     this.#needed = witnesses.filter((id) => !confState.learners.includes(id) && deps.isHeard(id));
+  }
+
+  /** The connected members that have yet to answer on this connection. */
+  #unanswered(): NodeId[] {
+    const { node, isConnected } = this.#deps;
+    return membersOf(node.confState).filter(
+      (id) =>
+        id !== node.id && isConnected(id) && this.#members.get(id)?.knowsWitnesses === undefined,
+    );
+  }
+
+  #askOthers(): void {
+    for (const id of this.#unanswered()) if (!this.#deps.isWitness(id)) this.#ask(id);
+  }
+
+  /** The first call admits an empty witness, so for a round it waits for the answers of the others. */
+  #askWitnesses(isRound: boolean): void {
+    const { isWitness, isConnected, isHeard } = this.#deps;
+    const unanswered = this.#unanswered();
+    const mustWait = unanswered.some((id) => !isWitness(id) && isHeard(id));
+    for (const id of this.#witnesses()) {
+      const isDue = unanswered.includes(id) ? !mustWait || this.#roundIndex > none : isRound;
+      if (isDue && isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
+    }
   }
 
   #ask(id: NodeId): void {

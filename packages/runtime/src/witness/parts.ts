@@ -73,11 +73,13 @@ export class WitnessParts {
   }
 }
 
-function newWitness({ options, node, loop }: Base, { snapshots, peers }: Earlier): Witness {
+function newWitness({ options, node, log, loop }: Base, { snapshots, peers }: Earlier): Witness {
   return new Witness(options, {
     node,
     isDiskFull: loop.isDiskFull,
     compact: () => snapshots.snapshotter.compact(),
+    freeSpace: () => snapshots.snapshotter.freeSpace("all"),
+    logBytes: () => log.bytes,
     send: (to, chunks) => peers.deps.send(to, chunks),
     resume: loop.resume,
   });

@@ -39,6 +39,10 @@ export interface WitnessDeps {
   isDiskFull(): boolean;
   /** More of the log may be dropped. */
   compact(): void;
+  /** Drops all of the log that may be dropped, with a snapshot if that needs one. Never rejects. */
+  freeSpace(): Promise<unknown>;
+  /** The size of the log on the disk, in bytes. */
+  logBytes(): number;
   send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
   /** Runs `work`, which the disk delayed, as a separate event. */
   resume(work: () => void): void;
@@ -141,7 +145,14 @@ export class Witness {
     const deps = this.#deps;
     const { disk, reserveBytes } = this.#limits;
     this.#isMeasuring = true;
-    const freeBytes = (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
+    const measure = async (): Promise<number> =>
+      (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
+    let freeBytes = await measure();
+    // No snapshot would become due while the leader refuses commands.
+    if (offeredShare * freeBytes - reserveBytes < deps.logBytes()) {
+      await deps.freeSpace();
+      freeBytes = await measure();
+    }
     this.#isMeasuring = false;
     deps.resume(() => {
       const offered = deps.isDiskFull() ? 0 : Math.floor(offeredShare * freeBytes - reserveBytes);
