@@ -243,7 +243,7 @@ export const writeMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: proposals,
+        file: "packages/runtime/src/calls/outcomes.ts",
         find: '  "closed",\n]);',
         replace: '  "closed",\n  "leadership_lost",\n  "deadline_exceeded",\n  "stopped",\n]);',
       },

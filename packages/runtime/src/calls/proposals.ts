@@ -20,6 +20,7 @@ import {
   sizeHint,
   waiting,
 } from "./proposal.ts";
+import { losses, type Outcomes, retryable, tally } from "./outcomes.ts";
 import { type IsSameAttempt, noteOwnResults } from "./own-results.ts";
 import { WaitingProposals } from "./waiting.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
@@ -61,27 +62,10 @@ export interface ProposalsDeps extends CommandCopiesDeps {
   readonly monitor?: ProposalMonitor<Proposal> | undefined;
 }
 
-/** The codes that mean that another node, or the same one a little later, may accept the command. */
-const retryable: ReadonlySet<string> = new Set([
-  "not_leader",
-  "leader_not_ready",
-  "transferring",
-  "disk_full",
-  // The leader ended while the command waited there. This replica is not closed.
-  "closed",
-]);
-
-/** The codes with which a leader reports that it has accepted a command, and has lost it with its office. */
-const losses: ReadonlySet<string> = new Set(["leadership_lost", "superseded", "stopped"]);
-
 /** The commands that were accepted and have not settled. */
 export class Proposals {
   /** The outcomes of the commands of this replica's own users. A repeated one has one for each attempt. */
-  readonly outcomes: { applied: number; notApplied: number; unknown: number } = {
-    applied: 0,
-    notApplied: 0,
-    unknown: 0,
-  };
+  readonly outcomes: Outcomes = { applied: 0, notApplied: 0, unknown: 0 };
   /** The length of all commands that this replica has appended. */
   appendedBytes = 0;
   readonly #deps: ProposalsDeps;
@@ -281,7 +265,7 @@ export class Proposals {
     origin: NodeId,
   ): Proposal | undefined {
     if (own instanceof RaftError) {
-      if (origin === none) this.#tally(own);
+      if (origin === none) tally(this.outcomes, own);
       reject(own);
       return undefined;
     }
@@ -330,7 +314,7 @@ export class Proposals {
     if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
     if (proposal.onRepeat === undefined) return this.#settle(proposal, loss);
     proposal.mayHaveApplied ||= loss.outcome === "unknown";
-    this.#tally(loss);
+    tally(this.outcomes, loss);
     proposal.onRepeat(loss);
     this.#takeBack(proposal);
   }
@@ -481,16 +465,10 @@ export class Proposals {
     proposal.deadline?.leave();
     this.#deps.monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
-    if (!proposal.remote) this.#tally(result);
+    if (!proposal.remote) tally(this.outcomes, result);
     if (result instanceof RaftError) return proposal.reject(result);
     this.#waiting.onApplied(proposal);
     proposal.resolve(result);
-  }
-
-  #tally(result: Applied | RaftError): void {
-    if (!(result instanceof RaftError)) this.outcomes.applied++;
-    else if (result.outcome === "not-applied") this.outcomes.notApplied++;
-    else this.outcomes.unknown++;
   }
 
   /** Removes a proposal from the table for its current state. */
