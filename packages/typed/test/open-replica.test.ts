@@ -96,3 +96,18 @@ test("typed state keeps no commands, but says so only where no program can wrap 
   data.fill(0xdd);
   expect(machine.query(files.calls.all().query)).toEqual([Uint8Array.of(1, 2)]);
 });
+
+test("a copy of a typed machine with other snapshots is refused, and the advice works", async () => {
+  const platform = { clock: new ManualClock(), isDevelopment: false, findImpurity, warn() {} };
+  const machine = replicatedOn(platform, { initial: () => ({}), commands: {} }).newStateMachine();
+  const snapshots = { kind: "memory", save: () => [Uint8Array.of(7)], async restore() {} } as const;
+  await expect(groupWith({ stateMachine: { ...machine, snapshots } }).start(1)).rejects.toThrow(
+    "write Object.assign(machine, { snapshots }) instead",
+  );
+  const group = groupWith({ stateMachine: Object.assign(machine, { snapshots }) });
+  const { replica } = await group.start(1);
+  await group.untilLed();
+  // Only a replica that has the registry of commands knows a format.
+  expect(replica.status().format).toBeDefined();
+  expect(await group.done(replica.snapshot())).toMatchObject({ bytes: 1 });
+});

@@ -39,7 +39,12 @@ export function checkStateMachine<Query, Answer>(
   machine: Partial<StateMachine<Query, Answer>> | null | undefined,
 ): void {
   if (typeof machine?.apply !== "function" || typeof machine.query !== "function") {
-    refuse("stateMachine must be an object with apply and query");
+    const advice =
+      machine?.snapshots === undefined
+        ? ""
+        : ". A copy such as { ...machine, snapshots } loses the methods of typed state and of any " +
+          "class: write Object.assign(machine, { snapshots }) instead";
+    refuse(`stateMachine must be an object with apply and query${advice}`);
   }
   const { snapshots } = machine;
   if (snapshots !== undefined && !["memory", "durable"].includes(snapshots?.kind)) {
