@@ -29,6 +29,16 @@ test("createLog writes one JSON object for each line", () => {
   expect(Object.keys(lines[0] as object)).toContain("time");
 });
 
+test("replicaLogger does not warn that a leader which stops knows no leader", () => {
+  const stop: readonly ReplicaEvent[] = [
+    { kind: "role-changed", term: 3, role: "follower", reason: "shutting-down" },
+    { kind: "leader-changed", term: 3, leader: 0 },
+  ];
+  expect(logged("json", "warn", stop)).toEqual([]);
+  // An instance goes on with another replica.
+  expect(logged("json", "warn", [...stop, ...election])).toHaveLength(1);
+});
+
 test("createLog writes lines for people", () => {
   const lines = logged("pretty", "info", election);
   expect(lines[2]).toMatch(/^\d\d:\d\d:\d\d\.\d{3} info {2}node 7 leads node=7 leader=7 term=5\n$/);

@@ -23,16 +23,20 @@ const refusalAlerts: AlertOptions = { keyCountMax: 1024, whenFull: "forget-idles
  */
 export function replicaLogger(replicaLog: Logger): (event: ToldEvent) => void {
   const refused = new Alerts(refusalAlerts);
+  let isStopping = false;
   return (event) => {
     const log = replicaLog.child({ event: event.kind });
     switch (event.kind) {
       case "leader-changed": {
         const { leader, term } = event;
-        if (leader === none) log.warn({ term }, "no leader");
-        else log.info({ leader, term }, `node ${leader} leads`);
+        if (leader !== none) log.info({ leader, term }, `node ${leader} leads`);
+        else if (!isStopping) log.warn({ term }, "no leader");
+        isStopping = false;
         return;
       }
       case "role-changed":
+        // A leader that stops reports next that it knows no leader, which is no reason to warn.
+        isStopping = event.reason === "shutting-down";
         logRole(log, event);
         return;
       case "peer-connected":
