@@ -12,6 +12,7 @@ import {
 } from "@quorate/store";
 import { describe, expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { stoppedIn } from "../../runtime/test/leader-runs.ts";
 import { Stores } from "../../store/test/instances.ts";
 import { Group } from "./linked-group.ts";
 import { type LinkedStore, openLinked, platformOf } from "./linked-stores.ts";
@@ -278,7 +279,7 @@ describe("the end of a member", () => {
     connection.fail(error);
     expect(await put).toMatchObject({ code: "stopped", outcome: "unknown" });
     expect([events, log]).toEqual([
-      [{ kind: "failed", error }],
+      [...stoppedIn(1), { kind: "failed", error }],
       ["lock", String(error), "released"],
     ]);
     expect(replica.status()).toMatchObject({

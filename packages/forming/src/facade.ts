@@ -25,6 +25,7 @@ import {
   setLife,
   type SnapshotTaken,
   WaitQueue,
+  withoutLeadership,
 } from "@quorate/runtime";
 import { Gate } from "./lease/gate.ts";
 import { LedTerms } from "./led-terms.ts";
@@ -140,7 +141,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     const inner = this.#current.replica.status();
     const status = Object.assign(inner, this.#links?.of(inner), { forming: this.#deps.forming() });
     if (this.#failure !== undefined) {
-      return { ...status, state: "failed", failure: this.#failure.message };
+      return { ...withoutLeadership(status), state: "failed", failure: this.#failure.message };
     }
     if (status.state !== "closed" && status.state !== "removed") return status;
     if (this.#isOver) return { ...status, state: "closed" };

@@ -1,5 +1,5 @@
 import type { RaftError, Term } from "@quorate/core";
-import { checkTerm, type LibraryHost } from "@quorate/runtime";
+import { checkTerm, type LibraryHost, notLeaderOf } from "@quorate/runtime";
 
 /** An instance remembers this many terms. Work from before so many leaderships has long ended. */
 const termCountMax = 1024;
@@ -29,11 +29,10 @@ export class LedTerms {
     isRejoining: boolean,
     ifTerm: Term,
   ): RaftError | undefined {
-    const { id, role, term, leader } = link.node;
-    const isRepeated = term === ifTerm && this.#earlier.includes(ifTerm);
+    const { node } = link;
+    const isRepeated = node.term === ifTerm && this.#earlier.includes(ifTerm);
     // The work of this leadership could never succeed. An election gives the next one a number of its own.
     if (isRepeated) link.stepDown?.();
-    const mayLead = !isRepeated && !isRejoining;
-    return checkTerm({ id, role: mayLead ? role : "follower", term, leader }, ifTerm);
+    return isRepeated || isRejoining ? notLeaderOf(node, ifTerm) : checkTerm(node, ifTerm);
   }
 }

@@ -22,6 +22,8 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
   readonly asked: NodeId[] = [];
   readonly down: Set<NodeId> = new Set();
   fate: Fate = "answered";
+  /** See `GroupPlace`. */
+  isProvisional = false;
   /** Begins when a host has answered, before the caller knows. */
   onAnswered: (() => Promise<void>) | undefined;
   readonly #copies = new Map<NodeId, Replica<Query, Answer>>();
@@ -77,6 +79,17 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
     await this.stop(...copies.map(({ id }) => id));
   }
 
+  /** Keeps the copy on `host` from its router until the returned function is called. */
+  hide(host: NodeId): () => void {
+    const copy = this.copy(host);
+    this.#copies.delete(host);
+    this.#tell();
+    return () => {
+      this.#copies.set(host, copy);
+      this.#tell();
+    };
+  }
+
   copy(host: NodeId): Replica<Query, Answer> {
     const copy = this.#copies.get(host);
     assert(copy !== undefined, "the host has a copy");
@@ -95,6 +108,7 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
 
   #addRouter(host: NodeId): void {
     const copies = this.#copies;
+    const isProvisional = (): boolean => this.isProvisional;
     const place: GroupPlace = {
       id: 7,
       name: "carts/3",
@@ -103,6 +117,9 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
       },
       get copy() {
         return copies.get(host);
+      },
+      get isProvisional() {
+        return isProvisional();
       },
       onChange: (listener) => {
         this.#listeners.add(listener);

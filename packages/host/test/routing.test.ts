@@ -224,7 +224,7 @@ test("a handle outlasts the failure of its copy, and ends with its group", async
   handle.subscribe((event) => events.push("role" in event ? event.role : event.kind));
   await group.done(endOf(handle.propose(Uint8Array.of(9))));
   expect(group.copy(3).status().state).toBe("failed");
-  expect(events).toEqual(["follower"]);
+  expect(events).toEqual(["follower", "leader-changed"]);
   expect((await group.done(handle.read("count"))).answer).toMatchObject({ count: 1 });
 
   await group.drop(1, 2, 3);

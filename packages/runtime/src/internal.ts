@@ -79,10 +79,11 @@ export {
 export { Events, isPassive, passive } from "./base/events.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
+export { lastEventsOfLeader } from "./observe/role-monitor.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
 export { bytesOf } from "./options/bytes.ts";
 export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
-export { checkCallOptions, checkTerm, type ProposalOptions } from "./options/call.ts";
+export { checkCallOptions, checkTerm, notLeaderOf, type ProposalOptions } from "./options/call.ts";
 export { refuse, within } from "./options/check.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";
 export { readDemandOf } from "./options/read.ts";

@@ -9,6 +9,7 @@ import {
   startHost,
   type StartOptions,
   startReplica,
+  whileLeader,
 } from "@quorate/node";
 import {
   type CompanionHost,
@@ -100,6 +101,10 @@ function sceneOf(trial: Trial, replica: Replica<unknown, unknown>): Scene {
   return {
     async act() {
       if (trial.name === "query") return replica.read("");
+      if (trial.name === "whileLeader") {
+        const work = trial.listener("whileLeader");
+        return trial.own({ close: trial.as("registration", () => whileLeader(replica, work)) });
+      }
       await replica.propose("a");
       return ["save", "appliedIndex", "subscribe"].includes(trial.name) && replica.snapshot();
     },

@@ -75,6 +75,7 @@ const stages: Record<string, readonly Stage[]> = {
   groups: [restartedHost],
   stateMachine: [restartedHost],
   subscribe: [replica, hosted, member, thread, instance],
+  whileLeader: [replica, hosted],
   observer: [replica, hosted, member, thread],
   onRefused: [refusal],
   onFlightRecord: [brokenReplica],
@@ -121,6 +122,7 @@ async function waits(run: Run): Promise<void> {
 const outcomes: Record<string, (run: Run) => Promise<void>> = {
   "Nothing waits": goesOn,
   "Only that job waits": goesOn,
+  "Only its next run waits": goesOn,
   "The call waits": waits,
   "The start waits": waits,
   "The snapshot waits": waits,

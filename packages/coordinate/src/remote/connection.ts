@@ -5,6 +5,8 @@ import {
   commandBytesDefault,
   Events,
   InstanceLife,
+  lastEventsOfLeader,
+  type ReplicaStatus,
 } from "@quorate/runtime";
 import { Activities, type Activity, blankAdmin, StoreMember } from "@quorate/store";
 import type { RunningMember } from "../assembly/store.ts";
@@ -70,6 +72,8 @@ export class MemberConnection<Request> {
   readonly #exitCalls: Record<ExitStage, Set<() => void>> = { work: new Set(), leases: new Set() };
   #outline: Outline = { id: none, memberCount: 0, life: undefined, isHeldBack: false };
   #admin = blankAdmin;
+  /** The role that the member has last reported. If its thread dies, nobody else can report the end of it. */
+  #lastRole: Pick<ReplicaStatus, "role" | "term"> | undefined;
   /** Undefined while the connection is opening. */
   #open: { readonly facts: RemoteFacts; readonly member: RemoteMember } | undefined;
   #letProcessEnd: (() => void) | undefined;
@@ -102,7 +106,10 @@ export class MemberConnection<Request> {
         this.#admin = admin;
         this.#open?.member.onAdminChanged();
       },
-      onEvent: ([event]) => this.#events.emit(event),
+      onEvent: ([event]) => {
+        if (event.kind === "role-changed") this.#lastRole = event;
+        this.#events.emit(event);
+      },
       onWarning: ([warning]) => ports.warn(warning),
       onStopped: () => this.#stop(),
       onEnded: ([error]) => void this.#end(error, this.#open !== undefined),
@@ -122,6 +129,7 @@ export class MemberConnection<Request> {
     const release = this.#activities.hold("waiting");
     try {
       const facts = await this.#remote.waitFor("open", [request], signal);
+      this.#lastRole ??= facts.replicaStatus;
       return this.#running(new RemoteFacts(this.#link, this.#ports.clock, facts));
     } catch (error) {
       await this.#end(new RaftError("closed", "the store could not be opened"), false);
@@ -157,6 +165,9 @@ export class MemberConnection<Request> {
     }));
     void this.#end(refusal, false);
     if (!isOpen) return;
+    if (this.#lastRole?.role === "leader") {
+      for (const event of lastEventsOfLeader(this.#lastRole.term)) this.#events.emit(event);
+    }
     this.#events.emit({ kind: "failed", error });
     this.#ports.warn(error);
   }

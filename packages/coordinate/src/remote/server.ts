@@ -139,7 +139,10 @@ export class MemberServer<Request> {
     }
     this.#tellChanges();
     const isFinal = event.kind === "failed" || event.kind === "removed";
-    if (isFinal) this.#remote.tell("onEvent", [event]);
+    // Other events may be dropped while the application is blocked, but `whileLeader` depends on these.
+    const isOfOwnLeadership =
+      event.kind === "role-changed" && (event.role === "leader" || event.reason !== undefined);
+    if (isFinal || isOfOwnLeadership) this.#remote.tell("onEvent", [event]);
     else this.#remote.notify("onEvent", [event]);
   }
 

@@ -11,7 +11,9 @@ import {
   checkTerm,
   type Disk,
   Events,
+  lastEventsOfLeader,
   MembersCalls,
+  notLeaderOf,
   type ReadOptions,
   Refusals,
   type Replica,
@@ -237,7 +239,7 @@ export class Handle implements Replica<unknown, unknown> {
   /** A command with `ifTerm` keeps its place among the others, but never leaves this host. */
   async #proposeHere(call: GroupCall<Applied>, left: CallOptions, ifTerm: Term): Promise<Applied> {
     const { copy } = this.#route;
-    if (copy === undefined) throw checkTerm(this.status(), ifTerm);
+    if (copy === undefined) throw notLeaderOf(this.status(), ifTerm);
     const options: CallOptions & TermOption = { ...left, ifTerm };
     return call.here(copy, options).catch(this.#rethrow);
   }
@@ -290,10 +292,12 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   #onChange(): void {
-    const { place, copy, term } = this.#route;
-    // A copy that ends says nothing about its role, but whoever works only while it leads must stop.
+    const { place, copy, leader, term } = this.#route;
+    // A copy may lead already when it comes into use, or still when it goes out of use.
     if (copy === undefined && this.#isLeading) {
       this.#onEvent({ kind: "role-changed", term, role: "follower", reason: "removed" });
+    } else if (copy !== undefined && leader === this.#deps.id && !this.#isLeading) {
+      this.#onEvent({ kind: "role-changed", term, role: "leader" });
     }
     if (place.hosts.length === 0) {
       this.#stop("removed");
@@ -306,8 +310,7 @@ export class Handle implements Replica<unknown, unknown> {
     this.#end = end;
     this.#unfollow();
     if (this.#isLeading) {
-      const { term } = this.#route;
-      this.#onEvent({ kind: "role-changed", term, role: "follower", reason: "shutting-down" });
+      for (const event of lastEventsOfLeader(this.#route.term)) this.#onEvent(event);
     }
     this.#queue?.fail(this.#refusal());
     for (const search of this.#searches) search.stop(this.#refusal());

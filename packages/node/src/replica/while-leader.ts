@@ -9,7 +9,7 @@ import { printWarning } from "../system/warnings.ts";
  *
  * `signal` aborts when that leadership ends, also because the replica fails or closes, or because an instance
  * may no longer acknowledge. Work that throws before then is reported to `onError`, and starts again after a
- * pause. Work that returns waits for the next term.
+ * pause. Work that returns waits for the next leadership, and its signal still aborts at the end of this one.
  *
  * Runs of one call never overlap. But a leader that was paused learns late of its successor, so give each
  * command the option `ifTerm: term`.

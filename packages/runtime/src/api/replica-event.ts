@@ -7,7 +7,7 @@ export type ReplicaEvent =
   | { readonly kind: "leader-changed"; readonly term: Term; readonly leader: NodeId }
   /**
    * This replica changed its role. `reason` says why it stopped being leader, if it was one. A leader that
-   * fails or closes becomes a follower first.
+   * fails or closes becomes a follower.
    */
   | {
       readonly kind: "role-changed";

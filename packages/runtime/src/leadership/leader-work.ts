@@ -1,4 +1,4 @@
-import { type LogIndex, none, RaftError, type Term } from "@quorate/core";
+import { type LogIndex, RaftError, type Term } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { Replica } from "../api/replica.ts";
@@ -8,7 +8,7 @@ import { type InstanceLife, lifeOf } from "../sessions/life.ts";
 import { type Backoff, backoffMs } from "../time/backoff.ts";
 import { Scope } from "../time/scope.ts";
 
-/** The pause before work that has thrown starts again. */
+/** The pause before work that has thrown starts again. It is short again after a long run. */
 const restarts: Backoff = { firstMs: 1000, longestMs: 30_000 };
 
 /** The pause between two looks at a new leader that is not ready. Most are within a round trip. */
@@ -32,9 +32,11 @@ export interface LeaderWorkDeps<Signal> {
   readonly warn: (error: unknown) => void;
 }
 
-/** What is known of the term that the replica leads. */
+/** One leadership of the replica. An instance that is held back for a while has two of them in one term. */
 interface Tenure {
   readonly term: Term;
+  /** Tells apart the groups of an instance, whose terms can have the same number. */
+  readonly originCount: number | undefined;
   /** Once the replica has applied this entry of the term, it has applied all earlier terms. */
   readonly readyIndex: LogIndex;
   /** Whether the work has returned. */
@@ -54,7 +56,7 @@ export class LeaderWork<Signal> {
   readonly #ended: Promise<void>;
   #warn: (error: unknown) => void;
   #tenure: Tenure | undefined;
-  /** Aborts the run in progress. Undefined if there is none, or if it has been aborted. */
+  /** Aborts the signal of the latest run, which may have returned. Undefined once that has been done. */
   #abortRun: ((reason: RaftError) => void) | undefined;
 
   constructor(
@@ -72,7 +74,7 @@ export class LeaderWork<Signal> {
       if (ofLeadership.has(kind)) this.#onChange();
     });
     this.#unsubscribe = replica.subscribe(takingWarn(listener, (warn) => (this.#warn = warn)));
-    this.#life?.heldBackListeners.add(this.#onChange);
+    this.#life?.heldBackListeners?.add(this.#onChange);
     // The caller gets its way to stop before the work can begin.
     this.#ended = Promise.resolve().then(() => this.#loop());
   }
@@ -81,7 +83,7 @@ export class LeaderWork<Signal> {
   stop(): Promise<void> {
     this.#scope.stop();
     this.#unsubscribe();
-    this.#life?.heldBackListeners.delete(this.#onChange);
+    this.#life?.heldBackListeners?.delete(this.#onChange);
     this.#abortRun?.(new RaftError("aborted", "the work of whileLeader was stopped"));
     return this.#ended;
   }
@@ -96,9 +98,8 @@ export class LeaderWork<Signal> {
     while (scope.isRunning) {
       const { appliedIndex } = this.#look();
       const tenure = this.#tenure;
-      if (tenure === undefined || tenure.isDone || this.#life?.isHeldBack === true) {
-        await scope.idle(Infinity);
-      } else if (appliedIndex < tenure.readyIndex || this.#life?.isRejoining === true) {
+      if (tenure === undefined || tenure.isDone) await scope.idle(Infinity);
+      else if (appliedIndex < tenure.readyIndex || this.#life?.isRejoining === true) {
         await scope.sleep(backoffMs(++tenure.lookCount, looks), { keepAlive: false });
       } else await this.#run(tenure);
     }
@@ -108,15 +109,24 @@ export class LeaderWork<Signal> {
   #look(): ReplicaStatus {
     const status = this.#replica.status();
     const { state, role, term, last } = status;
+    const { originCount, isHeldBack = false } = this.#life ?? {};
     const isRunning = state === "running" || state === "full";
-    const leads = role === "leader" && isRunning && status.isWitness !== true;
+    const leads = role === "leader" && isRunning && !isHeldBack && status.isWitness !== true;
     const before = this.#tenure;
     if (!leads) this.#tenure = undefined;
-    else if (before?.term !== term) {
-      this.#tenure = { term, readyIndex: last.index, isDone: false, failureCount: 0, lookCount: 0 };
+    else if (before?.term !== term || before.originCount !== originCount) {
+      const readyIndex = last.index;
+      this.#tenure = {
+        term,
+        originCount,
+        readyIndex,
+        isDone: false,
+        failureCount: 0,
+        lookCount: 0,
+      };
     }
-    if (this.#tenure !== before || this.#life?.isHeldBack === true) {
-      const reason = `this replica no longer acts as the leader of term ${before?.term ?? none}`;
+    if (before !== undefined && this.#tenure !== before) {
+      const reason = `this replica no longer acts as the leader of term ${before.term}`;
       this.#abortRun?.(new RaftError("leadership_lost", reason));
     }
     return status;
@@ -124,8 +134,10 @@ export class LeaderWork<Signal> {
 
   async #run(tenure: Tenure): Promise<void> {
     const { term } = tenure;
+    const { clock } = this.#deps;
     const controller = this.#deps.newAbortController();
-    const running = new Scope(this.#deps.clock);
+    const running = new Scope(clock);
+    const startMs = clock.now();
     this.#abortRun = (reason) => {
       this.#abortRun = undefined;
       controller.abort(reason);
@@ -141,10 +153,14 @@ export class LeaderWork<Signal> {
     // A command can learn of the end of a leadership a moment before the listeners do.
     this.#look();
     if (this.#abortRun === undefined) return;
-    this.#abortRun = undefined;
     tenure.isDone = failure === undefined;
     if (failure === undefined) return;
+    // Whatever the run has left behind, such as a timer, must not go on beside the next run.
+    this.#abortRun(
+      new RaftError("aborted", "the work of whileLeader has thrown, and starts again"),
+    );
     this.#warn(failure.error);
+    if (clock.now() - startMs > restarts.longestMs) tenure.failureCount = 0;
     await this.#scope.sleep(backoffMs(++tenure.failureCount, restarts), { keepAlive: false });
   }
 

@@ -3,6 +3,14 @@ import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { LeadershipEnd } from "../api/status.ts";
 import type { CoreView } from "../api/core.ts";
 
+/** What the subscribers of a replica are told if it fails or closes while it leads `term`. */
+export function lastEventsOfLeader(term: Term): readonly ReplicaEvent[] {
+  return [
+    { kind: "role-changed", term, role: "follower", reason: "shutting-down" },
+    { kind: "leader-changed", term, leader: none },
+  ];
+}
+
 /** Detects changes of a node's role, and of its leader, since the last check. */
 export class RoleMonitor {
   readonly #node: CoreView;
@@ -56,12 +64,8 @@ export class RoleMonitor {
   /** The events to report when the replica has ended, whose core stays as it was. */
   endings(): readonly ReplicaEvent[] {
     if (this.#role !== "leader") return [];
-    const { term } = this.#node;
     this.#role = "follower";
-    return [
-      { kind: "role-changed", term, role: "follower", reason: "shutting-down" },
-      { kind: "leader-changed", term, leader: none },
-    ];
+    return lastEventsOfLeader(this.#node.term);
   }
 
   /** A candidate votes for itself, in a new term. It may have won or lost before this check. */

@@ -58,10 +58,17 @@ export function checkNotAborted({ signal }: CallOptions): RaftError | undefined 
 
 /** Returns the error for a command with `ifTerm`, unless `node` leads in that term. */
 export function checkTerm(
-  { id, role, term, leader }: Pick<Status, "id" | "role" | "term" | "leader">,
+  node: Pick<Status, "id" | "role" | "term" | "leader">,
   ifTerm: Term,
 ): RaftError | undefined {
-  if (role === "leader" && term === ifTerm) return undefined;
+  return node.role === "leader" && node.term === ifTerm ? undefined : notLeaderOf(node, ifTerm);
+}
+
+/** The error for a command whose `ifTerm` does not hold. */
+export function notLeaderOf(
+  { id, leader }: Pick<Status, "id" | "leader">,
+  ifTerm: Term,
+): RaftError {
   const reason = `node ${id} does not lead term ${ifTerm}, which the option ifTerm demands`;
   return new RaftError("not_leader", reason, { leader });
 }

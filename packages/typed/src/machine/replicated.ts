@@ -69,9 +69,9 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
     options?: ReadOptions &
       TermOption & {
         /**
-         * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same key
-         * and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors: a
-         * command whose key has been forgotten is applied again.
+         * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same
+         * key and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors:
+         * a command whose key has been forgotten is applied again.
          *
          * @default none, so each call is a new command
          */
