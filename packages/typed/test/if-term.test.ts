@@ -110,6 +110,20 @@ describe.for(ways)("a command with ifTerm: %s", (way) => {
     expect(await applied()).toEqual(["first", "other"]);
   });
 
+  test("that waits fails as soon as its leader steps down, though no other is elected", async () => {
+    const { cluster, late } = await begun(way);
+    const { replica, rooms } = cluster.leader;
+    cluster.links.silence(1);
+    void new Watched(replica.transferLeadership(2));
+    await cluster.run(50);
+    const waiting = late();
+    await cluster.run(50);
+    expect(waiting.code).toBe("pending");
+    rooms.leadership.own.resign(undefined);
+    await cluster.settle();
+    expect(waiting.code).toBe("not_leader");
+  });
+
   test("outlasts a transfer that fails", async () => {
     const { cluster, late, applied } = await begun(way);
     cluster.links.loses = ({ kind }) => kind === "timeout-now";
