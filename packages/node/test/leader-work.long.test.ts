@@ -22,8 +22,10 @@ test("the late command of a paused leader never takes effect after its successor
   const [a, b, c] = await freeAddresses(3);
   const cluster = JSON.stringify({ 1: a, 2: b, 3: c });
   const script = new URL("leader-work-child.mjs", import.meta.url);
+  // In development, a read rehearses each command, and would tell the old leader of its successor.
+  const options = { ipc: true, env: { NODE_ENV: "production" } };
   const all = ["1", "2", "3"].map((id) =>
-    processes.node([script, id, join(directory, id), cluster], { ipc: true }),
+    processes.node([script, id, join(directory, id), cluster], options),
   );
   await until("a leader works", () => all.some((child) => termOf(child) > 0));
   const old = at(
