@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Cluster, words } from "./cluster.ts";
 
-test("a host whose interface flaps soon leads nothing, and gets its groups back once it is well", async () => {
+test("a host whose interface flaps soon leads nothing, until it is well again", async () => {
   const cluster = await Cluster.start(3);
   await cluster.onAll((host) => host.shards("words", { count: 6, ...words }));
   await cluster.until(() => cluster.leaderCounts.every((count) => count === 2));

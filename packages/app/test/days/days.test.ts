@@ -11,11 +11,11 @@ import { admissionDays } from "./named.ts";
 const seeds = [13, 23, 41, 401];
 
 /** Days on which an earlier rule did harm. Each is named after its fault. */
-const mended = [
+const mended: readonly (readonly [string, number])[] = [
   ["a young log on slow syncs does not outgrow its files", 1674],
   ["a steady load does not wait long behind a burst at another member", 1740],
   ["a slope from two commands does not hold back hundreds", 1805],
-] as const;
+];
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 

@@ -58,7 +58,8 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
     deadlines: new Deadlines(clock, (work) => work()),
     runs: new Runs(),
     refusalOf: () => undefined,
-    isBootstrapping: () => false,
+    isSameAttempt: () => false,
+    isPreparing: () => false,
     isTransferring: () => false,
     admission,
     forward: (_leader, command) =>

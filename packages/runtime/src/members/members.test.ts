@@ -17,6 +17,7 @@ function newChanging() {
     random: new SeededRandom(1),
     electionTimeoutMs: 1000,
     survey: { poll: () => expect.unreachable() },
+    witnessRules: () => undefined,
     isConnected: () => true,
     seemsRunning: () => true,
     deliveredIndex: () => 0,
