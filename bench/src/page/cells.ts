@@ -30,5 +30,5 @@ export function ratioCell(figure: Figure, peer: PeerValue, isBrief = false): str
   const shown = (ratio: number): string =>
     ratio >= 0.01 && ratio < 10 ? ratio.toFixed(2) : digits(ratio, 2);
   const range = isBrief ? "" : ` (${spread.map(shown).join("–")})`;
-  return `${isLevel ? "level: " : ""}${shown(value)}${range}${failuresOf(peer)}`;
+  return `${isLevel ? "level: " : ""}${shown(value)}×${range}${failuresOf(peer)}`;
 }

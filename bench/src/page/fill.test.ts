@@ -26,10 +26,10 @@ const page =
   "<!-- bench:source -->\n\nBefore.\n\n<!-- bench:releases -->\n| old |\n|---|\n\nAfter.\n";
 
 test.each<[Figure["better"], Partial<PeerValue>, string]>([
-  ["more", { spread: [5000, 8000] }, "2.00 (1.25–3.00)"],
-  ["less", { spread: [5000, 8000] }, "0.50 (0.33–0.80)"],
-  ["more", { spread: [5000, 12_500] }, "level: 2.00 (0.80–3.00)"],
-  ["more", { spread: [5000, 12_500], ratios: [0.5, 0.9, 0.95, 0.97, 2] }, "0.95 (0.90–0.97)"],
+  ["more", { spread: [5000, 8000] }, "2.00× (1.25–3.00)"],
+  ["less", { spread: [5000, 8000] }, "0.50× (0.33–0.80)"],
+  ["more", { spread: [5000, 12_500] }, "level: 2.00× (0.80–3.00)"],
+  ["more", { spread: [5000, 12_500], ratios: [0.5, 0.9, 0.95, 0.97, 2] }, "0.95× (0.90–0.97)"],
   ["more", {}, "against 6,000/s"],
 ])("if %s is better, the ratio to %j is %s", (better, peer, cell) => {
   expect(ratioCell({ ...rate, better }, { name: "peer", value: 6000, ...peer })).toBe(cell);
@@ -44,7 +44,7 @@ Before.
 <!-- bench:releases -->
 | writes of 64 B | Quorate | to 0.3.0 |
 |---|---:|---:|
-| 256 clients | 12,000/s (10,000–15,000) | 2.00 (1.25–3.00) |
+| 256 clients | 12,000/s (10,000–15,000) | 2.00× (1.25–3.00) |
 | one client | 12,000/s (10,000–15,000); failed calls: 2 | |
 
 After.

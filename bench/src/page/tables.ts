@@ -44,6 +44,7 @@ function engineRows(step: string): readonly Row[] {
 const loopbackRows: readonly Row[] = [
   ["256 clients, 16 B", "peers/256 clients, 16 B"],
   ...engineRows("peers"),
+  ["its median in a new process", "peers/100 lone writes, 16 B, 3 voters, median"],
 ];
 const redisRows: readonly Row[] = [
   ["exact rate limits", "redis/known visitors"],
@@ -55,7 +56,7 @@ const redisRows: readonly Row[] = [
 
 /** The tables, by the names in their markers. */
 export const tables: Readonly<Record<string, Table>> = {
-  engine: { isBrief: true, ...beside("writes to bare replicas", loopbackRows.slice(0, -1)) },
+  engine: { isBrief: true, ...beside("writes to bare replicas", loopbackRows) },
   calls: {
     isBrief: true,
     ...beside("an application's calls", [
@@ -64,13 +65,11 @@ export const tables: Readonly<Record<string, Table>> = {
         "one rate limit with [a tolerance](docs/guides/counters.md#make-a-limit-fast)",
         "requests/three instances: median wait",
       ],
+      ["its 99th percentile in bursts", "requests/ten requests: 99th"],
       ["HTTP requests with that limit", "requests/three instances: requests"],
     ]),
   },
-  peers: beside("writes", [
-    ...loopbackRows,
-    ["its median in a new process", "peers/100 lone writes, 16 B, 3 voters, median"],
-  ]),
+  peers: beside("writes", loopbackRows),
   "peers-1ms": beside("writes", engineRows("peers-1ms")),
   core: beside("entries in a batch", [
     ["one of 16 B", "core/16 B, 1 per"],
