@@ -80,3 +80,13 @@ test.for([
     );
   },
 );
+
+test("a member that has gone down is not called slow", async () => {
+  const status = await statusOf(
+    3,
+    [1, 2, 3].map((id) => slow(id)),
+  );
+  expect(explainSlowness({ ...status, connected: [] }).map(({ peers }) => peers)).toEqual([
+    [status.id],
+  ]);
+});

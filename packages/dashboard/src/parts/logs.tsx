@@ -45,6 +45,10 @@ export function Logs({ scene, lagging = [] }: Props): JSX.Element {
           being written
         </li>
         <li>
+          <i class="entry committed term-0" />
+          of an unknown term, or as last seen
+        </li>
+        <li>
           <i class="applied" />
           applied
         </li>

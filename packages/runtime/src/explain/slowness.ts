@@ -46,8 +46,10 @@ export const slowMemberMemoryMs = 3_600_000;
 export function explainSlowness(status: ReplicaStatus): readonly Finding[] {
   const { slowMembers, confState } = status;
   if (slowMembers === undefined) return [];
-  // The list may be older than the last change of members.
-  const voters = votersIn(confState);
+  // The list may be older than the last change of members, or than the end of a member's process.
+  const voters = votersIn(confState).filter(
+    (id) => id === status.id || status.connected.includes(id),
+  );
   return slowMembers
     .filter(({ id, peer = id }) => voters.includes(id) && voters.includes(peer))
     .map((slow) => ({
