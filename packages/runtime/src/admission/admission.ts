@@ -18,7 +18,7 @@ import type { MemoryGuard } from "./memory-guard.ts";
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */
 export const overheadBytes = 32;
 
-/** A leader's window turns over in this many parts, so that a long link is busy while one is acknowledged. */
+/** A leader fills its window in this many parts, so a long link stays busy while one is acknowledged. */
 const partCount = 8;
 
 /** Less than this fits into the first packets of a connection, and so fills no link. */
@@ -30,7 +30,7 @@ const followerWindow: WindowOptions = { queueMs: callerQueueMs };
 export interface Candidate extends Queued {
   readonly command: Uint8Array;
   readonly bytes: number;
-  /** Whether the command passes those that wait, and the limits on time. */
+  /** Whether the command goes ahead of those that wait, and needs no room in the window. */
   readonly overtakes: boolean;
   /** How long its caller still waits, in milliseconds. */
   leftMs(clock: Pick<Clock, "now">): number;
@@ -67,13 +67,14 @@ export interface AdmissionDeps<Command> {
 /**
  * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
  * a follower. A command that times out after that step has an unknown outcome, and still takes the group's
- * time. So the others are *held* in a `CommandQueue`, where they can be refused as not applied.
+ * time. So commands that would not finish soon are *held* in a `CommandQueue`, where they can be refused as
+ * not applied.
  */
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #options: AdmissionOptions;
   readonly #deps: AdmissionDeps<Command>;
   readonly #queue: CommandQueue<Command>;
-  /** The leadership that the window of the queue measures. */
+  /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
   #leader: NodeId = none;
   #term: Term = none;
   /** What the first of the held commands lacks. */
@@ -145,7 +146,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return backlog === undefined ? undefined : new RaftError("busy", backlog);
   }
 
-  /** Like `refusal`, for a command that has waited. One that is held waits on while a backlog is full. */
+  /** Like `refusal`, for a command that has waited. A full backlog does not refuse a held command. */
   refusalOfWaiting(candidate: Command): RaftError | undefined {
     return candidate.link !== undefined && !this.#deps.isDiskFull() ? undefined : this.refusal();
   }
@@ -235,7 +236,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#queue.load.onOverloadAhead(this.#options.clock.now(), this.window);
   }
 
-  /** Time may pass before the next command. */
+  /** Ends the open flight, because its commands share one time of entry, and the next may come later. */
   endBatch(): void {
     this.#open = undefined;
   }
@@ -297,7 +298,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (this.heldCount === 0) return;
     const now = this.#options.clock.now();
     for (const commands of this.#queue.waiting.byOrigin()) {
-      // A command that frees memory is not refused: those that keep it waiting are.
+      // A command that frees memory must not time out behind commands that wait for memory. So once it has
+      // used half of its time, each command up to it is passed on if it can be, and refused otherwise.
       const urgentCount =
         1 + commands.findLastIndex((one) => (this.#freeing.get(one) ?? Infinity) <= now);
       for (const command of commands.slice(0, urgentCount)) {
@@ -315,7 +317,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     for (const command of this.held()) this.#deps.refuse(command, error);
   }
 
-  /** Without a leader, a late command goes on to wait for one, with all the time that it has. */
+  /** Refuses a late command, unless it frees memory, or may use the rest of its time to wait for a leader. */
   refuse(command: Command): boolean {
     if (this.#deps.node.leader === none || this.#freeing.has(command)) return false;
     this.#deps.refuse(command, this.delay());
@@ -360,7 +362,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const { window } = this;
     if (this.#isStalled) return false;
     if (window.hasRoom(candidate.weight, candidate.leftMs(clock), clock)) return true;
-    // The answer to a small command shows whether those before it were lost.
+    // Lost commands would keep a follower's window full. So after a stall, one small command is let through:
+    // its answer shows that those before it have been answered or lost.
     return (
       !this.#leads() && candidate.bytes < smallBytesMax && window.isStalled(clock.now(), "last")
     );

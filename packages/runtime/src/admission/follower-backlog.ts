@@ -3,7 +3,7 @@ import { entryMemoryBytes, type RaftNode } from "@quorate/core";
 /** The part of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. */
 const learnerShare = 1 / 4;
 
-/** So many entries may wait however low the limits are, since a sound follower gets them in one batch. */
+/** So many entries may wait however low the limits are, since a healthy follower may get them at once. */
 const countMin = 32_768;
 
 /** The options that bound the memory of entries. */

@@ -26,7 +26,7 @@ export interface MemoryGuardOptions extends CompleteMemoryOptions {
   >;
 }
 
-/** What is in memory, and what is on disk of it. */
+/** Tells which entries are in memory, and which of them the newest snapshot covers. */
 export interface MemoryGuardDeps {
   readonly node: Pick<RaftNode, "firstIndex" | "evictedIndex" | "lastIndex">;
   readonly store: Pick<SnapshotStore, "newest">;
@@ -37,7 +37,7 @@ export interface InstrumentedParts {
   readonly snapshotter: Pick<Snapshotter, "bytesAfter" | "shorten" | "shortening" | "progress">;
 }
 
-/** What a command waited for in vain, and what helps. */
+/** For each reason why a command may wait for memory, what its error says if the time runs out. */
 const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
   snapshot: "snapshots have fallen behind the writes; write more slowly, or allow a longer timeout",
   retry:
@@ -48,25 +48,23 @@ const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
   commands: "earlier commands are still pending; write fewer at once, or allow a longer timeout",
 };
 
-/** After how many bytes of commands to ask the process again, if no tick has come by then. */
+/** `isMemoryFull` is asked at each tick, and also after this many bytes of commands. */
 const askEveryBytes = 1024 * 1024;
-/** For how many ticks a process without memory may only have garbage to collect. */
+/** Memory may be full of garbage, so commands wait for this many ticks before they are refused. */
 const garbageTicks = 10;
-/** From which part of the limit on the entries since the last snapshot are worth waiting for the next. */
+/** A follower waits for its snapshot only if the entries since the last one take this share of the limit. */
 const behindShare = 1 / 8;
-/**
- * How large the log may be, as a part of the limit, before commands that use a reserve wait for a snapshot.
- */
+/** Commands that may use the reserve wait for a snapshot once the log takes this share of the limit. */
 const reservedLogShare = 1 / 8;
-/** How large the log may be before commands wait that fit into a full state. These can be large. */
+/** The same for commands that `fitsWhenFull` accepts. The share is smaller, since these can be large. */
 const fullLogShare = 1 / 32;
 
 /**
  * Keeps commands from using up the memory. All replicas have the same state, so they would all run out of it
  * at the same moment, and again at every start.
  *
- * What the log takes comes back with the next snapshot, so a command waits for that. What the state takes
- * does not, so a command is refused.
+ * The next snapshot frees the memory of the log, so a command waits if the log is the cause. No snapshot
+ * frees the memory of the state, so a command is refused if the state is the cause.
  */
 export class MemoryGuard {
   readonly #options: MemoryGuardOptions;
@@ -78,7 +76,7 @@ export class MemoryGuard {
   readonly #frees: (command: Uint8Array) => boolean | undefined;
   #stateBytes = 0;
   #logBytes = 0;
-  /** What is kept for the commands that come before the current snapshot is done. */
+  /** The memory that is set aside for commands which arrive later during the current snapshot. */
   #reservedBytes = 0;
   #reservedCount = 0;
   #isExhausted = false;
@@ -128,13 +126,13 @@ export class MemoryGuard {
     );
   }
 
-  /** Whether memory was short at the last look, so that it takes ticks to find more. */
+  /** Whether memory was short at the last check. The replica then needs ticks to notice when it is freed. */
   get isShort(): boolean {
     return this.#wasShort || this.#isExhausted;
   }
 
   onTicks(): void {
-    // Without new commands, no snapshot would ever be due, and the log would keep its part for good.
+    // Without new commands, no snapshot would ever be due, and the log would never free its memory.
     if (this.#wasShort) this.#parts.snapshotter.shorten();
     this.#wasShort = false;
     // The log may have been compacted.
@@ -143,7 +141,7 @@ export class MemoryGuard {
     this.#exhaustedTicks = this.#isExhausted ? this.#exhaustedTicks + 1 : 0;
   }
 
-  /** No tick may come before the next command, so that one asks the process itself. */
+  /** Ticks are suspended, so the next command must ask `isMemoryFull` itself. */
   onTicksHeld(): void {
     this.#unaskedBytes = askEveryBytes;
   }
@@ -167,10 +165,10 @@ export class MemoryGuard {
   ): RaftError | "wait" | undefined {
     this.#unaskedBytes += command.length;
     if (this.#unaskedBytes >= askEveryBytes) this.#askProcess();
-    // A command that is not held will be in the log, and then in the state as well.
+    // A command that is not held will be in the log, and then in the state as well, so it counts twice.
     const commandBytes = 2 * pendingBytes - heldBytes;
     if (this.#fits(commandBytes) && !this.#isLogLong()) return undefined;
-    // A snapshot may have come further.
+    // A snapshot may have advanced since the last measurement, which leaves more room.
     this.measure();
     const fits = this.#fits(commandBytes);
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
@@ -181,13 +179,13 @@ export class MemoryGuard {
     const fitsState = !fits && (stateMachine.fitsWhenFull?.(command, earlierBytes) ?? false);
     if (fitsState === "wait") return "wait";
     if (fitsState) return this.#waitForLog(fullLogShare);
-    // A size that is estimated from the log may shrink with it.
+    // Without `memoryBytes`, the state's size is estimated from the log, and a snapshot may show it smaller.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);
     if (this.#parts.snapshotter.shortening() !== undefined) return "wait";
     if (fits) return undefined;
     if (this.#isExhausted && this.#exhaustedTicks < garbageTicks) return "wait";
-    // The commands before it may take less than they are counted for.
+    // Earlier pending commands may take less memory than was counted for them, so this one waits for them.
     return earlierBytes > 0 ? "wait" : this.#refusal(pendingBytes);
   }
 
@@ -258,8 +256,8 @@ export class MemoryGuard {
   }
 
   /**
-   * Commands may take half of the room that there was when a snapshot began at once, and the other half in
-   * step with its writing. So many wait briefly, and none for the whole snapshot, which may take minutes.
+   * A snapshot may take minutes, and no command should wait for all of it. So commands may use half of the
+   * free memory as soon as a snapshot begins, and the other half is released in step with its writing.
    */
   #measureReserve(): void {
     this.#reservedBytes = 0;

@@ -17,7 +17,7 @@ const weightMax = 2048 * 1024 * 1024;
 /** A queue that refuses calls holds at most this many milliseconds of them, so that an overload ends soon. */
 const backlogMsMax = 3750;
 
-/** A group that has not answered for this long is out of reach rather than busy: an election is shorter. */
+/** An election takes less than this, so a group that is silent for longer is out of reach, and not busy. */
 const silentMs = 3000;
 
 /** An overload is reported as often as a replica ticks by default, in milliseconds. */
@@ -63,7 +63,7 @@ export class CallQueue {
   #notedAt = -Infinity;
   /** The longest timeout of a call that this overload has refused on arrival. */
   #refusedMs = 0;
-  /** The error of the calls that run out of time. They share it until the queue is empty. */
+  /** The error that all calls which run out of time share, until the queue is empty. */
   #expiry: RaftError | undefined;
 
   constructor(clock: Pick<Clock, "now" | "setTimer">, options: CallQueueOptions = {}) {
@@ -137,7 +137,7 @@ export class CallQueue {
     });
   }
 
-  /** Returns what `run` would, if it refused on arrival a call that has to wait. */
+  /** Returns the rejection of a new call that may not even wait, or undefined if the call may wait. */
   refusal(bytes: number, timeoutMs: number, isEssential: boolean): Promise<never> | undefined {
     const { load, waiting, window } = this.#queue;
     const weight = bytes + overheadBytes;
@@ -181,7 +181,7 @@ export class CallQueue {
     const { flyingCountMax } = this.#options;
     if (this.#pauseCount > 0 || window.weight >= weightMax) return false;
     if (flyingCountMax !== undefined) return window.count < flyingCountMax;
-    // During an outage, a call that waits here is known to have had no effect.
+    // A stalled group may be down. A call that times out in flight has an unknown outcome, so it waits here.
     if (!window.isLight && window.isStalled(this.#clock.now(), "first")) return false;
     return window.hasRoom(weight, leftMs, this.#clock);
   }
@@ -198,7 +198,8 @@ export class CallQueue {
       () => this.#end(flight, undefined),
       (error: unknown) => {
         const fault = (this.#options.faultOf ?? faultOf)(error);
-        // The error from further on names the cause, such as a lack of memory.
+        // The replica's refusal names the cause, such as a lack of memory, so calls that expire here get it
+        // too.
         const isRefusal = error instanceof RaftError && error.outcome === "not-applied";
         if (fault === "busy" && isRefusal && this.hasWaiters) this.#expiry = error;
         this.#end(flight, fault);
@@ -244,7 +245,7 @@ export class CallQueue {
     waiter.unlisten = unlisten;
   }
 
-  /** The next call may have more time than this one had, and then fits. */
+  /** A call needs time to enter the window, so the next one may fit although this one did not. */
   #onDeadline(waiter: Waiter): void {
     this.#expire(waiter);
     this.#advance(this.#clock.now());
@@ -275,7 +276,7 @@ export class CallQueue {
   }
 }
 
-/** Returns why a call was not served, or undefined if it was, like a put whose condition has failed. */
+/** Returns why a call was not served, or undefined if its error is an answer, such as a failed condition. */
 function faultOf(error: unknown): "busy" | "unanswered" | undefined {
   if (hasCode(error, "busy")) return "busy";
   return isTransient(error) || hasCode(error, "aborted") ? "unanswered" : undefined;

@@ -3,12 +3,12 @@ import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
 import { type Flight, Window, type WindowOptions } from "./window.ts";
 
-/** A command that has had to wait keeps this share of its time, in case it takes longer than others. */
+/** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
 export const leftShareMin = 0.25;
 /** Delays vary by a round at most, so a long timeout needs no larger margin than this, in milliseconds. */
 const marginMsMax = 1000;
 
-/** The rounds of a throttled disk vary between half a second and a second and a half. */
+/** The margin is so much wider while the queue grows: a round on a throttled disk takes 0.5 s to 1.5 s. */
 const growingFactor = 1.5;
 
 /** The usual time that a command with `timeoutMs` keeps beyond its expected delay. */
@@ -18,7 +18,7 @@ export function marginMsOf(timeoutMs: number): number {
 
 /** What a queue needs to know of a command. */
 export interface Queued extends InLane {
-  /** The time that it had when it came here, in milliseconds. */
+  /** The time that the command had left when it arrived, in milliseconds. */
   readonly timeoutMs: number;
   /** When its caller stops waiting; infinite as long as its time does not run. */
   readonly deadlineAt: number;
@@ -34,8 +34,8 @@ export interface QueueOwner<Command> {
 
 /**
  * Holds commands back while the window is full, and refuses those that can no longer finish.
- * `docs/internals/overload.md` explains the rule: the past may hold a command back, but only the present may
- * refuse it.
+ * `docs/internals/overload.md` explains the rule: delays that were measured under an earlier load may make a
+ * command wait, but only those of the present load get it refused.
  */
 export class CommandQueue<Command extends Queued> {
   readonly waiting: Lanes<Command> = new Lanes();
@@ -52,7 +52,7 @@ export class CommandQueue<Command extends Queued> {
     return this.#window;
   }
 
-  /** Forgets the commands in flight and their costs, because later ones take another way. */
+  /** Forgets the commands in flight and their costs, because later commands go to another leader. */
   replaceWindow(options: WindowOptions): void {
     this.#window = new Window(options);
   }
@@ -85,13 +85,14 @@ export class CommandQueue<Command extends Queued> {
     const { state, servingMs } = this.load;
     // For a caller with a short timeout, a burst becomes an overload sooner.
     const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
-    // A follower sends its overload in waves, between which the queue of its leader is empty.
+    // An overloaded follower forwards commands in waves, and its leader's queue is empty between them. So
+    // that queue never counts as overloaded, and only the delays in its window show the overload.
     const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
     if (isOverloaded || isWave) {
       const delayMs = this.#window.nextDelayMs(weight);
-      // If some must be refused anyway, it costs nothing to pass on only those with much time left.
+      // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
       if (this.load.isGrowing) return delayMs + growingFactor * marginMsOf(timeoutMs);
-      // Short rounds vary less than long ones.
+      // Short rounds vary less than long ones, so a short delay needs as little as half the margin.
       return (
         delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))
       );
@@ -118,7 +119,7 @@ export class CommandQueue<Command extends Queued> {
     }
   }
 
-  /** A calm queue keeps no account of its service, so the usual write is spared this test. */
+  /** `Load` ignores what is served while it is calm, so a write under a light load skips the test. */
   #isStalled(now: number): boolean {
     return this.load.state !== "calm" && this.#window.isStalled(now, "first");
   }

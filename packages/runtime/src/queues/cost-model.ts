@@ -1,6 +1,6 @@
 import { assert } from "@quorate/core";
 
-/** A line through two amounts would multiply the noise of their times, unless one is half as large again. */
+/** Two amounts give a line only if they differ by this factor. Otherwise noise would decide its slope. */
 const contrastMin = 1.5;
 
 /**
@@ -18,28 +18,29 @@ const trustedShare = 0.97;
  */
 const growthMax = 64;
 
-/** What is left of the fixed part after a base that took far less. Seven in a row halve it. */
+/** The fixed part shrinks by this factor when a base takes far less time. Seven such bases halve it. */
 const keptShare = 0.9;
 
-/** If the fixed part is this share of a time, the rest may be jitter. */
+/** If the fixed part is this share of a measured time, the rest may be jitter, and not the amount's cost. */
 const flatShare = 0.9;
 
-/** Below this fixed part, in milliseconds, further rounds cost next to nothing. */
+/** With a fixed part below this many milliseconds, it costs next to nothing to split work into rounds. */
 const negligibleMs = 0.1;
 
 /**
  * Predicts the delay of work as `fixedMs + amount * unitMs`. The amount may be bytes or commands.
  *
- * The fixed part is a round trip, a sync or a commit, and less work would not shorten it. It is the height of
- * a line through a small amount, the *base*, and the latest larger one. Until there are two such amounts, it
- * is 0. The slope is the steepest that the measurements allow, so that predictions err on the long side.
+ * The fixed part is a round trip, a sync or a commit, and less work would not shorten it. It is the intercept
+ * of the line through two measurements: a small amount, the *base*, and the latest larger one. Until both
+ * exist, it is 0. The slope is the steepest that the measurements allow, so that predictions err on the long
+ * side.
  */
 export class CostModel {
   #fixedMs = 0;
   #unitMs = 0;
   #baseAmount = Infinity;
   #baseMs = 0;
-  /** The other end of the latest line. */
+  /** The larger of the two measurements through which the latest line was drawn. */
   #lineAmount = 0;
   #lineMs = 0;
   #largestAmount = 0;
@@ -56,7 +57,7 @@ export class CostModel {
     return this.#unitMs;
   }
 
-  /** The most that was done in a millisecond, with the fixed part included, since work was last slower. */
+  /** The highest amount per millisecond, fixed part included, since work last took longer than predicted. */
   get provenRate(): number {
     return this.#provenRate;
   }
@@ -71,7 +72,7 @@ export class CostModel {
     return this.#baseMs;
   }
 
-  /** Whether two amounts have told the parts apart, and the time of the base has not jumped since. */
+  /** Whether two amounts have separated the fixed part from the slope, and the base has not jumped since. */
   get hasLine(): boolean {
     return this.#hasLine;
   }
@@ -106,8 +107,8 @@ export class CostModel {
   }
 
   /**
-   * `amount` took `ms`. With later work that may have shared its sync, there was `peakAmount`. The smallest
-   * amount so far becomes the base, and so does any that `isBase`.
+   * Records that `amount` took `ms`. `peakAmount` also includes later work, which may have shared the same
+   * sync. The smallest amount so far becomes the base, and so does one for which `isBase` is set.
    */
   observe(amount: number, ms: number, peakAmount: number = amount, isBase = false): void {
     assert(amount > 0 && peakAmount >= amount && ms >= 0, "a measurement has an amount and a time");
@@ -116,7 +117,7 @@ export class CostModel {
       if (ms > fixedSpread * Math.max(scaledMs, this.#fixedMs)) this.#hasLine = false;
       this.#baseAmount = peakAmount;
       this.#baseMs = ms;
-      // Work that changes nothing may skip its sync, so the fixed part is given up only slowly.
+      // Work that changes nothing may skip its sync, so one fast base lowers the fixed part only a little.
       if (ms < this.#fixedMs / fixedSpread) {
         this.#fixedMs *= keptShare;
         this.#hasLine = false;
@@ -132,7 +133,7 @@ export class CostModel {
     const fixedMs = (this.#fixedMs = Math.min(this.#fixedMs, ms));
     const isSlower = ms > this.longestMs(amount);
     const isFaster = ms < fixedMs / fixedSpread + this.#unitMs * amount;
-    // The doubt about the fixed part is spread over the amount, so a larger one gives a closer slope.
+    // An error in the fixed part is divided by the amount, so a larger amount gives a more exact slope.
     const isCloser = amount > 2 * this.#largestAmount;
     if (isSlower || isFaster || isCloser || this.#unitMs === 0) {
       this.#unitMs = (ms - trustedShare * fixedMs) / amount;
@@ -148,8 +149,8 @@ export class CostModel {
   }
 
   /**
-   * Trusts only `share` of the largest amount, if it takes next to no time to get there again. Returns
-   * whether that is so.
+   * Reduces the largest trusted amount to `share` of itself, since later work may cost more. It does so only
+   * if the fixed part is negligible, so that growing back is cheap, and returns whether it has.
    */
   fade(share: number): boolean {
     if (this.#fixedMs < negligibleMs) this.#largestAmount *= share;

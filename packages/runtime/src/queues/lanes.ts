@@ -36,7 +36,7 @@ export class Lanes<Command extends InLane> {
   readonly #lanes = new LazyMap<NodeId, Lane<Command>>();
   #count = 0;
   #weight = 0;
-  /** What the lane with the latest turn had been served. A lane saves up no turns while it is empty. */
+  /** The `served` of the lane with the latest turn. An idle lane is raised to it, and so saves no turns. */
   #served = 0;
 
   get count(): number {
@@ -47,7 +47,7 @@ export class Lanes<Command extends InLane> {
     return this.#weight;
   }
 
-  /** Adds `command`. One that a leader has sent back goes before those that came later. */
+  /** Adds `command`. A command that a leader has sent back goes before those that arrived after it. */
   add(command: Command): void {
     assert(command.link === undefined, "a command waits in one place");
     let lane = this.#lanes.get(command.origin);

@@ -8,7 +8,7 @@ const burstMsMax = burstRoundCount * 500;
 /** An overload has ended once no command has waited for a round and this many milliseconds. */
 const calmMs = 500;
 
-/** A wait of less than a tick does not prolong an overload, however often it comes. */
+/** Commands that wait for less than this, a default tick, do not keep the queue in the state `overloaded`. */
 const briefMsMax = 100;
 
 /** A queue drains if less than this share of what it serves arrives. The rest allows for uneven batches. */
@@ -20,13 +20,13 @@ type Delays = Pick<Window, "count" | "fixedMs" | "nextDelayMs">;
 /** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
 export class Load {
   #state: LoadState = "calm";
-  /** When this load began, since when commands wait without a break, and when that last counted. */
+  /** When the queue left `calm`, since when it has not been empty, and when a wait last counted as load. */
   #beganAt = 0;
   #unbrokenSince = Infinity;
   #waitedAt = 0;
-  /** An empty queue ends a burst once nothing is in flight, or after as long as the wait before it. */
+  /** A burst ends at this time, when the queue has been empty for as long as commands had waited before. */
   #restsUntil = 0;
-  /** The time and the weight of the service since the first answer. Before it, there may be an election. */
+  /** The time and weight served since the first answer. The time before that answer may be an election. */
   #servingMs = -Infinity;
   #servedAt = 0;
   #served = 0;
@@ -84,7 +84,7 @@ export class Load {
     this.#outflow += weight;
   }
 
-  /** A queue in front of this one is overloaded, and does not drain. */
+  /** Enters `overloaded` at once, because a queue in front of this one is overloaded and does not drain. */
   onOverloadAhead(now: number, window: Delays): void {
     this.update(true, now, window);
     this.#servingMs = Infinity;
@@ -108,7 +108,7 @@ export class Load {
         this.#beganAt = this.#waitedAt = now;
         return this.#enter("burst");
       case "burst":
-        // Where a round ends many commands at once, the queue is empty for a while after each.
+        // A round may end many commands at once and empty the queue, so an empty queue alone ends no burst.
         if (hasRested || (!isWaiting && window.count === 0)) {
           return this.#calmDown(isWaiting, now, window);
         }

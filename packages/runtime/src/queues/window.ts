@@ -20,21 +20,21 @@ const assumedCount = 512;
 /** So little weight is never the cause of a delay: even that link carries it in 65 ms. */
 const smallWeight = 16 * 1024;
 
-/** While so many commands may be in flight, some call of `apply` has at least two, which gives a line. */
+/** With so many commands in flight, some call of `apply` gets two, which shows what a command costs. */
 const contrastCount = 4;
 
-/** So many more may arrive during each such call. The first call of 0.6.0 took as many. */
+/** Until that cost is known, so many more commands may enter in the time that a lone command takes. */
 const trickleCountMax = 32;
 
 /** A delay shows a queue if it is this many milliseconds more than twice that of a lone command. */
 export const queuedMsMin = 100;
 
-/** The queue that may stand at a leader under overload, in milliseconds. */
+/** For how many milliseconds commands in flight may queue at an overloaded leader. */
 export const leaderQueueMs = 400;
 /** The same in front of a leader. It is longer, so that the leader never runs out of commands. */
 export const callerQueueMs: number = 2 * leaderQueueMs;
 
-/** The queue that a burst may build, in milliseconds. Reads and renewals still have time behind it. */
+/** For how many milliseconds a burst may queue. Reads and renewals behind it still finish in time. */
 const burstQueueMs = 1000;
 
 /** A queue may also be this many times the fixed delay, so that a full round spends most time on work. */
@@ -57,10 +57,10 @@ const overloadedShare = 2 / 3;
 const probeMs = 10_000;
 const probeFactor = 40;
 
-/** Nothing being done for two rounds and this many milliseconds is a stall: the default election timeout. */
+/** The group has stalled if no command ends for two rounds and this long, the default election timeout. */
 export const stallMs = 1000;
 
-/** For how long work may queue in `state`, if `standingMs` may stand under overload. */
+/** For how long commands in flight may queue in `state`. `standingMs` is the limit under overload. */
 function queueMsOf(state: LoadState, standingMs: number, fixedMs: number): number {
   const queueMs = standingMs + fixedFactor * fixedMs;
   return state === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
@@ -108,16 +108,18 @@ export interface ApplyCosts {
 
 /** How one window differs from another. */
 export interface WindowOptions {
-  /** The queue that may stand under overload, in milliseconds. */
+  /** For how many milliseconds commands in flight may queue under overload. */
   readonly queueMs: number;
-  /** Only a leader sees its state machine. */
+  /** Present only at a leader, since only the leader's state machine delays the answer to a command. */
   readonly apply?: ApplyCosts | undefined;
   readonly path?: SharedPath | undefined;
 }
 
 /**
  * The commands in flight, and how many there may be. Their *weight* is their length plus an overhead. The
- * window measures how long the weight takes, and lets in what is expected to queue only briefly.
+ * window measures how long the weight takes, and lets in what is expected to queue only briefly. A *round* is
+ * the time from a command's entry to its answer. A *probe* is a command for which the window was emptied, so
+ * that its round shows the delay without any queue.
  */
 export class Window {
   readonly #options: WindowOptions;
@@ -136,7 +138,7 @@ export class Window {
   #doneAt = -Infinity;
   /** When a single stall of `apply` last ended. */
   #resumedAt = -Infinity;
-  /** Whether a delay has shown a queue. That is forgotten only while nothing waits. */
+  /** Whether a delay has shown a queue. This is reset only while no command waits for room. */
   #hasQueued = false;
   #state: LoadState = "calm";
   #probeAt = Infinity;
@@ -203,7 +205,7 @@ export class Window {
     return this.#hasQueued && this.#showsQueue(this.#delayMs);
   }
 
-  /** Whether less is in flight than any group is assumed to take. */
+  /** Whether the weight in flight is below this window's share of `assumedWeight`. */
   get isLight(): boolean {
     return this.#weight * (this.#options.path?.userCount ?? 1) < assumedWeight;
   }
@@ -295,7 +297,7 @@ export class Window {
     this.#latestMs = Infinity;
   }
 
-  /** `flight` has ended. A refusal takes no time of the group, and so says nothing about its rate. */
+  /** Removes `flight` without measuring it. A refusal does no work, and so says nothing about the rate. */
   drop(flight: Flight, now: number): void {
     if (flight.count === 0 || flight.window !== this) return;
     this.#change(-flight.weight, -flight.count);
@@ -312,7 +314,8 @@ export class Window {
 
   /**
    * Sets the limits for a burst or for an overload. A full window cannot tell a longer path from a lower
-   * rate, so an overloaded one runs empty now and then. It waits three rounds for that at most.
+   * rate, so under overload it is emptied now and then for a probe. The probe is put off if the window is not
+   * empty after three rounds.
    */
   setState(state: LoadState, now: number): void {
     const drainingMs = Math.max(now - this.#probeAt, this.oldestMs(now));
@@ -332,7 +335,7 @@ export class Window {
     const isOverloaded = this.#state === "overloaded";
     if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
     if (!isOverloaded && !this.hasStandingQueue) return fits;
-    // Only two commands at a time can show that their delay is fixed.
+    // One command at a time cannot show how much of its delay is fixed, so a second one may enter.
     if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
     return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
   }
@@ -346,8 +349,8 @@ export class Window {
   }
 
   /**
-   * How many commands may trickle in before they are known to be costly. If they are free, none takes longer
-   * than two lone commands, so one that does ends the trickle.
+   * How many more commands may enter while their cost is unknown. If they cost nothing, none stays in flight
+   * for longer than two lone commands take. So once one does, the allowance is 0.
    */
   #trickleCount(now: number): number {
     const roundCount = this.oldestMs(now) / this.#cost.baseMs;
@@ -381,7 +384,7 @@ export class Window {
   #measure(oldest: Flight, newest: Flight, now: number): void {
     const cost = this.#cost;
     this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
-    // The window is full again after a probe, so its short delay must not shorten that of the next round.
+    // A probe had no queue before it, but the next round has. So a probe's delay is not used to predict it.
     if (!oldest.isProbe) this.#latestMs = now - oldest.enteredAt;
     if (this.#options.apply?.wasStall === true) this.#resumedAt = now;
     if (newest.enteredAt < this.#resumedAt) return;
