@@ -2,8 +2,8 @@ import type { LogIndex } from "@quorate/core";
 import type { Proposal } from "./proposal.ts";
 
 /**
- * The commands that this replica has put into its log, in the order of the log. One that is given up stays
- * until its entry is applied or replaced, so there are no more than the log has entries.
+ * The commands that this replica has put into its log, in the order of the log. A command whose caller has
+ * given up stays until its entry is applied or replaced, so there are no more than the log has entries.
  */
 export class AppendedProposals {
   #proposals: Proposal[] = [];

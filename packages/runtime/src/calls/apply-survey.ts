@@ -57,7 +57,7 @@ const openCountMax = 256;
 interface Peer {
   /** The open questions, the oldest first. */
   readonly open: Map<RequestId, { readonly askedAt: number; readonly isEmpty: boolean }>;
-  /** Whether anybody comes back for `answer`. */
+  /** Whether `poll` was called for this peer, so that `answer` must be kept. */
   isPolled: boolean;
   askedAt: number;
   answer: ApplyAnswer | undefined;
@@ -122,7 +122,7 @@ export class ApplySurvey {
     this.#deps.send(from, encodeReply(requestId, report));
   }
 
-  /** Returns whether `result`, which may be for another part, is news for `poll`. Throws `malformed`. */
+  /** Takes a result, which may be for another part. Returns whether `poll` has news. Throws `malformed`. */
   onResult(from: NodeId, result: CallResult, listener: SurveyListener): boolean {
     const peer = this.#peers.get(from);
     const question = peer?.open.get(result.requestId);

@@ -64,7 +64,7 @@ export class Call implements Expiring {
   readonly method: number;
   readonly payload: Uint8Array;
   readonly reply: CallReply;
-  /** The node that it came from, if another. Such a call is performed or refused at once, and never waits. */
+  /** Present if another node has forwarded the call. Such a call is performed or refused, and never waits. */
   readonly remote: RemoteCaller | undefined;
   /** When the caller stops waiting, on the replica's clock. */
   deadlineAt: number;

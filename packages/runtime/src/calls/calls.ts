@@ -194,7 +194,7 @@ export class Calls {
     // A copy, since a call that is refused again waits again.
     for (const call of [...this.#waiting]) {
       if (call.place.kind !== "waiting") continue;
-      // Deadlines are noticed late.
+      // The timer for deadlines may fire late, and a call that has expired must not be started.
       if (call.deadlineAt <= now) this.#onExpired(call);
       else this.#dispatch(call);
     }
@@ -373,7 +373,7 @@ export class Calls {
   }
 }
 
-/** Whether `call` is made again after this error. One that resumes may have to wait for its turn. */
+/** Whether `call` is made again after this error. An extended call also waits out `change_pending`. */
 function mayRetry({ resumePayload }: Call, { code }: RaftError): boolean {
   if (retryable.has(code)) return true;
   return resumePayload !== undefined && (code === "leadership_lost" || code === "change_pending");

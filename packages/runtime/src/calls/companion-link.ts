@@ -55,7 +55,7 @@ export class CompanionLink<Query, Answer> {
 
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     if (this.#companion?.checkVoter === undefined) return undefined;
-    // Before it has taken entries, it may not know its leader, and would refuse the question of a stranger.
+    // A node that has taken no entries may not know its leader yet, and would refuse the leader's question.
     const { progress } = this.#deps.node.status();
     const follows = progress.some((peer) => peer.id === id && peer.matchIndex > none);
     return this.#isRunning && follows ? this.#companion.checkVoter(id) : "wait";
@@ -74,7 +74,7 @@ export class CompanionLink<Query, Answer> {
     const reply = this.#asked.get(peer)?.get(result.requestId);
     if (reply === undefined) return;
     if (result.ok) reply(result.result);
-    // Followers of versions without companions take every method that they do not know for the leader's.
+    // A follower of a version without companions answers `not_leader` to every method that it does not know.
     else if (result.code === "not_leader") reply(noCompanion(peer));
     else reply(new RaftError(result.code, result.message));
   }

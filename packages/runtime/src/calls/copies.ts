@@ -15,7 +15,7 @@ export interface CommandCopiesDeps {
 export class CommandCopies {
   readonly #node: CoreView;
   readonly #writer: RunWriter;
-  /** For commands that will be held. The log would keep refused ones in memory if they shared its buffers. */
+  /** Held commands may be refused. In a buffer shared with entries, the log would keep them in memory. */
   readonly #heldWriter: RunWriter;
 
   constructor({ node, runs, onBufferDone }: CommandCopiesDeps) {
@@ -27,7 +27,7 @@ export class CommandCopies {
   /** Returns the bytes to keep for a new `command`, or the reason why it cannot be read. */
   keep(command: Uint8Array, isImmutable: boolean, isHeld: boolean): Uint8Array | RaftError {
     const { role, term, lastIndex } = this.#node;
-    // A leader copies even immutable bytes, because that also encodes its next entry.
+    // A leader copies even immutable bytes, because the copy is also the encoded record of its next entry.
     if (isImmutable && (isHeld || role !== "leader")) return command;
     try {
       return (isHeld ? this.#heldWriter : this.#writer).copy(command, term, lastIndex + 1);
@@ -52,7 +52,8 @@ export class CommandCopies {
  * caller would change the log, and other nodes could be sent something else than what was applied here.
  */
 export function apartFrom({ data }: Entry, result: Uint8Array): Uint8Array {
-  // To ask a short array for its buffer is slow. The data of a record never begin with their buffer.
+  // Reading `buffer` of a short array is slow. A record has a header before its data, so a result at offset 0
+  // can be a part of `data` only if `data` is at offset 0 too.
   const mayShare = result.length > 0 && (result.byteOffset > 0 || data.byteOffset === 0);
   return mayShare && result.buffer === data.buffer ? new Uint8Array(result) : result;
 }

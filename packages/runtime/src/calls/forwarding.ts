@@ -18,7 +18,7 @@ export type RequestId = number;
 export class Forwarding {
   readonly #network: Network;
   #lastRequestId: RequestId;
-  /** Calls overtake commands that wait for a link, and must not make those commands look old. */
+  /** Calls overtake commands on a link. With one record for both, a delayed command could count as seen. */
   readonly #seen = {
     forward: new LazyMap<NodeId, SeenRequests>(),
     call: new LazyMap<NodeId, SeenRequests>(),
@@ -53,10 +53,10 @@ export class Forwarding {
   }
 
   /**
-   * Returns the refusal of a request for the leader of `term`, if this replica is in a later one. The sender
-   * may have given later commands to a leader in between, which this one must not follow. Or an earlier run
-   * of this replica has taken the request already. The refusal cannot mislead the sender then, which gave up
-   * all its requests to that run when it lost the connection.
+   * Returns the refusal of a request for the leader of `term`, if this replica is in a later one. Accepting
+   * the request could break the order of commands, since the sender may have given later ones to a leader in
+   * between. It could also repeat a request that this replica took before a restart. A refusal is safe even
+   * then, because the sender gave up all those requests when it lost the connection.
    */
   refusalOfTerm(term: Term | undefined, ownTerm: Term): RaftError | undefined {
     if (term === undefined || term >= ownTerm) return undefined;

@@ -21,9 +21,9 @@ export const retryable: ReadonlySet<string> = new Set([
   "leader_not_ready",
   "transferring",
   "disk_full",
-  // The leader ended while the command waited there. This replica is not closed.
+  // The leader was closed while the command waited there. The code does not refer to this replica.
   "closed",
 ]);
 
-/** The codes with which a leader reports that it has accepted a command, and has lost it with its office. */
+/** The codes with which a leader reports that it accepted a command, and then lost its leadership. */
 export const losses: ReadonlySet<string> = new Set(["leadership_lost", "superseded", "stopped"]);

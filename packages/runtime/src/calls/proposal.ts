@@ -72,7 +72,7 @@ export class Proposal implements Candidate {
   hasComeBack = false;
   /** Whether an earlier attempt, which was lost, may have taken effect. */
   mayHaveApplied = false;
-  /** What this replica's own state machine has made of a forwarded command, in case no answer comes. */
+  /** The result of a forwarded command on this replica's state machine, used if no answer comes. */
   ownResult: Applied | undefined = undefined;
   deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
@@ -104,7 +104,7 @@ export class Proposal implements Candidate {
     return this.origin !== none;
   }
 
-  /** Whether it belongs to the order of this replica's own commands. */
+  /** Whether the command must keep its order among the commands of this replica's own users. */
   get hasPlace(): boolean {
     return !this.remote && !this.overtakes;
   }

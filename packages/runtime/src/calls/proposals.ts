@@ -76,7 +76,7 @@ export class Proposals {
   #sequence = 0;
   readonly #admission: Admission<Proposal>;
   readonly #proposed = new AppendedProposals();
-  /** The place that the commands of the latest term share. */
+  /** The `place` of all commands that were appended in the latest term, which share this one object. */
   #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
   readonly #forwarded = new Map<RequestId, Proposal>();
   readonly #copies: CommandCopies;
@@ -149,7 +149,7 @@ export class Proposals {
     if (proposal !== undefined) this.#handOver(proposal);
   }
 
-  /** Lets the time of the latest commands run. Call this at the end of a turn that woke the core. */
+  /** Starts the timeout that the latest commands share. Call this at the end of a turn that woke the core. */
   startDeadline(): void {
     this.#deadline?.start(this.#deps.clock);
     this.#deadline = undefined;
@@ -337,7 +337,7 @@ export class Proposals {
 
   /** Hands over a waiting command, if it can. */
   dispatch(proposal: Proposal): void {
-    // Deadlines are noticed late, and a command that can no longer meet its own must not hold up others.
+    // The timer for deadlines may fire late, and a command that has expired must not hold up others.
     if (proposal.leftMs(this.#deps.clock) <= 0) return this.#onExpired(proposal);
     const refusal = this.#admission.refusalOfWaiting(proposal);
     if (refusal === undefined) this.#handOver(proposal);
@@ -358,7 +358,7 @@ export class Proposals {
     }
     if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
     const refusal = this.#deps.check?.(proposal.command);
-    // A command that some member may lack waits aside, so that an upgrade holds up no other command.
+    // A command that some member's version may not know waits outside the order, and holds up no other.
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.#settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
@@ -380,7 +380,7 @@ export class Proposals {
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
       if (error.code !== "transferring" || proposal.remote) return this.#settle(proposal, error);
-      // The next leader accepts it, or this node if there is no other.
+      // The command waits for the next leader, which is this node again if the transfer fails.
       proposal.lastRefusal = error;
       return this.#wait(proposal);
     }
@@ -389,7 +389,8 @@ export class Proposals {
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
     const { term } = this.#deps.node;
-    // Before the first command of a term, the log may have lost some of earlier terms.
+    // Another leader may have cut this node's earlier commands from the log. A term's first append checks
+    // that.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
     if (lost !== undefined) this.#inLog = { kind: "proposed", term };
     this.#copies.onAppended(proposal.command, index);
@@ -403,7 +404,7 @@ export class Proposals {
     this.#deps.wake();
     if (lost === undefined) return;
     for (const replaced of lost) {
-      // Its entry may survive in another log.
+      // The entry may survive in another node's log and still be committed, so its outcome is unknown.
       const message = `index ${replaced.index} was overwritten`;
       this.#lose(replaced, new RaftError("leadership_lost", message));
     }
@@ -441,7 +442,7 @@ export class Proposals {
     if (verdict === "wait") {
       this.#waiting.delete(proposal);
       this.#admission.hold(proposal);
-      // The pump starts the deadline.
+      // The command's timeout starts at the end of a turn of the loop, so the loop must run.
       if (proposal.deadlineAt === Infinity) this.#deps.wake();
       this.#retrySoon();
     } else if (verdict !== undefined) this.#settle(proposal, verdict);

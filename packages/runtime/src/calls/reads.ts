@@ -47,7 +47,7 @@ export interface ReadsDeps<Query, Answer> {
 class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
   readonly query: Query;
   context: Context | undefined = undefined;
-  /** The core's id for the round that it shares, or `none` before it was requested. */
+  /** The core's id for the request for a read index that this read shares, or `none` before that request. */
   readId: ReadId = none;
   /** The index that must be applied before it is answered. */
   readIndex: LogIndex;
@@ -123,7 +123,7 @@ interface PendingReadIndex<Query, Answer> {
  * answered, the lease is checked again; if it is no longer certain, the read is treated like any other.
  *
  * Evidence that is in use is renewed in the background at half its maximum age, so that under a steady load
- * no read has to wait for a round.
+ * no read has to wait for a round of heartbeats.
  */
 export class Reads<Query, Answer> {
   /** The outcomes of reads that have settled, or were refused. */
@@ -200,7 +200,7 @@ export class Reads<Query, Answer> {
       readId = node.readIndexInTerm();
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
-      // What is missing arrives with a change of the core, and then the next pump asks again.
+      // The core cannot take a read yet. The loop calls this method again whenever the core has changed.
       return;
     }
     for (const read of this.#arrived) read.readId = readId;
@@ -236,8 +236,8 @@ export class Reads<Query, Answer> {
   }
 
   /**
-   * Adds a round to the frames of this tick, if followers are reading. Their reads may need none, but
-   * in a group without writes, only the time of its rounds shows a leader that it is far from the others.
+   * Requests a read index at this tick if followers are reading. Their reads may need no round of heartbeats,
+   * but without writes, only the duration of such rounds shows a leader that it is far from the others.
    */
   onTicks(): void {
     this.#renews ||= this.#wasAsked && this.#asked.size === 0 && this.#deps.node.role === "leader";
@@ -324,7 +324,7 @@ export class Reads<Query, Answer> {
           break;
         }
         read.leaseTerm = term;
-        // Everything acknowledged so far: no other node can have acknowledged anything.
+        // During the lease no other node can acknowledge a write, so the commit index covers all of them.
         this.#answer(read, this.#deps.node.commitIndex);
         break;
       }
@@ -349,7 +349,7 @@ export class Reads<Query, Answer> {
     const { node } = this.#deps;
     if (node.role !== "leader") return none;
     const fact = this.#cache.newest();
-    // It was confirmed in this very term, so something is committed in it (§8).
+    // A read index of the current term also proves that the leader has committed an entry in that term (§8).
     if (fact === undefined || fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;
     if (this.#deps.hasTransferred()) return none;
     this.#renewAfter(fact.ageMs, this.#leaseMs);

@@ -25,7 +25,7 @@ interface Range {
  */
 export class SeenRequests {
   readonly #recent = new Set<number>();
-  /** The same ids by age. To find its oldest member, a `Set` walks past all that were deleted. */
+  /** The same ids by age. A `Set` is slow to find its oldest member, since it walks past all deleted ones. */
   readonly #ring: number[] = [];
   #count = 0;
   /** The range that was begun last comes first. */

@@ -73,7 +73,7 @@ export class WaitingProposals {
     return hasPlace && (this.#awaitsReturns || (this.#isBlocked && this.#proposals.size > 0));
   }
 
-  /** The leader has answered, or has owed no answer until now. */
+  /** Starts the wait of `silenceMsMax` anew: the leader has answered, or had nothing to answer until now. */
   restartSilence(): void {
     this.#silentSince = this.#deps.clock.now();
   }
@@ -101,7 +101,8 @@ export class WaitingProposals {
     this.#isBlocked = false;
     for (const proposal of [...this.#proposals].sort((a, b) => a.sequence - b.sequence)) {
       if (!this.#proposals.has(proposal)) continue;
-      // Only another attempt can tell the result of a command that may have been applied.
+      // A command that may have been applied must not fail as "no effect", so it is repeated even out of
+      // order.
       const mayFail = proposal.hasPlace && proposal.hasComeBack && !proposal.mayHaveApplied;
       if (this.isBehind(proposal)) this.#isBlocked = true;
       else if (!mayFail || proposal.sequence > aheadSequence) deps.dispatch(proposal);
@@ -113,7 +114,7 @@ export class WaitingProposals {
     this.#term = this.#deps.node.term;
     for (const proposal of this.#deps.proposed.pending()) {
       if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;
-      // The log may free the buffer of an entry that the next leader cuts off.
+      // The log may free the buffer of an entry that the next leader cuts off, so a repeat needs a copy.
       proposal.command = new Uint8Array(proposal.command);
       this.restartSilence();
     }
@@ -126,7 +127,7 @@ export class WaitingProposals {
     const deps = this.#deps;
     for (const proposal of deps.forwarded.values()) {
       const { place, ownResult } = proposal;
-      // A former leader could add nothing to what this replica has applied itself.
+      // This replica has applied the command itself, so it need not wait for the former leader's answer.
       if (ownResult === undefined || place.kind !== "forwarded") continue;
       if (place.term < this.#term) deps.settle(proposal, ownResult);
     }

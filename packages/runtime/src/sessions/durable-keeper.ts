@@ -39,7 +39,7 @@ export class DurableKeeper implements SessionKeeper {
 
   apply(entries: readonly Entry[]): Given {
     if (entries.length === 0) return [];
-    // Decoded before any wait, which is how `SessionSupport` recognizes sessions inside another machine.
+    // `SessionSupport` detects sessions by what `apply` decodes synchronously, so this precedes any wait.
     const commands = entries.map(({ data }) => decodeSessionCommand(data));
     const steps = this.#steps(entries, commands);
     return this.#isCurrent ? inTurn(steps) : this.#load().then(() => inTurn(steps));
@@ -59,7 +59,7 @@ export class DurableKeeper implements SessionKeeper {
     commands: readonly DecodedSessionCommand[],
   ): Generator<Given, readonly Uint8Array[], readonly Uint8Array[]> {
     this.#checkIsNew(at(entries, 0));
-    // If the transaction fails, the table stays ahead of the records.
+    // If the transaction fails, the table is ahead of the records, and must be read from them again.
     this.#isCurrent = false;
     const admitted = this.#table.admit(entries, commands);
     const { length } = admitted;

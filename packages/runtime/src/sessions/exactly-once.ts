@@ -82,10 +82,10 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   readonly snapshots: SessionKeeper["snapshots"];
   /** Present if the inner machine has one. */
   digest?: () => Uint8Array | Promise<Uint8Array>;
-  /** Present if the inner machine has it, too. */
+  /** Present if the inner machine has `memoryBytes`. */
   memoryBytes?: () => number;
   frees?: (command: Uint8Array) => boolean;
-  /** Present if the inner machine keeps none. The sessions keep only copies and checksums. */
+  /** False if the inner machine keeps no commands, since the sessions keep only copies and checksums. */
   declare readonly keepsCommands?: boolean;
   readonly #inner: Omit<StateMachine<Query, Answer>, "apply">;
   readonly #keeper: SessionKeeper;
@@ -118,7 +118,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     return sessionTraces.wrapped.has(machine);
   }
 
-  /** A replica has this machine itself, so its table belongs to no other. */
+  /** Notes that a replica runs this machine directly, so its table is no sign of sessions in another one. */
   claimTable(): void {
     if (!this.#isClaimed) sessionTraces.strayTableCount -= 1;
     this.#isClaimed = true;
@@ -174,7 +174,8 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
 
   #frees(bytes: Uint8Array): boolean {
     const command = decodeSessionCommand(bytes);
-    // Without a session, whoever uses one could delete nothing. A new one is small, and replaces an old one.
+    // A client needs a session before it can delete anything, so opening one is allowed even if memory is
+    // full. A new session is small, and replaces an old one.
     if (command.kind === "open" || command.kind === "close") return true;
     return "command" in command && this.#inner.frees?.(command.command) === true;
   }

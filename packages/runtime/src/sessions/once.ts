@@ -74,7 +74,8 @@ export async function proposeWithKey(
   const applied = await propose().catch(async (error: unknown) => {
     const isDue = clock.now() - (expiredAt.get(replica) ?? 0) >= expiryIntervalMs;
     if (!lacksMemory(error) || !isDue) throw error;
-    // Keys take memory, and expire only when a later stamp is applied. No session has this id.
+    // Keys take memory, and expire only when a later stamp is applied. Closing a session that does not exist
+    // applies a stamp, and has no other effect.
     await closeSession(submitter, uint48Max, scope);
     return propose();
   });
@@ -95,7 +96,7 @@ async function shareCheck(submitter: Submitter, scope: Scope): Promise<unknown> 
 
 /**
  * A machine without sessions would take a command with a key for its own, and might fail on it at every
- * start. A replica survives only the opening of a session, so that comes first.
+ * start. A replica skips such a failure only for a command that opens a session, so that is proposed first.
  */
 async function checkSessions(submitter: Submitter, scope: Scope): Promise<void> {
   const open = encodeSessionCommand({
@@ -104,7 +105,7 @@ async function checkSessions(submitter: Submitter, scope: Scope): Promise<void> 
     ttlMs: 1,
   });
   const { applied } = await submit(submitter, () => open, scope).catch(throwNotApplied);
-  // Even an expired session can take the place of a key.
+  // An expired session can stay in the table, and push a key out once the table is full. So it is closed.
   await closeSession(submitter, applied.index, scope);
 }
 

@@ -15,7 +15,7 @@ interface Success {
  * the second, which only the indexes of the two show.
  */
 export class EffectOrder {
-  /** The latest successes. There are more of them than commands can follow an unfinished one. */
+  /** The latest successes. More are kept than a session lets begin after a command that is unfinished. */
   readonly #recent: Success[] = [];
   /** The highest place and the highest index among the successes that are no longer kept. */
   #forgotten: Success = { place: 0, index: none };

@@ -211,7 +211,7 @@ export class ReplicaSession implements Submitter {
     return { propose, close: (options) => this.close(options) };
   }
 
-  /** Has the command in `envelope` applied at most once. Rejects as `Session.propose` does. */
+  /** Proposes the command in `envelope`, to be applied at most once. Rejects as `Session.propose` does. */
   propose(envelope: Envelope, scope: Scope, traits: CommandTraits = {}): Promise<AppliedOnce> {
     const start = (): Promise<AppliedOnce> => this.#proposeInTurn(envelope, scope, traits);
     if (this.#queue === undefined || this.#end !== undefined) return start();
@@ -346,7 +346,7 @@ export class ReplicaSession implements Submitter {
   /** Returns the session for the call of `scope`, or undefined while one is being opened. */
   #current(scope: Scope): Identity | undefined {
     if (this.#end !== undefined) throw this.#end;
-    // A session that is about to expire could take the outcome of the command with it.
+    // If the session expired during a command, the outcome would be lost. So an idle session is replaced.
     const isIdle = this.#isBrief && this.clock.now() - this.#usedAt > this.#ttlMs / 2;
     if (!this.#identity.isExpired && !isIdle) return this.#identity;
     if (!this.#isOpening) void this.#openFor(scope);
@@ -396,7 +396,7 @@ export class ReplicaSession implements Submitter {
     this.#usedAt = this.clock.now();
   }
 
-  /** Another group may have given the same id to somebody else. It is told one that no session has. */
+  /** If the instance has changed groups, the id may be another client's. An unused id is sent instead. */
   #idOf({ id, originCount }: Identity): LogIndex {
     return originCount === this.#life?.originCount ? id : uint48Max;
   }

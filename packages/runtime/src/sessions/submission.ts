@@ -193,7 +193,7 @@ class Submission {
     this.#pendingCount -= 1;
     this.#next?.cancel();
     if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;
-    // A busy group is likely to have the earlier attempt in its queue.
+    // A busy group probably still has the earlier attempt in its queue, so this call waits for that one.
     if (this.#pendingCount > 0 && hasCode(error, "busy")) this.#repeatIfSilent(this.#scope.leftMs);
     else if (this.#mayPass(error)) void this.#repeatAfterPause(error);
     else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
@@ -222,11 +222,11 @@ class Submission {
       },
     };
     await pause.sleep(retryMs);
-    // A pause that is cut short still lets other events go first.
+    // While the replica closes, the pause ends at once. Other events must still get a turn between attempts.
     if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
     if (!isWanted) return;
     if (turn?.order?.isPassed(turn.place) !== true) return this.attempt();
-    // Another attempt could undo a later command, which has succeeded.
+    // A later command has succeeded. Another attempt would be applied after it, and could undo it.
     turn.line.release(turn.place);
     if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
@@ -235,8 +235,8 @@ class Submission {
   #repeatIfSilent(leftMs: number): void {
     if (leftMs < silenceMsMin) return;
     this.#next = this.#submitter.clock.setTimer(leftMs / 2, () => {
-      // The node that has the command may have lost it. If it is only slow, its answer still counts. But
-      // an attempt that only queues behind the first one adds to the load.
+      // The node that has the command may have lost it, so it is repeated, and the first answer counts. But
+      // if the command is known to wait in a queue, another attempt would only add to the load.
       if (isKnownToWait(this.#submitter.replica)) this.#repeatIfSilent(leftMs / 2);
       else void this.attempt();
     });

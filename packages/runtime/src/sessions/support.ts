@@ -12,8 +12,8 @@ type Applying = Pick<StateMachine<never, unknown>, "apply">;
 type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
 
 /**
- * What a state machine makes of commands of sessions, and what follows from that. One that takes them for
- * its own, and cannot carry them out, would stop every replica, at every start.
+ * Finds out whether a state machine supports sessions, and protects one that does not. Such a machine would
+ * take their commands for its own, and if it threw, every replica would stop at every start.
  */
 export class SessionSupport {
   readonly #machine: Checking;
@@ -30,7 +30,8 @@ export class SessionSupport {
 
   /**
    * Whether the machine may know sessions. One of `exactlyOnce` does; any other may keep a `SessionTable`, or
-   * pass its commands on to a machine that does. Without a table that might be its own, it does not.
+   * pass its commands on to a machine that does. If the process has no table that could be the machine's, the
+   * machine has no sessions.
    */
   #mayKnow(): boolean {
     const machine = this.#machine;
@@ -65,11 +66,11 @@ export class SessionSupport {
   }
 
   /**
-   * The functions of `machine`, which is this one or measures it. Nodes of earlier versions propose to open
-   * a session whether or not there are any. The machine always gets such a command, since it may have
-   * carried it out before as one of its own. But if it fails without looking for a session, that changes
-   * nothing, and the command is skipped. A machine that has shown its sessions is never excused in this way:
-   * its replica would go on without a session that the others have.
+   * Wraps `machine`, which is the user's state machine or a wrapper that measures it. Earlier versions
+   * propose to open a session even if the machine has no sessions. The machine still gets that command, since
+   * it may have applied it before as one of its own. If it throws without having decoded the command, the
+   * entry is skipped. No entry is skipped for a machine that is known to support sessions, since its replica
+   * would go on without a session that the others have.
    */
   surviving<Query, Answer>(machine: Used<Query, Answer>): Used<Query, Answer> {
     if (this.#machine instanceof ExactlyOnce) return machine;
@@ -80,7 +81,7 @@ export class SessionSupport {
         const given = entries.some(opensSession)
           ? inTurn(stepsOf(entries, machine))
           : machine.apply(entries);
-        // No other machine can have run during this call, so the count speaks of this one.
+        // No other machine can have run during this call, so this machine has caused any change.
         this.#hasSessions = sessionTraces.decodedCount !== decodedCount;
         return given;
       },

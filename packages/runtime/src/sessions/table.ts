@@ -55,7 +55,7 @@ interface Session extends SessionView {
   readonly results: Map<number, KeptResult>;
   /** What its results count towards the limits. */
   bytes: number;
-  /** How many views had been taken when this copy was made: they do not include it. */
+  /** The table's count of views when this copy was made. If that has grown, a view shares this copy. */
   readonly viewCount: number;
 }
 
@@ -186,7 +186,7 @@ export class SessionTable {
   /** Advances log time to `stamp` if that is later, and forgets sessions that have expired. */
   #advance(stamp: number): void {
     if (stamp > this.#logTime) this.#logTime = stamp;
-    // Sessions after the oldest may have expired, too: they are forgotten when used, or once the oldest.
+    // Newer sessions may have expired too. Each is forgotten when it is used, or has become the oldest.
     let { oldest } = this.#sessions;
     while (oldest !== undefined && this.#isExpired(oldest)) {
       this.#forget(oldest.name);

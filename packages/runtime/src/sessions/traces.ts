@@ -1,8 +1,8 @@
 import { processWide } from "@quorate/core";
 
 /**
- * What state machines that know sessions leave behind in this process, whoever wrote them: nothing else
- * about them shows it.
+ * The signs that state machines in this process support sessions. A user's machine may wrap `exactlyOnce` or
+ * keep a `SessionTable` of its own, and no property of the machine shows that.
  */
 export const sessionTraces: {
   /** The tables that may belong to any machine: all but those of machines that a replica is known to have. */
