@@ -28,7 +28,7 @@ export interface Voters {
  */
 export type Bound = "lowMs" | "highMs";
 
-/** What is left out of a time: the distance of links, or all that a load adds to, which is links and loop. */
+/** What is left out of a time: the distance of links, or the links and event loop, which a load slows. */
 export type Excuse = "nothing" | "distance" | "load";
 
 /** What a write would take if a certain voter led, in milliseconds. */
@@ -84,15 +84,15 @@ export function writeTimesOf(
   };
 }
 
-/** A state machine that blocks delays the loop, and a late loop delays all else, so the first one counts. */
+/** Causes before their effects: a blocking state machine delays the event loop, which delays all else. */
 const causes: readonly Bottleneck[] = ["state-machine", "processor", "disk", "network"];
 
-/** A late loop explains a time of up to this many of its delays. */
+/** A late event loop can explain a time of up to this multiple of its own delay. */
 const delayCountMax = 4;
 
 /**
- * Finds the voters and links that are much slower than the others. A voter has the benefit of the doubt,
- * unless it `isSuspect`: then it stays slow until its figures clear it.
+ * Finds the voters and links that are much slower than the others. A voter is judged by its `lowMs`, so that
+ * noise does not name it. One that `isSuspect` was found slow before, and is judged by its `highMs`.
  */
 export function findSlowMembers(
   voters: Voters,
@@ -135,7 +135,7 @@ export function boundOf(isSuspect: boolean): Bound {
   return isSuspect ? "highMs" : "lowMs";
 }
 
-/** A person who has given voters different priorities knows where they are. */
+/** Whoever sets different priorities knows where the voters are, so distance then makes none slow. */
 function excuseOf(voter: Voter, { leader, reached }: Voters, isLeaderLoaded: boolean): Excuse {
   if (voter !== leader) return voter.priority < leader.priority ? "distance" : "nothing";
   if (isLeaderLoaded) return "load";
@@ -170,7 +170,7 @@ function slowLinkOf(
     : undefined;
 }
 
-/** If all loops are late, none is named. Returns the time of a disk or a link that they may explain. */
+/** The time of a disk or a link that can be explained by the delay which all event loops have in common. */
 export function commonDelayMs({ reached }: Voters): number {
   return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop.highMs ?? []));
 }

@@ -6,7 +6,7 @@ export const windowMs = 5000;
 /** How many windows make a figure. */
 const windowCount = 3;
 
-/** Which quantile shows lost packets. A median hides them. */
+/** The quantile that is used. Lost packets delay only some round trips, so a median would hide them. */
 const share = 0.9;
 
 /** A measurement stands for the time since the one before it, but for at most this much idle time. */
@@ -20,9 +20,9 @@ const sampleCountMin = 3;
 
 /** How long something has lately taken, in whole milliseconds. */
 export interface Figure {
-  /** What it has taken at least, in each of the last three windows. 0 until there are three. */
+  /** The lowest time among the last three windows, or 0 until there are three. */
   readonly lowMs: number;
-  /** What it may well take: the mean of those windows, or the latest or present one if that is more. */
+  /** The mean time of those windows, or that of the latest or the open window if that is more. */
   readonly highMs: number;
   /** Present if nothing was measured lately. Such a figure is neither good nor bad. */
   readonly isUnknown?: boolean | undefined;

@@ -48,12 +48,12 @@ export class HealthMonitor {
   readonly disk: DiskMonitor;
   readonly #timing: HealthTiming;
   readonly #deps: HealthDeps;
-  /** Undefined on a host: if its loop lags, a handover of each group would only add to that. */
+  /** Undefined on a host, where a handover of each group would only add to the lag of the event loop. */
   readonly #eventLoop: EventLoopMonitor | undefined;
   /** Undefined while all calls of `apply` have been fast, since a host has thousands of replicas. */
   #apply: Gauge | undefined;
   #appliedAt = -Infinity;
-  /** What was committed when the state machine began. Up to there, it replays the log in large calls. */
+  /** The commit index at the start. A replay up to there has large calls, which must not count as slow. */
   #replayIndex: LogIndex | undefined;
   #uncheckedTicks: Ticks = 0;
   /** What this follower has last told a leader. */
@@ -80,7 +80,7 @@ export class HealthMonitor {
     return ticks >= this.#timing.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1;
   }
 
-  /** The latest times of the disk, the state machine and the event loop, and those that have lasted. */
+  /** The latest times of the disk, the state machine and the event loop, each followed by its `lowMs`. */
   latestTimes(): number[] {
     const now = this.#deps.clock.now();
     return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {

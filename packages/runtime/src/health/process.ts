@@ -24,7 +24,7 @@ const loadMemoryMs = 2 * windowMs + drainMs;
 /** How many groups of a process may hand over in one tick for a cause that they share. */
 const turnCountMax = 8;
 
-/** Steps of this size spread evenly over an interval, and repeat no period. */
+/** Multiples of the golden ratio spread evenly over a tick, so samples keep step with no period. */
 const goldenShare = (Math.sqrt(5) - 1) / 2;
 
 /** What is known about the link to another process. */
@@ -91,8 +91,8 @@ export class ProcessHealth {
   }
 
   /**
-   * Measures the event loop once between two ticks. A quota of processor time has periods as long as a tick,
-   * so a throttled process may never be late for one, and its links would get the blame.
+   * Measures the event loop once between two ticks. A CPU quota may have the same period as the ticks. A
+   * throttled process is then never late for a tick, and its delays would be blamed on its links.
    */
   sampleLoop(): void {
     if (this.#sample !== undefined) return;

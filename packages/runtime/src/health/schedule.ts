@@ -1,6 +1,6 @@
 import { windowMs } from "./gauge.ts";
 
-/** A time of at least this many milliseconds is worth a look. It is a little less than the least gain. */
+/** A time of at least so many milliseconds starts a survey. A handover needs a slightly larger gain. */
 export const notableMs = 40;
 
 /** For how long a group measures its links after something has changed, in milliseconds. */
@@ -15,8 +15,9 @@ export function hasChanged(ms: number, beforeMs: number): boolean {
 }
 
 /**
- * Says when a leader has its voters measure their links and report. A fast group never does. A group that is
- * slow for good, as one across regions is, does so only when its times change, and now and then.
+ * Says when a leader runs a *survey*, in which its voters measure their links and report. A fast group runs
+ * none. A group that is always slow, such as one across regions, runs one only when its times change, and now
+ * and then.
  *
  * Only time in which the leader takes ticks counts, so a group on a host goes on where it went idle.
  */

@@ -64,8 +64,8 @@ export class ReturnWaits {
   }
 
   /**
-   * `id` has lost a leadership that it had from `ledSince` on, or has failed to take one over. One that it
-   * already had at its latest loss belongs to the same outage.
+   * `id` has lost a leadership that it had from `ledSince` on, or has failed to take one over. A leadership
+   * that it already had at its latest loss ended in the same outage, and is not counted again.
    */
   onLoss(id: NodeId, loss: Loss, ledSince: number): void {
     const now = this.#clock.now();
@@ -100,7 +100,7 @@ export class ReturnWaits {
     return this.#losses.get(process);
   }
 
-  /** Losses are forgotten ten good minutes after their wait has ended. */
+  /** Forgets the losses of a process that has not failed in the ten minutes since its wait ended. */
   #forgetIfWell(process: number): void {
     const losses = this.#losses.get(process);
     if (losses === undefined) return;

@@ -18,7 +18,7 @@ export class HeartbeatFilter {
   /** What each peer was sent last, until its next heartbeat is due. */
   readonly #toVoters = new Map<NodeId, Heartbeat>();
   readonly #toLearners = new Map<NodeId, Heartbeat>();
-  /** The ticks since those of the learners were last due. */
+  /** The ticks since the heartbeats for learners were last due. */
   #waitedTicks: Ticks = 0;
 
   constructor(node: CoreView, electionTimeoutTicks: Ticks) {
@@ -70,8 +70,8 @@ export class HeartbeatFilter {
   }
 
   /**
-   * Whether `count` ticks end a half of the period of the quorum check, which forgets who has answered: a
-   * learner that seemed inactive for long after that would have to wait for its promotion.
+   * Whether `count` ticks cross the middle or the end of the period of the quorum check. That check forgets
+   * who has answered. A learner that then got no heartbeat would seem inactive, which delays its promotion.
    */
   #endsHalf(count: Ticks): boolean {
     const { electionElapsedTicks: elapsed } = this.#node.status();

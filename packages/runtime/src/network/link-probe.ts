@@ -107,7 +107,7 @@ export class LinkProbe {
     if (this.#silentCount > this.#deadCheckCount) return "silent";
     const isMoving = arrivedBytes >= sentBytes || arrivedBytes > this.#arrivedBytes;
     if (isMoving) this.#stuckCount = 0;
-    // While nothing comes back, nothing is known.
+    // A silent peer says nothing about what has arrived, so only checks that heard from it count as stuck.
     else if (this.#isHeard) this.#stuckCount += coveredCount;
     this.#isHeard = false;
     this.#arrivedBytes = arrivedBytes;

@@ -10,8 +10,8 @@ import { LazyMap } from "../time/lazy-collections.ts";
  */
 const frameBytesMax = 256 * 1024;
 /**
- * The last frame may be this long, so that no short rest follows it. A follower writes, syncs and answers
- * each frame by itself, and that costs more than it gains by beginning a little earlier.
+ * The last frame may be this long, so that no short remainder needs a frame of its own. A follower writes,
+ * syncs and answers each frame by itself, and that costs more than it gains by beginning a little earlier.
  */
 const lastFrameBytesMax = 1.5 * frameBytesMax;
 
@@ -49,7 +49,7 @@ export class Outbox {
 
   /**
    * `onUnreachable` is called for every peer that a frame could not be sent to, and `onSent` with everything
-   * that is being sent. What `isFutile` is never sent.
+   * that is being sent. A message for which `isFutile` returns true is never sent.
    */
   constructor(
     network: Network,
@@ -103,7 +103,7 @@ export class Outbox {
     return true;
   }
 
-  /** Forgets missed heartbeats: a leader that has fallen silent must not be heard of much later. */
+  /** Forgets missed heartbeats. Sent much later, one would make a silent leader seem alive. */
   onTicks(): void {
     if (this.#missed.size === 0) return;
     for (const [peer, { kind }] of this.#missed) {
@@ -144,7 +144,8 @@ export class Outbox {
     let unsentBytes = sizes.reduce((sum, size) => sum + size, 0);
     const mayWait = unsentBytes > smallFrameBytesMax || (this.#network.queuedBytes?.(to) ?? 0) > 0;
     if (mayWait && messages.some(isAppend) && !messages.every(isAppend)) {
-      // Only a frame without appends may overtake others.
+      // Only a frame without appends may overtake waiting data, so the other messages get a frame of their
+      // own.
       const others = messages.filter((message) => !isAppend(message));
       return this.#send(to, others) && this.#send(to, messages.filter(isAppend));
     }

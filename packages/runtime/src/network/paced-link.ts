@@ -20,10 +20,10 @@ export const waitingBytesMax: number = 32 * 1024 * 1024;
 /** The largest piece, in bytes. A snapshot's chunk of the default size fits into one. */
 const pieceBytesMax = 264 * 1024;
 
-/** After so many spans without progress, the frames that wait are left to the network. */
+/** After so many times `spanMs` without progress, the waiting frames are given to the network whole. */
 const silentSpansMax = 100;
 
-/** A shorter wait of a forwarded command is not worth decoding it, in milliseconds. */
+/** A forwarded command that has waited for fewer milliseconds keeps its timeout, which saves decoding it. */
 const longWaitMs = 200;
 
 /** A frame that waits for room in the window. */
@@ -55,7 +55,7 @@ export class PacedLink {
   #isRefused = false;
   #timer: Timer | undefined;
   #silentSpans = 0;
-  /** A network may pass on the announcement, and yet drop every frame that holds no message. */
+  /** Whether receipts arrive. A network may deliver Raft's messages, and yet drop pieces and receipts. */
   #receipts: "untried" | "arrive" | "never" = "untried";
 
   constructor(deps: PieceWriterDeps) {
@@ -91,7 +91,7 @@ export class PacedLink {
     }
     const isFull = this.#isRefused || this.#waitingBytes + bytes > waitingBytesMax;
     if (last !== undefined && isFull) {
-      // Nobody sends a result again, and the network may have been given a longer queue for them.
+      // A dropped result is never sent again, so it is offered to the network, whose own queue may have room.
       return frameTypeOf(chunks) === "forward-result" && this.#deps.send(chunks, onSent);
     }
     // Forwarded commands come back as entries. If they took the larger share, the follower would fall behind.
@@ -260,7 +260,7 @@ export class PacedLink {
     // The last pieces or their receipts may be lost, which only the receipt for another piece can show.
     if (this.#silentSpans > 1) this.#writer.write([]);
     this.#flush();
-    // All that was sent has arrived, so it is not for lack of room that the network refuses more.
+    // The network refuses more although all has arrived, so waiting for room would not help.
     if (this.#isRefused && !this.#writer.isAwaiting) this.release();
   };
 }

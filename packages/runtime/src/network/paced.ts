@@ -22,10 +22,10 @@ export interface PacingOptions {
   readonly electionTimeoutTicks: Ticks;
 }
 
-/** A long election timeout is no reason to let reads wait longer. */
+/** The limit of `spanMs`. Reads wait behind the window too, so a long election timeout must not widen it. */
 const spanMsMax = 100;
 
-/** The streams of so many nodes that are not peers are kept. */
+/** The most nodes that are not peers whose streams of pieces are kept. */
 const guestCountMax = 4;
 
 /** The form in which a replica on `network` asks its peers to send their pieces. */
@@ -89,7 +89,7 @@ export class PacedNetwork extends WrappedNetwork {
     return link === undefined ? this.#network.send(to, chunks, onSent) : link.send(chunks, onSent);
   }
 
-  /** A full link can delay or lose the question, but a machine whose pieces arrive meanwhile is there. */
+  /** A full link can delay or lose the check, so pieces that arrive meanwhile count as an answer. */
   override async answers(peer: NodeId, timeoutMs: number): Promise<boolean> {
     const receivedCount = (): number => this.#readers.get(peer)?.[0]?.received ?? 0;
     const before = receivedCount();
@@ -138,7 +138,8 @@ export class PacedNetwork extends WrappedNetwork {
 
   #setPaced(peer: NodeId, announced: PieceForm | undefined): void {
     const link = this.#links.get(peer);
-    // A peer that asks for frames of their own may take no others, and this network may not carry those.
+    // A peer that asks for "own-frames" may not accept the other form. If this network cannot carry those
+    // frames, the peer gets no pieces.
     const form = announced === "own-frames" && !this.#carriesPieces ? undefined : announced;
     if (form === link?.form) return;
     this.#links.delete(peer);

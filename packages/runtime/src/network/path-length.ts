@@ -50,7 +50,7 @@ export class PathLength {
     if (trip.ms <= longPathMsMax) this.#ms = ms;
   }
 
-  /** A side that took its path for shorter than it is would be starved once data flows in both directions. */
+  /** Renews the estimate. One that is too short would starve this side once data flows in both directions. */
   #onLight(): void {
     if (++this.#lightCount < lightCountMax) return;
     if (this.#recentMsMin <= longPathMsMax) this.#ms = this.#recentMsMin;
@@ -71,7 +71,7 @@ export class PathLength {
     }
   }
 
-  /** Either direction may be the narrow one, unless it carried much less than the smallest window. */
+  /** Either direction may have the queue, so the data must halve in both, unless the peer sent little. */
   #hasHalfTheData(one: RoundTrip, other: RoundTrip): boolean {
     const opposingBytesMax = Math.max(other.opposingBytes / 2, 0.75 * this.#bytesMin);
     return one.flightBytes <= other.flightBytes / 2 && one.opposingBytes <= opposingBytesMax;

@@ -147,7 +147,8 @@ export class PeerBook {
   refusal(node: Introduction): RaftError | undefined {
     const { id, incarnation, origin } = node;
     if (this.#removed.has(id)) {
-      // A node of another group was listed in this one by mistake. It must keep its data, and go on.
+      // A node of another group was listed in this one by mistake. It is not told that it was removed, since
+      // it must keep its data and go on in its own group.
       if (this.#beganElsewhere(origin) === true) return this.#apart(node);
       return new RaftError("removed", `node ${id} was removed from the group`);
     }
@@ -158,14 +159,14 @@ export class PeerBook {
     if (known !== undefined && sameBytes(known, incarnation)) return undefined;
     if (this.isForeign(node)) return this.#apart(node);
     if (known !== undefined) {
-      // It has forgotten what it voted for and acknowledged: it could help elect a second leader.
+      // A node with a new log has forgotten its votes and acknowledgements, and could elect a second leader.
       return new RaftError(
         "wrong_identity",
         `node ${id} has a different log from the one it had before: a node that lost its disk must ` +
           `not come back under the same id; give it a new one: quorate member replace ${id} NEW`,
       );
     }
-    // Nothing is known for good about a node that the group has not recorded: it may be a mistake.
+    // The group has recorded no log for this id, so the id is refused only while another node claims it.
     const present = this.#present.has(id) ? this.#introductions.get(id) : undefined;
     const claimant = this.#reached.get(id) ?? present;
     if (claimant === undefined || sameBytes(claimant.incarnation, incarnation)) return undefined;
@@ -185,7 +186,7 @@ export class PeerBook {
     if (known !== undefined && sameBytes(known, incarnation)) return false;
     const beganElsewhere = this.#beganElsewhere(origin);
     if (beganElsewhere !== undefined) return beganElsewhere;
-    // Logs that do not say so yet may still be marked.
+    // One of the logs has no origin yet, but its incarnation may still show who founded its group.
     const { incarnation: own } = this.#own;
     const others = [...(this.#peers?.values() ?? [])].flatMap((peer) => peer.incarnation ?? []);
     return isForeign(incarnation, own === undefined ? others : [own, ...others]);

@@ -32,7 +32,7 @@ export class PieceReader {
     if (number > this.#received + 1) {
       const bytes = this.#earlyBytes + data.length;
       if (bytes > earlyBytesMax || early.size >= earlyCountMax) return frames;
-      // A view would keep more memory than is counted.
+      // The piece is copied, since a view would keep its whole buffer alive, which is more than is counted.
       early.set(number, new Uint8Array(data));
       this.#earlyBytes = bytes;
       return frames;

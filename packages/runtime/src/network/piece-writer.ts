@@ -39,8 +39,8 @@ const repeatCountMax = 8;
 const trickleBytes = smallFrameBytesMax / 2;
 
 /**
- * The sending side of one stream of pieces. It repeats lost pieces, since a frame of hundreds would otherwise
- * never cross a network that loses a few. Its window also counts the frames that travel whole between them.
+ * The sending side of one stream of pieces. It repeats lost pieces, since a frame of hundreds of pieces would
+ * otherwise never cross a network that loses a few. Its window also counts the frames that travel whole.
  */
 export class PieceWriter {
   readonly #deps: PieceWriterDeps;
@@ -152,7 +152,7 @@ export class PieceWriter {
     if (answered !== undefined) {
       this.#hasSeenGap = true;
       answered.isAnswered = true;
-      // Pieces that left at nearly the same time may only have changed places.
+      // Pieces that left at nearly the same time may have been reordered, so they do not count as lost.
       const lostBeforeMs = answered.atMs - this.#deps.spanMs / 4;
       const lost = this.#unconfirmed.filter(
         // The peer may have answered the first missing piece without having had room to keep it.

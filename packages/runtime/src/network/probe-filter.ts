@@ -69,7 +69,6 @@ export class ProbeFilter {
     probe.dueAt ??= this.#now + Math.min(this.#now - probe.firstSentAt, this.#pauseTicksMax);
   }
 
-  /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
     this.#now += count;
   }
@@ -95,7 +94,7 @@ export class ProbeFilter {
     if (last.dueAt !== undefined) {
       return now < last.dueAt ? undefined : this.#sent(append, last.firstSentAt);
     }
-    // Reads can cause thousands of heartbeats in a tick.
+    // Reads can cause thousands of heartbeats in a tick, so the follower is asked only once in each tick.
     if (last.askedAt === now) return undefined;
     last.askedAt = now;
     return { ...append, prev: last.end, entries: [] };

@@ -4,7 +4,7 @@ import { PathLength } from "./path-length.ts";
 export interface WindowLimits {
   readonly bytesMin: number;
   readonly bytesMax: number;
-  /** The time over which the link's rate is measured. A frame waits about twice as long behind others. */
+  /** A *span*: the time over which the link's rate is measured. A frame queues for about two spans. */
   readonly spanMs: number;
   /** How much longer a round trip may take if the peer sends nearly all the data. By default, three spans. */
   readonly opposedMs?: number;
@@ -34,9 +34,10 @@ const pauseSpansMax = 3;
  * process, the kernel and the routers, and a heartbeat waits behind all of it. So the window is what the link
  * has been seen to carry in its shortest round trip and two spans.
  *
- * The latest span is counted twice for that. So a window that is confirmed all at once doubles, however late
- * that happens: distance and a busy event loop delay confirmations, but only a narrow link spreads them out.
- * A light load says nothing about the link, so the window shrinks only when confirmations are late.
+ * What was confirmed in the latest span counts twice, which gives the second span. So a window that is
+ * confirmed all at once doubles, however late that happens. That is right because distance and a busy event
+ * loop delay confirmations, but only a narrow link spreads them out. A light load says nothing about the
+ * link, so the window shrinks only when confirmations are late.
  *
  * While the peer sends much data too, confirmations wait behind that data and arrive in bunches, which would
  * pass for a wide link. The window is then steered towards a target for the round trip. Both sides see the
@@ -108,7 +109,7 @@ export class SendWindow {
     if (last === undefined) return false;
     this.#sent.splice(0, count);
     const { bytesMin, spanMs, opposedMs = 3 * spanMs } = this.#limits;
-    // A host confirms a few bytes whenever it suits it, which says nothing about the link.
+    // A host confirms a few bytes only with its next bundle, so that delay says nothing about the link.
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
     const roundTripMs = nowMs - last.atMs;
@@ -123,7 +124,7 @@ export class SendWindow {
       const share = opposingBytes / (opposingBytes + flightBytes);
       const baseMs = this.#path.ms + (this.yields ? 0.75 : 1.5) * spanMs;
       const targetMs = baseMs + share * opposedMs + 2 * pauseMs;
-      // The smallest window cannot give way any further, so its target rises instead.
+      // The smallest window cannot shrink to meet the target, so the path is taken to be longer instead.
       if (isSmallest && roundTripMs > targetMs) {
         this.#path.onLateAtSmallest(trip, this.#path.ms + (roundTripMs - targetMs));
       }
@@ -142,7 +143,8 @@ export class SendWindow {
   /** Changes the window for `bytes` that were confirmed, so that a round trip scales it by up to `factor`. */
   #steer(bytes: number, flightBytes: number, factor: number): void {
     const { bytesMin, bytesMax } = this.#limits;
-    // A short burst proves little, but frames travel whole only in a window of several times their size.
+    // A window that was not filled has not been tested, so it grows only to a multiple of what was in flight.
+    // The multiple is up to 6, since a frame travels whole only in a window of several times its size.
     const usefulBytes = Math.max(this.#bytes, flightBytes * Math.min(factor, 6));
     const wanted = Math.min(this.#bytes + bytes * Math.min(factor - 1, 1), usefulBytes, bytesMax);
     this.#bytes = Math.max(bytesMin, Math.floor(wanted));
