@@ -46,7 +46,7 @@ export class ApplyMonitor {
   /** The earlier sample; undefined while this node has no reason to compare itself. */
   #sample: Sample | undefined;
   #sampleTicks: Ticks = 0;
-  /** The longest patience for any call that has held up the entry which waits now. */
+  /** The longest `#patienceNow` of the calls that have held up the entry which is waiting. */
   #patienceTimeouts = 0;
 
   constructor(electionTimeoutTicks: Ticks, deps: ApplyMonitorDeps) {
@@ -76,7 +76,7 @@ export class ApplyMonitor {
     return earlier && this.#compare(earlier, latest);
   }
 
-  /** For how many election timeouts the running call may hold up an entry, if it comes with the role. */
+  /** For how many election timeouts the running call may hold up an entry, if any leader would get it. */
   #patienceNow(): number {
     const call = this.#deps.runningCall();
     if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;
@@ -88,7 +88,7 @@ export class ApplyMonitor {
     const { node, clock, survey } = this.#deps;
     const at = clock.now();
     const peers = new Map<NodeId, ApplyReport>();
-    // A learner may have applied a promotion that this node has not reached.
+    // Learners are asked too, since one may have applied its promotion, which this node has not reached.
     for (const { id } of node.status().progress) {
       const report = survey.poll(id, since ?? at)?.report;
       if (report?.canLead === true) peers.set(id, report);

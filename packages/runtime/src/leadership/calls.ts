@@ -17,7 +17,8 @@ export function transferMethod(leadership: Leadership): Method {
     return {
       end: () => {
         forget();
-        // The core continues with it for a while.
+        // The core goes on with the transfer for a while, so the caller gets the default: it may still
+        // succeed.
         return undefined;
       },
     };

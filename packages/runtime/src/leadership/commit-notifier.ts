@@ -25,8 +25,9 @@ const streakMax = 1024;
  *
  * A proposer in another process takes longer than a turn, and announcing each of its writes would double the
  * messages. So while entries keep following closely, announcements are delayed, as TCP delays
- * acknowledgements. But a proposer may be waiting for the very announcement, through a watch: each time that
- * delays have saved only a few, it takes twice the streak to try again.
+ * acknowledgements. But a proposer may be waiting for that very announcement, through a watch, and then a
+ * delay only slows it down. So whenever delays have saved only a few announcements, the next delay needs
+ * twice as many closely following entries.
  */
 export class CommitNotifier {
   readonly #node: NotifiedNode;

@@ -48,9 +48,10 @@ interface LeaderlessPeriod {
 /**
  * Has a leader replaced as soon as its process has ended, rather than after an election timeout.
  *
- * What the network says about that may be wrong, and need not be true for others. So this node only does
- * what it may do at any time: it forgets the leader, and campaigns, beginning with a pre-vote. Only nodes
- * that have lost the leader themselves grant that, and if the leader is alive, its next heartbeat ends it.
+ * The network's report that the process has ended may be wrong, or hold only for this node. So this node only
+ * does what it may do at any time: it forgets the leader, and campaigns, beginning with a pre-vote. Only
+ * nodes that have lost the leader themselves grant a pre-vote, and a live leader's next heartbeat ends the
+ * campaign.
  *
  * All followers notice at about the same time. Random waits spread their campaigns, as they do after an
  * election timeout, and whoever has promised its vote to another waits once more. The waits double every
@@ -107,7 +108,7 @@ export class FastFailover {
     this.#leaderless = undefined;
   }
 
-  /** Where an election is slow to begin, as on a host with hundreds at once, its rest is slow, too. */
+  /** The time so far. An election that begins slowly, as among hundreds on a host, also ends slowly. */
   #tookMs({ sinceMs }: LeaderlessPeriod): number {
     return this.#deps.clock.now() - sinceMs;
   }
@@ -129,7 +130,7 @@ export class FastFailover {
       return;
     }
     if (node.term !== leaderless.term) {
-      // Somebody had a majority for a campaign, which needs several disks. Another would only cut it short.
+      // A node has won a pre-vote, and its election waits for disks. A new campaign would only cut it short.
       const leastMs = Math.max(this.#timeoutMs / 4, 2 * this.#tookMs(leaderless));
       leaderless.term = node.term;
       leaderless.waitMs = Math.max(leaderless.waitMs, leastMs);

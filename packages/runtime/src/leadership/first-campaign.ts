@@ -3,9 +3,9 @@ import type { CoreOf } from "../api/core.ts";
 
 /** When a node campaigns without waiting for its first election timeout. */
 export interface FirstCampaignOptions {
-  /** Whether the only voter does. */
+  /** Whether the only voter of a group campaigns at once. */
   readonly leadsAlone: boolean;
-  /** Whether this node does at each new connection, until it has known a leader. */
+  /** Whether this node campaigns at each new connection, until it has known a leader. */
   readonly leadsFirst: boolean;
 }
 
@@ -35,7 +35,7 @@ export class FirstCampaign {
     if (node.leader !== none || node.role === "candidate") this.#state = "over";
     if (this.#state !== "due") return;
     node.campaign();
-    // It may have changes of members to apply first.
+    // The core does not campaign before it has applied all changes of members, so the campaign may stay due.
     if (node.role !== "follower") this.#state = "waits";
   }
 
@@ -59,7 +59,7 @@ export class FirstCampaign {
     const { role, voters } = node.status();
     const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
     if (isAlone) node.campaign();
-    // It stays a follower until it has applied the changes of members in its log.
+    // The node stays a follower until it has applied the changes of members in its log, and then tries again.
     this.#mayLeadAlone = isAlone && node.role === "follower";
   }
 }

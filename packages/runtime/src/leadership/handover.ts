@@ -195,7 +195,7 @@ export class Handover {
       deps.node.abandonTransfer();
       this.#transferTo(next);
     } else if (this.reason === "shutting-down" && !deps.isConnected(to)) {
-      // A leader that is closing need not wait for it. Otherwise, the peer may come back in time.
+      // A leader that is closing does not wait for a lost successor. Any other does, since it may reconnect.
       deps.node.abandonTransfer();
       this.end(failed(`the connection to node ${to} was lost`));
     }

@@ -6,7 +6,7 @@ import type { Notice } from "../health/messages.ts";
 import { leadershipWaits } from "../health/waits.ts";
 import { backoffMs } from "../time/backoff.ts";
 
-/** After this long, no figure is from before a handover, in milliseconds. */
+/** So many milliseconds after a handover, all figures of health were measured under the new leader. */
 const trialMs = 4 * windowMs;
 
 /** For how long the slow members are shown without news, in milliseconds. */
@@ -43,9 +43,9 @@ export class LeadershipHistory {
   #handovers = noHandovers;
   /** The members that have handed over for slowness in the present run of futile handovers. */
   #blamed: readonly NodeId[] = nobodyBlamed;
-  /** What holds again if the handover that this leader has begun fails. */
+  /** The record to restore if the handover that this leader has begun fails. */
   #before: Handovers | undefined;
-  /** What held until a leader gave up its handover, and when this node heard of that. */
+  /** The record as it was before a leader gave up its handover, and when this node heard of that. */
   #abandoned: { readonly handovers: Handovers; readonly at: number } | undefined;
 
   constructor(clock: Clock) {
@@ -83,7 +83,7 @@ export class LeadershipHistory {
     return this.#futileAgoMs >= trialMs;
   }
 
-  /** Whether `id` must not lead again yet: if it were slow again, the group could not replace it. */
+  /** Whether `id` must not lead again yet: the group is backing off, and could not replace it again. */
   isBlamed(id: NodeId): boolean {
     return this.#blamed.includes(id) && this.isBackingOff;
   }
@@ -175,7 +175,7 @@ export class LeadershipHistory {
     return Math.max(0, this.#clock.now() - this.#handovers.futileAt);
   }
 
-  /** One handover without a proven gain costs nothing, since the former leader may simply have recovered. */
+  /** The first handover without a proven gain causes no wait, since the former leader may have recovered. */
   get #backoffMs(): number {
     const { futileCount } = this.#handovers;
     return futileCount < 2 ? 0 : backoffMs(futileCount - 1, leadershipWaits.afterFutileHandovers);

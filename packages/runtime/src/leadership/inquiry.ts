@@ -123,7 +123,7 @@ export class Inquiry {
       this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
     } else if (isLookDue) {
       const lost = this.#lost();
-      // A handover asks at every tick, and goes by the answers.
+      // A handover asks at every tick and needs the answers, so they are kept while questions are recent.
       const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(this.#options) / 3;
       if (lost.length > 0) this.#ask(lost, true);
       else if (!areAnswersInUse) this.#answers.clear();
@@ -169,7 +169,10 @@ export class Inquiry {
     this.#wasChosen = true;
   }
 
-  /** None of `ids` has taken over. Commands wait during an attempt, so unasked ones wait for these voters. */
+  /**
+   * None of `ids` has taken over. Commands wait during each attempt, so handovers that nobody has requested
+   * avoid these voters for a while.
+   */
   onFailed(ids: readonly NodeId[], wasRequested: boolean): void {
     const { waits } = this.#health.process;
     this.#failed = [...new Set([...this.#failed, ...ids])];
@@ -198,7 +201,7 @@ export class Inquiry {
     const { id, progress, confState, commitIndex, persistedIndex } = deps.node.status();
     const { process, disk } = this.#health;
     const all = progress.map((peer) => this.#followerOf(peer, since));
-    // The groups that leave a slow host take turns in choosing among equals, so that they spread.
+    // The list is rotated, so that the groups which leave a slow host do not all choose the same successor.
     const first = process.handoverCount % Math.max(1, all.length);
     const followers = [...all.slice(first), ...all.slice(0, first)];
     const leader = { id, priority: deps.priorityOf(id), health: this.#health.report() };
@@ -211,8 +214,9 @@ export class Inquiry {
       commitIndex,
       recentIndex: this.#recentIndex,
       witnessIndex: deps.isWitness(id) ? deps.node.lastIndex : undefined,
-      // If the other disks are stuck too, nobody could be elected, and this leader still serves reads.
-      // Disks that are all slow take turns in being ahead, so only a disk that has become worse counts.
+      // If the other disks are stuck too, nobody could be elected, and this leader still serves reads. If all
+      // disks are slow, each is ahead at times, and the leadership would keep moving. So only a disk that has
+      // become slower counts.
       isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
       apply,
       loadedMs: process.loadedMs,
@@ -246,15 +250,15 @@ export class Inquiry {
     const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
-    // A member stays named for one more window. A slow member may miss a report, a slow link is measured last
-    // when a survey begins, and the figures of a member that has recovered fall one after another.
+    // A member that seems to have recovered stays in the list for one more window. It may only have missed a
+    // report, or its slow link may not be measured yet. And in a real recovery, its figures fall one by one.
     const now = this.#deps.clock.now();
     const isAnyCleared = before.some(
       ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
     );
     this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
     if (!isAnyCleared || now - this.#clearedAt >= windowMs) this.#history.setSlow(slow);
-    // A longer survey measures only links and loops. Disks and state machines need writes.
+    // Only doubts about links and event loops prolong a survey. Disks and state machines are timed by writes.
     const isInDoubt =
       findSlowMembers(voters, false, (_, cause) => cause === "network" || cause === "processor")
         .length > slow.length;

@@ -6,7 +6,7 @@ import type { FastFailoverOptions } from "./fast-failover.ts";
 export interface LeaderMonitorDeps {
   readonly node: Pick<RaftNode, "id" | "leader">;
   readonly network: Required<Pick<Network, "answers">>;
-  /** How many ticks a leader that is well may take at a time. */
+  /** How many ticks a healthy leader may take at once, which puts its heartbeats further apart. */
   readonly leaderStride?: Ticks;
   /** Whether a leader that is well sends this node only a few of its heartbeats. */
   isSilenceUsual?(): boolean;
@@ -39,7 +39,7 @@ export class LeaderMonitor {
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
     const extraTicks = (deps.leaderStride ?? 1) - 1;
     this.#deps = deps;
-    // Until the leases have run out, there is nothing to gain, and then the election timer is due as well.
+    // With leases, nobody may vote for an election timeout, and by then the election timer fires anyway.
     const isUseful = earlyElections && !leaseReads;
     this.#timeoutTicks = isUseful ? ticks + extraTicks : Number.POSITIVE_INFINITY;
     this.#answerMs = (ticks - extraTicks) * tickMs;
@@ -50,7 +50,6 @@ export class LeaderMonitor {
     if (peer === this.#leader) this.#silentTicks = 0;
   }
 
-  /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
     const { id, leader } = this.#deps.node;
     if (leader !== this.#leader) {

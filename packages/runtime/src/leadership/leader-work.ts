@@ -11,7 +11,7 @@ import { Scope } from "../time/scope.ts";
 /** The pause before work that has thrown starts again. It is short again after a long run. */
 const restarts: Backoff = { firstMs: 1000, longestMs: 30_000 };
 
-/** The pause between two looks at a new leader that is not ready. Most are within a round trip. */
+/** The pause between checks whether a new leader is ready. Most are ready within a round trip. */
 const looks: Backoff = { firstMs: 1, longestMs: 100 };
 
 /** Work that goes on for this many milliseconds after its signal has aborted causes a warning. */
@@ -75,7 +75,7 @@ export class LeaderWork<Signal> {
     });
     this.#unsubscribe = replica.subscribe(takingWarn(listener, (warn) => (this.#warn = warn)));
     this.#life?.heldBackListeners?.add(this.#onChange);
-    // The caller gets its way to stop before the work can begin.
+    // The loop starts later, so that the caller has `stop` before the work can begin.
     this.#ended = Promise.resolve().then(() => this.#loop());
   }
 

@@ -140,7 +140,7 @@ export class Leadership implements SurveyListener {
     }
     const wish = { reason: "requested" } as const;
     const successors = to === none ? successorsFor(inquiry, wish) : [to];
-    // Otherwise the core chooses, and it does not know witnesses.
+    // Without a successor the core would choose one, and it might choose a witness.
     if (successors.length === 0 && confState.voters.some((voter) => this.#deps.isWitness(voter))) {
       throw failed("no other voter with state can take over now");
     }
@@ -193,7 +193,8 @@ export class Leadership implements SurveyListener {
 
   /**
    * Returns the `messages` of the core as they are to be sent. A leader that a change has removed steps down
-   * by itself, and asks a voter to campaign of which it knows only the log. The rule may know a better one.
+   * by itself, and the core picks a successor by its log alone. If the rule prefers others, the request goes
+   * to one of them.
    */
   redirect(messages: readonly Message[]): readonly Message[] {
     if (this.#retirement === undefined || this.#inquiry !== undefined) return messages;
@@ -279,7 +280,7 @@ export class Leadership implements SurveyListener {
     inquiry.onAnswer(from, answer);
     if (this.#retirement?.term === inquiry.term) this.#planRetirement(inquiry);
     if (this.#isHandingOver) this.#handover?.review();
-    // The next tick may be far: a group on a host goes idle, and a loop that lags is blocked again.
+    // The rule is asked now, since before the next tick a hosted group may go idle, or the loop block again.
     else if (this.#deps.host !== undefined || this.health.isBlocked) this.#consult({});
   }
 
@@ -342,14 +343,14 @@ export class Leadership implements SurveyListener {
     if (former === undefined || former.id === node.leader) return;
     const news = this.history.lastHandover;
     const reason = news?.from === former.id && news.term >= former.term ? news.reason : undefined;
-    // The former leader has just found this one well, so an older figure no longer names it.
+    // Such a handover goes only to a healthy voter, so the new leader is taken off the list of slow members.
     if (reason === "priority" || reason === "placement") {
       this.history.setSlow(this.history.slow.filter(({ id }) => id !== node.leader));
     }
     const loss = lossOf(reason);
     if (loss === undefined) return;
     if (loss === "slowness") this.history.onBlamed(former.id);
-    // The record of a host holds for all its groups, so what concerns only this one stays out of it.
+    // A host's waits apply to all its groups, so a loss whose cause lies in this group alone is not recorded.
     const isOfHost =
       reason === undefined ? this.#deps.isAway(former.id) : reason !== "state-machine";
     if (host === undefined || isOfHost) waits.onLoss(former.id, loss, former.since);
@@ -418,7 +419,7 @@ function successorsFor(inquiry: Inquiry, wish: Wish): readonly NodeId[] {
   return chooseLeader(inquiry.situation({ wish }))?.successors ?? [];
 }
 
-/** What it counts as that a leader has handed over for `reason`, or has been replaced without one. */
+/** The kind of loss for a leader that has handed over for `reason`, or was replaced without a handover. */
 function lossOf(reason: HandoverReason | undefined): Loss | undefined {
   if (reason === undefined || reason === "unreachable" || reason === "disk-stuck") return "failure";
   return slownessReasons.includes(reason) ? "slowness" : undefined;

@@ -179,7 +179,7 @@ class WiredLeadershipDeps implements LeadershipDeps {
     if (calls.admission.load.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
       return true;
     }
-    // Commands that arrive over a link as narrow as the leader's own fill those links, and wait nowhere here.
+    // Commands that arrive no faster than the leader's links carry them can fill those links without waiting.
     if (calls.admission.hasBytesQueued) return true;
     return membersOf(this.node.confState).some(
       (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,

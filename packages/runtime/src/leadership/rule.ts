@@ -63,8 +63,8 @@ export function chooseLeader(situation: Situation): Decision | undefined {
 }
 
 /**
- * Whether the handover from `former` has helped: its trouble has stayed with it. A leader may be slow because
- * it leads, and is then well as soon as it follows.
+ * Whether the handover from `former` has helped, which is so if `former` is still slower than the new leader.
+ * If `former` recovered as soon as it followed, the load of leading may have been the cause.
  */
 export function hasHelped(situation: Situation, former: Follower): boolean {
   const { leader } = situation.voters;
@@ -275,12 +275,12 @@ function isFaster(
 ): boolean {
   const before = writeTimesOf(slow, voters, boundOf(isSuspect), excuse, "fast");
   const after = writeTimesOf(fast, voters, "highMs", excuse, "slow");
-  // Where all event loops are late, chance decides which wait for one another, in both round trips.
+  // If all event loops are late, they alone can delay both round trips of a write, so no voter is faster.
   if (before.farthestMs <= 2 * commonDelayMs(voters)) return false;
   if (isGain(after, before)) return true;
-  // One slow link counts too. Under a load it may only be full, and the next leader would fill its own.
+  // The rest checks for a single slow link. Under load it may only be full, as the next leader's would be.
   if (loadedMs !== undefined && slow === voters.leader) return false;
-  // If that voter is far from the next leader too, the fault is in all its links, and no leader helps.
+  // If the farthest voter is far from the next leader too, all its links are slow, and no handover helps.
   if (isMuchLess(after.typicalMs, after.farthestMs)) return false;
   return isMuchLess(after.farthestMs, before.farthestMs) && !isGain(before, after);
 }

@@ -32,7 +32,7 @@ export type Wish =
 export interface ApplyProgress {
   /** Whether an entry has waited too long for the leader's state machine. */
   readonly isStalled: boolean;
-  /** Whether it waits behind a query or a `pin`, which the next leader would be asked for too. */
+  /** Whether that entry waits behind a query or a `pin`, which the next leader would be asked for too. */
   readonly mayComeWithRole: boolean;
   /** Whether the leader has long been holding commands back because of its state machine. */
   readonly isOverloaded: boolean;
@@ -41,7 +41,7 @@ export interface ApplyProgress {
   /** The members that can lead and have applied further than the leader, the furthest first. */
   readonly ahead: readonly {
     readonly id: NodeId;
-    /** Whether it was further at the beginning than the leader is at the end. */
+    /** Whether it had applied more at the start of this period than the leader has at the end. */
     readonly wasAhead: boolean;
     readonly entryMs: number;
   }[];
@@ -66,7 +66,7 @@ export interface Situation {
   readonly apply: ApplyProgress | undefined;
   /** For how long commands or frames have been waiting at the leader; undefined if none have. */
   readonly loadedMs: number | undefined;
-  /** Whether that load is no sign of a weak leader: it has followed a handover, or may be another group's. */
+  /** Whether that load would burden any leader: it has outlasted a handover, or may be another group's. */
   readonly isLoadExplained: boolean;
   /** Whether `transferLeadership` has made this node the leader. */
   readonly wasChosen: boolean;

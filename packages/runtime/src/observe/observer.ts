@@ -91,7 +91,7 @@ export class Observer {
     if (message.kind !== "timeout-now") return;
     const { from, term } = message;
     if (term > (this.#handOver?.term ?? 0)) this.#handOver = { from, term };
-    // By the end of its frame, the core no longer takes the sender for its leader.
+    // After `timeout-now` the core no longer takes the sender for its leader, so `onFrame` would miss this.
     if (from === this.#heardLeader) this.#leaderHeardMs = this.#deps.clock.now();
   }
 
@@ -212,7 +212,7 @@ export class Observer {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
-      // The size of a message is no explanation if the follower does not answer small ones either.
+      // A follower that does not even answer heartbeats has not stalled because a message was too large.
       const isSilent = this.#deps.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
       if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
       else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
