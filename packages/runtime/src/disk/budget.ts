@@ -22,14 +22,15 @@ const segmentShare = 1 / 32;
 const marginShare = 1 / 8;
 /** How long the log must be for an early snapshot to be worth it, as a part of the state. */
 const worthShare = 1 / 16;
-/** How far ahead of a snapshot the reserve gives way. Not all at once: others could take what it frees. */
+/** The reserve frees this much ahead of a snapshot's writes. If it freed all, others could take the space. */
 const aheadBytes = 8 * 1024 * 1024;
 /** With this much free space, the reserve is not needed soon. */
 const roomyBytes = 1024 * 1024 * 1024;
 
 /**
- * Divides a small disk among the log, the reserve and the next snapshot, so that none of them is refused.
- * The room is what is free, and what a reserve that grows can free. On a large disk, no limit is reached.
+ * Divides a small disk among the log, the reserve and the next snapshot, so that none of them is refused. The
+ * *room* is the free space, plus what the reserve can free by shrinking. On a large disk, no limit is
+ * reached.
  *
  * The free space is only a hint: if it is wrong, or others take it, `DiskGuard` finds the disk full.
  */
@@ -76,7 +77,6 @@ export class DiskBudget {
     return this.#isRoomy;
   }
 
-  /** Whether it is stale or tight. */
   get needsAttention(): boolean {
     return this.#isTight || this.isStale;
   }
@@ -100,7 +100,7 @@ export class DiskBudget {
     const freeBytes = await this.#deps.freeBytes().catch(orElse(Infinity));
     const room = freeBytes + reserve.looseBytes;
     const usable = room * (1 - marginShare);
-    // Neither the reserve nor a write gives way to a snapshot that will not fit anyway.
+    // If the snapshot cannot fit anyway, the reserve does not shrink for it, and writes do not wait for it.
     const mayFit = room >= stateBytes - writtenBytes;
     const isShort = room < stateBytes + 2 * log.bytes || freeBytes < 2 * segmentShare * room;
     const isWorthIt = log.bytes >= worthShare * stateBytes && log.bytes !== this.#triedBytes;
@@ -115,7 +115,8 @@ export class DiskBudget {
       reserve.limitBytes = besideSnapshot;
       await reserve.shrink();
     } else if (this.#isTight) {
-      // It gets back only what it cannot do without: the snapshot waits for that.
+      // The snapshot that is due waits while the reserve grows, so the reserve grows only to the state's size
+      // and a margin.
       reserve.limitBytes = Math.min(besideSnapshot, stateBytes * (1 + marginShare));
     } else {
       reserve.limitBytes = Math.max(usable, this.#snapshotBytes);

@@ -31,7 +31,7 @@ export interface DiskGuardDeps {
    * takes a snapshot whenever that frees more. Resolves with whether it was possible. Never rejects.
    */
   compact(extent: Extent): Promise<boolean>;
-  /** How much of unfinished snapshots is written, in bytes: changes as long as one makes progress. */
+  /** How many bytes of unfinished snapshots are written. The number changes while one makes progress. */
   unfinishedBytes(): number;
   /** Whether there are no other voters. */
   isAlone(): boolean;
@@ -65,7 +65,7 @@ const waitCount = 10;
 /** How long a write waits for any snapshot before proposals are refused, in the same unit. */
 const graceCount = 2;
 
-/** The first pause after a passing error, in the same unit. The backoff of a task lets it grow to 1. */
+/** The first pause after a transient error, in the same unit. The task's backoff lets it grow to 1. */
 const firstPauseShare = 1 / 8;
 
 /**
@@ -76,14 +76,14 @@ const firstPauseShare = 1 / 8;
  *       │                                                                 ▼ a snapshot, the log is compacted
  *       └──── nothing waits, the next segment and the reserve are there ──┘ again and again
  *
- * The reserve is for snapshots first, and only then for entries that were already accepted: once a snapshot
- * covers the log, all but its end can be removed, which frees more space than either needs. Proposals are
- * accepted again only when the whole reserve is restored, so that a disk at its limit does not switch back
- * and forth with every write.
+ * The *reserve* is a file that keeps disk space back until it is needed. That space is for snapshots first,
+ * and only then for entries that were already accepted: once a snapshot covers the log, all but its end can
+ * be removed, which frees more space than either needs. Proposals are accepted again only when the whole
+ * reserve is restored, so that a disk at its limit does not switch back and forth with every write.
  *
  * With a `DiskBudget`, the log is compacted before anything is refused, so only other things fill the disk.
  *
- * A passing error does not make the disk full. A write that meets one tries again until it succeeds, so the
+ * A transient error does not make the disk full. A write that meets one tries again until it succeeds, so the
  * replica sees a slow or stuck disk, and a leader hands over as it does then.
  */
 export class DiskGuard {
@@ -109,7 +109,7 @@ export class DiskGuard {
   readonly #scope: Scope;
   readonly #waitForSpace = (): Promise<void> => this.#untilRoom();
   readonly #waitToRetry = (error: RaftError): Promise<void> => this.#untilRetry(error);
-  /** Whether the current write has met a passing error. */
+  /** Whether the current write has met a transient error. */
   #isRetrying = false;
   readonly #afterAppend = (): void => {
     const { log, reserve, budget } = this.#deps;
@@ -221,7 +221,7 @@ export class DiskGuard {
   }
 
   #append(append: Append): Promise<void> {
-    // A snapshot may release the reserve at any moment, and a whole segment would take it away.
+    // A snapshot may free the reserve at any moment for its own use, so a new segment must be small.
     const makesDo = this.#deps.log.isShortOfRoom && this.#deps.isStoring();
     return this.#deps
       .append(append, { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry })
@@ -264,7 +264,7 @@ export class DiskGuard {
       return false;
     });
     await this.#working;
-    // The log now takes from the reserve, and may leave too little of it for a later snapshot.
+    // The log now uses the reserve's space, and may leave too little for a snapshot that is taken later.
     await this.#compactInTime("all");
     return hasGiven;
   }
@@ -355,7 +355,7 @@ export class DiskGuard {
     this.#working ??= work()
       .catch((error: unknown) => {
         this.#fail(error);
-        // Otherwise every append would begin the work again.
+        // Without a pause after a failure, every append would begin the work again.
         return this.#scope.sleep(this.#retryMs, { keepAlive: false });
       })
       .finally(() => {
@@ -399,7 +399,7 @@ export class DiskGuard {
   async #recover(): Promise<void> {
     const { log, reserve } = this.#deps;
     await this.#compactInTime("all");
-    // The space is for the waiting write, and for the snapshot.
+    // A waiting write or a running snapshot needs the free space, so the reserve is not restored yet.
     if (this.#isWaiting || this.#isStopped || this.#deps.isStoring()) return;
     // The reserve comes first: the next segment must not take the room that the next snapshot needs.
     this.#lack = "reserve";
@@ -419,7 +419,7 @@ export class DiskGuard {
 
   /**
    * Limits how long a write waits for a snapshot that makes no progress: the state machine may be busy with
-   * its own disk. One that does make progress needs the room more than the write.
+   * its own disk. A snapshot that does make progress needs the room more than the write does.
    */
   async #compactInTime(extent: Extent): Promise<boolean> {
     if (this.#isStopped) return false;

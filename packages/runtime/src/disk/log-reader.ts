@@ -24,7 +24,7 @@ import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 export interface LogReaderDeps {
   readonly node: Pick<RaftNode, "role" | "term" | "firstIndex" | "evictedIndex" | "evict">;
   readonly log: Pick<Wal, "read">;
-  /** Hears of the reads that are repeated after a passing error. */
+  /** Hears of the reads that are repeated after a transient error. */
   readonly task?: BackgroundTask;
   /** Sends an append that had to wait for the disk. */
   send(append: AppendEntries): void;
@@ -80,7 +80,7 @@ export class LogReader {
   #applying: Lane<readonly Entry[]> = newLane();
   /** The reads under way. None of them rejects. */
   readonly #reads = new LazySet<Promise<void>>();
-  /** The reads that met a passing error, and begin again at the next tick. */
+  /** The reads that met a transient error, and begin again at the next tick. */
   readonly #retries: (() => void)[] = [];
   #fetchCount = 0;
   #isStopped = false;
@@ -154,7 +154,7 @@ export class LogReader {
     });
   }
 
-  /** Repeats the reads that met a passing error, and lets go of what was read ahead for nobody. */
+  /** Repeats the reads that met a transient error, and drops what was read ahead for lanes that are idle. */
   onTicks(): void {
     if (this.needsTicks) for (const retry of this.#retries.splice(0)) retry();
     if (!isInUse(this.#applying)) this.#applying.ahead = nothing;
@@ -193,7 +193,8 @@ export class LogReader {
     }
     const last = at(waiting, waiting.length - 1);
     if (append.term !== last.term || append.prev.index !== endOf(last)) {
-      // The core has gone back. The read under way goes on, or a slow disk would never answer a probe.
+      // The core has restarted from an earlier index or in a new term, so the waiting appends are dropped.
+      // The read under way goes on: if each probe restarted it, a slow disk would never finish one.
       waiting.length = 1;
       const isRepeated = append.term === first.term && append.prev.index === first.prev.index;
       if (!isRepeated || endOf(append) !== endOf(first)) waiting.push(append);
@@ -218,7 +219,7 @@ export class LogReader {
       if (role !== "leader") lane.waiting = [];
       this.#sendNext(lane);
     };
-    // After a passing error, the appends are lost, and the core sends them again.
+    // After a transient error, the appends are lost, and the core sends them again.
     this.#fill(append.entries, lane, send, () => (lane.waiting = []));
   }
 
@@ -228,7 +229,7 @@ export class LogReader {
     this.#fill(committed, lane, (entries) => {
       if (lane !== this.#applying) return;
       if (entries === undefined) {
-        // The lane stands still until `onInstall`.
+        // A snapshot from the leader has replaced these entries. The lane stands still until `onInstall`.
         const { firstIndex } = this.#deps.node;
         assert(at(committed, 0).index < firstIndex, "only a snapshot takes what is not applied");
         return;
@@ -240,8 +241,8 @@ export class LogReader {
   }
 
   /**
-   * Replaces the hollow ones among `entries`, and calls `then` in a later event. After a passing
-   * error, it calls `onPassingError` instead, which by default tries again at the next tick.
+   * Replaces the hollow ones among `entries`, and calls `then` in a later event. After a transient error, it
+   * calls `onPassingError` instead, which by default tries again at the next tick.
    */
   #fill(
     entries: readonly Entry[],

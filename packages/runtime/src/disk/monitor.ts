@@ -34,7 +34,6 @@ export class DiskMonitor {
     this.#timeoutTicks = timeoutTicks;
   }
 
-  /** Whether the disk is stuck. */
   get isStuck(): boolean {
     return this.#isWriting && this.#writingTicks > this.#timeoutTicks;
   }
@@ -58,7 +57,6 @@ export class DiskMonitor {
     return write;
   }
 
-  /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
     this.#writingTicks += count;
   }

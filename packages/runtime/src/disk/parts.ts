@@ -67,7 +67,7 @@ export class DiskParts {
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     this.reader.onEntriesApplied(entries);
     this.buffers?.onResults(results);
-    // The store takes its promise back when a program patches its `apply`.
+    // `keepsCommands` can change: the store stops reporting false once a program has patched its `apply`.
     if (this.#base.options.stateMachine.keepsCommands !== false) this.buffers?.giveUp();
   }
 

@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 const pauseMsMin = 500;
 const pauseMsMax = 10_000;
 
-/** A pause is this many times as long as the step before it, so a slow disk gives the reserve a twentieth. */
+/** A pause is this many times as long as the step before it, so growing takes a twentieth of the time. */
 const pausePerStep = 19;
 
 /** The time between two small steps by which a reserve grows, in which the disk is left to the log. */

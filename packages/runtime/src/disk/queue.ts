@@ -157,7 +157,7 @@ export class DiskQueue {
     }
     const batch = this.#writing;
     assert(batch !== undefined, "a write that is refused was begun");
-    // Put back in front of whatever arrived meanwhile.
+    // The refused batch is queued again, in front of whatever has arrived meanwhile.
     const later = this.#queued;
     if (later !== undefined) {
       addWork(batch, later);
@@ -217,7 +217,7 @@ function hold(batch: Batch, messages: readonly Message[]): void {
   batch.messages = joined(batch.messages, held);
 }
 
-/** `list` with `more` added, or a copy of `more` if it is empty: to grow it would take more room. */
+/** Returns `list` with `more` added. For an empty list it copies `more`, since `push` over-allocates. */
 function joined<T>(list: T[], more: readonly T[]): T[] {
   if (list.length === 0) return more.slice();
   for (const item of more) list.push(item);

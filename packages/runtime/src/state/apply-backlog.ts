@@ -25,10 +25,7 @@ export class ApplyBacklog {
     this.#meter = new LogMeter(Math.ceil(bytesMax / portionCount), node.commitIndex);
   }
 
-  /**
-   * The size of those entries, without any that were committed since `count`; at most a portion and a batch
-   * too high.
-   */
+  /** The size of the waiting entries as of the last `count`. It may be a portion and a batch too high. */
   get bytes(): number {
     return this.#meter.bytesAfter(this.#node.appliedIndex);
   }

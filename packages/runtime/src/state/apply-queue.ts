@@ -248,7 +248,7 @@ export class ApplyQueue<Query, Answer> {
     try {
       const chunks = this.#untilStopped(from.chunks());
       await snapshots.restore(chunks, index);
-      // It may know where the state ends, and not ask whether there is more.
+      // `restore` may stop reading before the iterator has ended, so the iterator is closed here.
       await chunks.return();
     } catch (error) {
       const work = `restoring the snapshot at log index ${index}`;
@@ -328,7 +328,7 @@ export class ApplyQueue<Query, Answer> {
     results: readonly Uint8Array[],
   ): void {
     this.#onApplied(entries, commands, results);
-    // Before the next apply starts: under load one is always waiting, and queries would never run.
+    // Under load another apply is always waiting, so queries would never run unless they went first.
     this.#askReady();
     this.run();
   }
@@ -381,7 +381,7 @@ export class ApplyQueue<Query, Answer> {
   #ask(requester: Requester<Query, Answer>): void {
     const index = this.#appliedIndex;
     let answer: Answer | PromiseLike<Answer>;
-    // Counted before the call, which may lead back here through its replica.
+    // The query is counted first, since `query` may call its replica, and so re-enter this queue.
     this.#askingCount++;
     try {
       const ask = (): Answer | Promise<Answer> => this.#stateMachine.query(requester.query);

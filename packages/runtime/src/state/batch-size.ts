@@ -1,15 +1,15 @@
 import { CostModel } from "../queues/cost-model.ts";
 import { type ApplyCosts, burstCountOf, stallMs } from "../queues/window.ts";
 
-/** So many commands may follow a single cheap one. If they cost 30 ms each, they block for a second. */
+/** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
 const firstCountMax = 32;
 
 /** A call during which the event loop goes on may take this many times the target. */
 const unblockedFactor = 8;
 
 /**
- * The commands of such a call may also take this many times the cost of the call itself, which then is a
- * sixth of its time. But reads wait for the call, so they may not take longer than `workMsMax` for that.
+ * The commands of such a call may also take this many times the call's fixed cost, which is then a sixth of
+ * its time. But reads wait for the call, so this allowance ends at `workMsMax`.
  */
 const workPerCall = 5;
 const workMsMax = 600;
@@ -71,14 +71,14 @@ export class BatchSize implements ApplyCosts {
     if (this.cost.fade(0)) this.#countMax = Math.min(this.#countMax, firstCountMax);
   }
 
-  /** Without a line, a call has at least two commands, since one size cannot tell the costs apart. */
+  /** One size of call cannot separate the two costs, so until they are known, the limit is at least 2. */
   #blockingCount(): number {
     const { cost } = this;
     const workMs = Math.max(this.#targetMs, cost.fixedMs);
     return Math.max(cost.hasLine ? 1 : 2, cost.amountWithin(workMs, firstCountMax));
   }
 
-  /** While commands may be free, a call takes all that a leader lets in. A rest would cost a whole round. */
+  /** If commands seem to cost nothing, one call takes a whole burst. A remainder would need another call. */
   #awaitedCount(): number {
     const { cost } = this;
     if (cost.mayBeFlat) return burstCountOf(cost);

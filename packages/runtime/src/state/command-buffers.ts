@@ -37,7 +37,8 @@ export class CommandBuffers {
     if (byteLength < port.bufferBytesMin || byteLength < count * port.commandBytesMin) return;
     if (this.#ownedBytes + byteLength > ownedBytesMax) return;
     this.#ownedBytes += byteLength;
-    // The disk writes in order. So when the next entry is applied, even replaced ones have been written.
+    // Entries in the buffer may be replaced while they still wait for the disk. But the disk writes in order,
+    // so all of them have been written once the next entry is applied.
     this.#owned.push({ buffer, index: node.lastIndex + 1 });
   }
 
@@ -61,7 +62,8 @@ export class CommandBuffers {
   /** A state machine may return a part of a command, and the result then belongs to a caller. */
   onResults(results: readonly (Uint8Array | undefined)[]): void {
     for (const result of results) {
-      // To ask a short array for its buffer is slow, and no command begins with its buffer.
+      // Reading `buffer` of a short array is slow. No command is at offset 0, so such a result is no part of
+      // one.
       if (result === undefined || result.byteOffset === 0) continue;
       const { buffer } = result;
       if (buffer !== this.#lastInResult) this.#inResults.add((this.#lastInResult = buffer));

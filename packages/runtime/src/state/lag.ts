@@ -30,7 +30,6 @@ export class ApplyLag {
     return this.waitingTicks >= stalledTimeouts * this.#timeoutTicks;
   }
 
-  /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
     const { appliedIndex, commitIndex } = this.#node;
     if (appliedIndex < this.#dueIndex) {

@@ -99,7 +99,7 @@ export class LogMeter {
 
   /** Which mark is the last at or before `index`; -1 if none is. */
   #offsetOf(index: LogIndex): number {
-    // It is asked after every batch, mostly about the oldest of what may be thousands of marks.
+    // This runs after every batch, and there may be thousands of marks, so it is a binary search.
     let low = 0;
     let high = this.#marks.length;
     while (low < high) {

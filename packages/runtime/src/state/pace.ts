@@ -108,7 +108,7 @@ export class ApplyPace {
     this.#onTimed?.(ms, now);
     this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
-    // A full call takes a little less than a slice.
+    // A call of the largest size takes a little less than a slice, and must still be followed by a pause.
     if (this.#blockedMs >= 0.75 * this.#sliceMs) this.#pauseAfter(ms, now);
   }
 
