@@ -7,13 +7,13 @@ import { type Card, decodeCards, encodeCard, sharingWith } from "./card.ts";
 /** A batch takes no more cards once it has this many bytes. */
 const batchBytesMax = 32 * 1024;
 
-/** Of how many groups another host may show cards. */
+/** The most groups for which another host may have sent cards. */
 const cardCountMax = 1 << 20;
 
 /**
- * Brings the cards of two hosts across, in order, whatever the network loses or repeats: one batch is on its
- * way at a time, and is sent until it is confirmed. Only the latest card of a group waits, so this needs no
- * more room than there are groups, and cards that stay as they are cost nothing.
+ * Delivers the cards of two hosts to each other, in order, whatever the network loses or repeats: one batch
+ * is on its way at a time, and is sent until it is confirmed. Only the latest card of a group waits, so this
+ * needs no more room than there are groups, and cards that stay as they are cost nothing.
  */
 export class CardExchange {
   readonly #theirs = new Map<GroupId, Card>();

@@ -21,10 +21,10 @@ import {
 } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 
-/** All that a copy has to say to one other host. Each card replaces the one before it. */
+/** A copy's handshake with the copy on one other host. Each card replaces the one before it. */
 export interface Card {
   readonly node: NodeId;
-  /** Tells this run of the copy from all others of its host's run. */
+  /** Differs each time that the copy is opened, for as long as its host's process runs. */
   readonly run: number;
   /**
    * Identifies the copy's end of the connection. The copy takes a new number after it has given up
@@ -35,10 +35,10 @@ export interface Card {
   readonly origin: Origin | undefined;
   /** The copy's peers on the host that receives the card. */
   readonly wanted: readonly NodeId[];
-  /** The end of the receiver's copy that it has decided on, or 0. It is let in, unless refused. */
+  /** The receiver's `end` that this card answers, or 0. That end is accepted unless there is a `refusal`. */
   readonly seen: number;
   readonly refusal: { readonly code: string; readonly message: string } | undefined;
-  /** Where its group stands, while it is idle. Between a leader and its followers only. */
+  /** The leader, term and index of the group while it is idle. Followers do not send it to one another. */
   readonly point: IdlePoint | undefined;
 }
 

@@ -38,9 +38,9 @@ export interface CopyDeps {
 /**
  * The network of one copy of a group, over the sessions of its host.
  *
- * Nobody dials, and nobody tries again. A copy shows a card to each host where it has a peer, or whose copy
- * has it as one. The card says who it is, and what it makes of the other's card; two copies are connected
- * while each lets the other in. Whenever a card or the members change, `review` draws the consequences.
+ * Copies open no connections, and retry nothing. A copy sends a card to each host where it has a peer, or
+ * whose copy names it as a peer. The card identifies the copy, and accepts or refuses the other copy's card.
+ * Two copies are connected while each accepts the other. `review` runs whenever a card or the members change.
  */
 export class CopyNetwork implements Network, Liveness {
   readonly group: GroupId;
@@ -137,7 +137,7 @@ export class CopyNetwork implements Network, Liveness {
 
   pointOf(peer: NodeId): IdlePoint | undefined {
     const end = this.#ends.get(hostOf(peer));
-    // The card of a departing peer is no longer looked at, but what it says here must be current.
+    // `admitted` may be out of date for a peer that is leaving, so the point comes from the session's card.
     return this.isAway(peer) ? undefined : end?.session.cardOf(this.group)?.point;
   }
 
@@ -237,7 +237,7 @@ export class CopyNetwork implements Network, Liveness {
     }
   }
 
-  /** Lets the other copy in, unless there is a `refusal`, and connects if that has done the same. */
+  /** Lets the other copy in, unless there is a `refusal`, and connects if that copy has let this one in. */
   #decide(end: End, card: Card, refusal: RaftError | undefined): void {
     const { node } = card;
     const introduction = introductionOf(card);
@@ -277,13 +277,13 @@ export class CopyNetwork implements Network, Liveness {
     });
   }
 
-  /** Followers have nothing to say to one another. */
+  /** The idle point is exchanged only between a leader and its followers. */
   #pointFor({ session }: End): IdlePoint | undefined {
     const leader = this.#point?.leader ?? this.#id;
     return leader === this.#id || hostOf(leader) === session.peer ? this.#point : undefined;
   }
 
-  /** Tells why `peers` are not connected. Returns false, and does not, if that was told before. */
+  /** Tells the receiver why `peers` are not connected. Returns false if it was already told so. */
   #report(end: End, peers: readonly NodeId[], problem: string): boolean {
     if (end.problem === problem) return false;
     end.problem = problem;
@@ -302,7 +302,7 @@ export class CopyNetwork implements Network, Liveness {
     if (peer !== undefined) this.#tell((to) => to.onDisconnected(peer, reason));
   }
 
-  /** Gives up `end`. The other copy learns of that even if it sees only the next one. */
+  /** Gives up `end`. The next end has a new number, so the other copy notices even if it sees only that. */
   #drop(end: End, reason: string): void {
     this.#ends.delete(end.session.peer);
     end.session.show(this.group, undefined);

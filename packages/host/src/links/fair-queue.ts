@@ -8,7 +8,7 @@ import { payloadBytesMax, pieceBytes, split } from "./pieces.ts";
 const flowBytesMax = 16 * 1024 * 1024;
 const totalBytesMax = 64 * 1024 * 1024;
 
-/** How much a flow may send in its turn, and how much past a full window between two confirmations. */
+/** How much a flow may send in its turn, and how much beyond a full window between two confirmations. */
 const turnBytes = 32 * 1024;
 const lightBytes = 8 * 1024;
 
@@ -123,7 +123,7 @@ export class FairQueue {
     return this.#window.roomBytes - this.#leavingBytes;
   }
 
-  /** A larger frame is split. It would be confirmed all at once, which makes a narrow link seem wide. */
+  /** A larger frame is split. Otherwise it would be confirmed at once, and a narrow link would seem wide. */
   get #wholeBytesMax(): number {
     return Math.max(2 * pieceBytes, this.#window.bytes / 4);
   }
@@ -136,14 +136,15 @@ export class FairQueue {
       flow.round = this.#round;
       flow.passedBytes = 0;
     }
-    // A frame that took the last room may have overdrawn the window once already.
+    // The last frame that found room may exceed the window by a whole window. Light flows get one more window
+    // beyond that.
     const isCrowded = this.#roomBytes < -2 * this.#window.bytes;
     if (isCrowded || flow.passedBytes + bytes > lightBytes) return false;
     flow.passedBytes += bytes;
     return true;
   }
 
-  /** A flow that floods the link fills it for those that do likewise, but not for the others. */
+  /** A flow with little waiting always has room, so one that floods the link cannot shut out the others. */
   #hasRoom(flow: Flow, bytes: number): boolean {
     if (flow.bytes + bytes <= turnBytes) return true;
     if (this.#waitingBytes >= totalBytesMax) return false;

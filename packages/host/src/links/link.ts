@@ -19,8 +19,8 @@ const sessionTimeouts = 5;
 /**
  * The link to one other host: its sessions, one after another, and whether it is alive.
  *
- * A session begins when a bundle repeats the number that this host has drawn for the next one. That was drawn
- * after the last session began, so no delayed bundle of an earlier run can begin one.
+ * A session begins when a bundle repeats the number that this host has drawn for the next one. This number
+ * was drawn after the last session began, so no delayed bundle of an earlier run can begin one.
  *
  * The other host is alive while it confirms bundles, so a link that works in one direction is dead for both.
  * Silence is counted in ticks, not timed: a process that was paused reads what has arrived before it judges.
@@ -55,14 +55,14 @@ export class Link {
     if (this.#session === undefined) this.#offer(0);
   }
 
-  /** `count` ticks have passed. */
   onTicks(count: Ticks): void {
     const { electionTimeoutTicks: timeout } = this.#deps;
     this.#silentTicks += count;
     this.#unpulsedTicks += count;
     if (this.#silentTicks > sessionTimeouts * timeout) this.end("its host does not answer");
     else if (this.#silentTicks > timeout) this.#setAlive(false);
-    // An answer that is overdue may have been lost, and there is not much time for another.
+    // An overdue answer may have been lost, and the host soon counts as dead. So it is then asked at each
+    // tick.
     const pulseTicks = Math.floor(timeout / 4);
     if (this.#unpulsedTicks < pulseTicks && this.#silentTicks <= pulseTicks + 1) return;
     this.#unpulsedTicks = 0;

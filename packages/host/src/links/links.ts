@@ -26,7 +26,7 @@ export function openLinks(options: LinksOptions): Links {
     isAlive: (host) => board.isAlive(host),
     returnWaitMs: (host) => board.health.waits.waitMs(host),
     onLiveness: (listener) => {
-      // A function of its own, since one listener may be added twice.
+      // The listener is wrapped, since the same one may be added twice, and each is removed separately.
       const added = (host: number): void => listener(host);
       board.listeners.add(added);
       return () => board.listeners.delete(added);

@@ -30,7 +30,7 @@ export function split(parcel: Parcel, whole: number, windowBytes: number = Infin
   });
 }
 
-/** Puts pieces together again. A frame of which one is lost is lost. */
+/** Puts pieces together again. If one piece is lost, its whole frame is lost. */
 export class Assembly {
   readonly #partial = new Map<number, Map<number, Uint8Array>>();
 

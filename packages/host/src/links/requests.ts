@@ -17,7 +17,7 @@ import type { Session } from "./session.ts";
 /** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
 const kinds: readonly RequestKind[] = ["route", "overview"];
 
-/** How many requests to one host may be pending, and how many of it may be handled, at a time. */
+/** How many requests to one host may be pending, and how many from it may be handled, at a time. */
 const requestCountMax = 65_536;
 
 /** From this size on, in bytes, a request or an answer has a flow apart from the small ones. */

@@ -52,7 +52,7 @@ export class Session {
   readonly #cards = new CardExchange();
   readonly #assembly = new Assembly();
   #sentCount = 0;
-  /** The highest number of a bundle that has arrived, and the latest ones, each at its remainder. */
+  /** The highest number of a bundle that has arrived, and the latest numbers, in a ring. */
   #echo = 0;
   readonly #arrived = new Float64Array(reorderCountMax);
   #unconfirmedBytes = 0;
@@ -141,7 +141,8 @@ export class Session {
     for (const group of cards === undefined ? [] : this.#cards.onBatch(cards)) {
       if (!this.#isOver) this.#deps.onCard(this, group);
     }
-    // Right behind the groups' pumps, so that their answers need not wait for another turn.
+    // The groups have just scheduled their work. A flush right behind it sends their answers in the same
+    // turn.
     if (parcels.length > 0) this.#deps.flushSoon(this);
     else this.#flushSoon();
   }
@@ -188,7 +189,7 @@ export class Session {
   }
 }
 
-/** A small payload is copied, so that a group that keeps it does not keep those of all others. */
+/** A small payload is copied, or a group that keeps it would keep the whole bundle in memory. */
 function owned(payload: Uint8Array): Uint8Array {
   return 2 * payload.length < payload.buffer.byteLength ? payload.slice() : payload;
 }

@@ -130,7 +130,7 @@ export class Switchboard implements Tap, CopyDeps {
     link?.end(reason);
   }
 
-  /** The network says so at every attempt, but only news are worth a round of all copies. */
+  /** The network reports every failed attempt. The copies are many, so they hear only of a new reason. */
   onConnectFailed(host: NodeId, reason: string): void {
     const outage = this.#outageOf(host);
     if (outage.reason === reason) return;
@@ -175,7 +175,7 @@ export class Switchboard implements Tap, CopyDeps {
     if (pending !== undefined) return pending;
     const inquiry = this.#options.network.answers?.(host, timeoutMs).then((hasAnswered) => {
       this.#inquiries.delete(host);
-      // A full link can delay or lose the question, but a machine whose bundles arrive meanwhile is there.
+      // A full link can delay or lose the check, so bundles that arrive meanwhile count as an answer.
       return !this.#unheard.delete(host) || hasAnswered;
     });
     if (inquiry === undefined) return Promise.resolve(true);
