@@ -35,10 +35,10 @@ export interface KeeperDeps extends Pick<CallsDeps, "forwarding" | "send"> {
   readonly electionTimeoutTicks: Ticks;
   /** Why this kind of group takes no witness; undefined if it does. */
   readonly refusal: string | undefined;
-  isWitness(id: NodeId): boolean;
-  isConnected(id: NodeId): boolean;
+  readonly isWitness: (id: NodeId) => boolean;
+  readonly isConnected: (id: NodeId) => boolean;
   /** Whether anything has arrived from `id` within an election timeout. */
-  isHeard(id: NodeId): boolean;
+  readonly isHeard: (id: NodeId) => boolean;
   /** The size of the committed entries after `index`, in bytes, or slightly more. */
   committedBytesAfter(index: LogIndex): number;
   /** The length of all commands that this replica has ever appended. */
@@ -88,11 +88,11 @@ export class WitnessKeeper {
     this.onTicks(0);
   }
 
-  /** Whether commands must wait, since they depend on a witness that has yet to say how much room it has. */
+  /** Whether commands must wait, since they depend on a witness whose room is unknown. */
   get holdsCommands(): boolean {
-    if (this.#needed.every((id) => this.#members.get(id)?.room !== undefined)) return false;
+    if (this.#needed.every((id) => this.#offerOf(id) !== undefined)) return false;
     this.#noteNeeded();
-    return this.#needed.some((id) => this.#members.get(id)?.room === undefined);
+    return this.#needed.some((id) => this.#offerOf(id) === undefined);
   }
 
   /** What an operator should know; undefined if all is well. */
@@ -150,7 +150,7 @@ export class WitnessKeeper {
   /** Why a command of `bytes` must not be appended: a witness that the group needs would fill its disk. */
   checkCommand(bytes: number): RaftError | undefined {
     for (const id of this.#needed) {
-      const { volumeMax = Infinity } = this.#members.get(id)?.room ?? {};
+      const { volumeMax = Infinity } = this.#offerOf(id) ?? {};
       if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;
       this.#refusedAt = this.#deps.clock.now();
       const reason =
@@ -231,7 +231,12 @@ export class WitnessKeeper {
         ));
     const isNeeded = needsWitness(confState, keepsUp, deps);
     const witnesses = isNeeded ? this.#witnesses() : [];
-    this.#needed = witnesses.filter((id) => !confState.learners.includes(id) && deps.isHeard(id));
+    this.#needed = witnesses.filter((id) => !confState.learners.includes(id));
+  }
+
+  /** A silent witness has no offer. It would still have to take whatever is appended until it returns. */
+  #offerOf(id: NodeId): Member["room"] {
+    return this.#deps.isHeard(id) ? this.#members.get(id)?.room : undefined;
   }
 
   /** The connected members that have yet to answer on this connection. */
@@ -280,14 +285,15 @@ export class WitnessKeeper {
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
     // A witness that has entries is needed, whatever version another member has gone back to.
-    if (this.#holdings().matchIndexOf(id) > none && !node.confState.learners.includes(id))
+    if (this.#holdings().matchIndexOf(id) > none && !node.confState.learners.includes(id)) {
       return undefined;
+    }
     const older = membersOf(node.confState).find(
       (other) => !isWitness(other) && this.#members.get(other)?.knowsWitnesses === false,
     );
     if (older === undefined) return undefined;
-    const reason = `${stays}, but node ${older} runs a version of Quorate without witnesses: upgrade it first`;
-    return new RaftError("invalid_change", reason);
+    const reason = `node ${older} runs a version of Quorate without witnesses: upgrade it first`;
+    return new RaftError("invalid_change", `${stays}, but ${reason}`);
   }
 
   #witnesses(): NodeId[] {

@@ -1,0 +1,174 @@
+// The keeper of node 1 alone, over a core whose fields the tests set. Nodes from 8 on are witnesses.
+import {
+  confStateOf,
+  encodeConfChange,
+  type Entry,
+  leaveJoint,
+  type LogIndex,
+  newEntry,
+  type NodeId,
+} from "@quorate/core";
+import { type Call, decodeCall, decodeFrame } from "@quorate/wire";
+import { describe, expect, test } from "vitest";
+import type { CoreView } from "../api/core.ts";
+import { type KeeperDeps, WitnessKeeper } from "./keeper.ts";
+import { decodeDroppable, encodeRoom } from "./messages.ts";
+
+const electionTimeoutTicks = 10;
+
+/** The term begins with entry 10. All members have 100 entries, unless `matched` says otherwise. */
+function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {}) {
+  const node = {
+    id: 1,
+    term: 2,
+    firstIndex: 1,
+    lastIndex: 10,
+    commitIndex: 100,
+    appliedIndex: 100,
+    confState: confStateOf(voters),
+    snapshot: undefined as { index: LogIndex } | undefined,
+    unapplied: [] as Entry[],
+    entries: () => node.unapplied,
+    status: () => ({
+      ...node,
+      last: { term: 2, index: node.lastIndex },
+      persistedIndex: node.lastIndex,
+      uncommittedBytes: 0,
+      progress: [2, 3, 4, 8, 9].map((id) => ({
+        id,
+        kind: "replicate",
+        matchIndex: matched[id] ?? 100,
+      })),
+    }),
+  };
+  const calls = new Map<NodeId, Call>();
+  const silent = new Set<NodeId>();
+  let requestId = 0;
+  const keeper = new WitnessKeeper({
+    node: node as unknown as CoreView,
+    clock: { now: () => 0 },
+    electionTimeoutTicks,
+    refusal: undefined,
+    forwarding: { newRequestId: () => ++requestId } as KeeperDeps["forwarding"],
+    send: (to, chunks) => Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload))),
+    isWitness: (id) => id >= 8,
+    isConnected: () => true,
+    isHeard: (id) => !silent.has(id),
+    committedBytesAfter: () => 0,
+    appendedBytes: () => 0,
+    onAnswered: () => {},
+  });
+  node.lastIndex = 100;
+  return {
+    node,
+    keeper,
+    silent,
+    isAsked: (id: NodeId) => calls.has(id),
+    answer(id: NodeId, roomBytes?: number): void {
+      const asked = calls.get(id)?.requestId ?? 0;
+      keeper.onResult(id, { requestId: asked, ok: true, result: encodeRoom(roomBytes) });
+    },
+    /** Lets `count` rounds pass, and returns how far node 9 was last allowed to drop. */
+    toldAfter(count: number): LogIndex {
+      for (let round = 0; round < count; round++) keeper.onTicks(electionTimeoutTicks);
+      return decodeDroppable(calls.get(9)?.payload ?? new Uint8Array(0));
+    },
+  };
+}
+
+describe("a witness may drop", () => {
+  test("what all voters with state had a round earlier", () => {
+    const matched = { 2: 40 };
+    const { toldAfter } = kept([1, 2, 9], matched);
+    expect(toldAfter(2)).toBe(40);
+    matched[2] = 70;
+    expect([toldAfter(1), toldAfter(1)]).toEqual([40, 70]);
+  });
+
+  test("nothing that an outgoing voter lacks", () => {
+    const { node, toldAfter } = kept([1, 3, 9], { 2: 40 });
+    node.confState = { ...node.confState, votersOutgoing: [1, 2, 9] };
+    expect(toldAfter(3)).toBe(40);
+  });
+
+  test("nothing that a voter lacks which is only proposed", () => {
+    const { node, toldAfter } = kept([1, 2, 9], { 3: 40 });
+    const data = encodeConfChange(leaveJoint, confStateOf([1, 3, 9]));
+    node.unapplied = [newEntry({ term: 2, index: 101 }, "conf-change", data)];
+    expect(toldAfter(3)).toBe(40);
+  });
+
+  test("nothing before its leader has committed in its own term", () => {
+    const { node, toldAfter } = kept([1, 2, 9]);
+    node.commitIndex = 9;
+    expect(toldAfter(3)).toBe(0);
+    node.commitIndex = 10;
+    expect(toldAfter(2)).toBe(10);
+  });
+});
+
+describe("a voter that is to vote beside a witness must have", () => {
+  test("the start of the leader's term", () => {
+    const { keeper } = kept([1, 2, 9], { 3: 9, 4: 10 });
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
+  });
+
+  test("what the witness was allowed to drop", () => {
+    const { keeper, toldAfter } = kept([1, 2, 9], { 2: 40, 3: 39, 4: 40 });
+    expect(toldAfter(2)).toBe(40);
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
+  });
+
+  test("what the leader's snapshot covers, unless every majority has it anyway", () => {
+    const { node, keeper } = kept([1, 2, 3, 4, 9], { 2: 49 });
+    node.snapshot = { index: 50 };
+    expect(keeper.checkVoters([1, 2, 8])?.code).toBe("unavailable");
+    expect(keeper.checkVoters([1, 2, 3, 4, 8])).toBeUndefined();
+  });
+});
+
+test("a witness is not sent a snapshot that a joint configuration, even a proposed one, cannot bear", () => {
+  const { node, keeper } = kept([1, 2, 9], { 2: 40 });
+  expect(keeper.maySkip(8, 41)).toBe(true);
+  const joint = { ...confStateOf([1, 2, 8]), votersOutgoing: [1, 2, 9] };
+  const data = encodeConfChange(leaveJoint, joint);
+  node.unapplied = [newEntry({ term: 2, index: 101 }, "conf-change", data)];
+  expect([keeper.maySkip(8, 40), keeper.maySkip(8, 41)]).toEqual([true, false]);
+});
+
+test("a new leader holds commands until it has an offer, or needs none", () => {
+  const { keeper, silent, answer } = kept([1, 2, 9]);
+  silent.add(2);
+  keeper.onTicks(1);
+  expect(keeper.holdsCommands).toBe(true);
+  silent.delete(2);
+  expect(keeper.holdsCommands).toBe(false);
+  silent.add(2);
+  keeper.onTicks(1);
+  answer(9, 1_000_000);
+  expect(keeper.holdsCommands).toBe(false);
+});
+
+test("commands wait for a witness that is needed and silent, whatever it has last offered", () => {
+  const { keeper, silent, answer } = kept([1, 2, 9]);
+  answer(2);
+  answer(9, 1000);
+  silent.add(2).add(9);
+  keeper.onTicks(1);
+  expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([true, undefined]);
+  silent.delete(9);
+  expect([keeper.holdsCommands, keeper.checkCommand(2000)?.code]).toEqual([false, "disk_full"]);
+});
+
+test("a first witness is called, and may vote, once the other members have answered", () => {
+  const { node, keeper, isAsked, answer } = kept([1, 2]);
+  node.confState = { ...node.confState, learners: [9] };
+  keeper.onTicks(1);
+  expect([isAsked(9), keeper.checkVoters([1, 2, 9])?.code]).toEqual([false, "unavailable"]);
+  answer(2);
+  expect(isAsked(9)).toBe(true);
+  answer(9, 1_000_000);
+  expect(keeper.checkVoters([1, 2, 9])).toBeUndefined();
+});
