@@ -1,73 +1,20 @@
 // Two members with state and a witness, which is node 3 unless a test says otherwise.
-import { at, joinChunks, type NodeId } from "@quorate/core";
-import { explain, type StateMachine } from "@quorate/runtime";
+import { at } from "@quorate/core";
+import { explain } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
-import { type Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
-import { bytesOf, type JournalQuery, textOf } from "./journal.ts";
+import type { Member } from "./cluster.ts";
+import { textOf } from "./journal.ts";
 import { change, newCluster } from "./led.ts";
-
-/** Keeps the commands as lines, with snapshots. */
-function lines(): StateMachine<JournalQuery, readonly string[]> {
-  let all: string[] = [];
-  return {
-    apply: (entries) => entries.map(({ data }) => bytesOf(`${all.push(textOf(data))}`)),
-    query: () => [...all],
-    snapshots: {
-      kind: "memory",
-      save: () => [bytesOf(JSON.stringify(all))],
-      async restore(chunks) {
-        const read = [];
-        for await (const chunk of chunks) read.push(chunk);
-        all = JSON.parse(textOf(joinChunks(read)));
-      },
-    },
-  };
-}
-
-/** Every member drops all that it may, after every ten entries. */
-const eager: ClusterOptions = {
-  snapshotEveryCount: 10,
-  snapshotTailCount: 0,
-  snapshotTailBytes: 0,
-  snapshotKeepBytesMax: 0,
-  segmentBytes: 2048,
-};
-
-const joining: ClusterOptions = { voters: [], join: true, addresses: new Map() };
-
-function startMember(
-  cluster: Cluster,
-  id: NodeId,
-  options: ClusterOptions = {},
-  disk?: MemoryDisk,
-) {
-  return cluster.start(id, disk, { stateMachine: lines(), ...options });
-}
-
-function startWitness(
-  cluster: Cluster,
-  id: NodeId,
-  options: ClusterOptions = {},
-  disk?: MemoryDisk,
-) {
-  return cluster.start(id, disk, { witness: true, reserveBytes: 4096, ...options });
-}
-
-/** Returns a group whose last voter is a witness, and which node 1 leads. Only `disk` tells its room. */
-async function witnessed(size = 3, options: ClusterOptions = {}, disk?: MemoryDisk) {
-  const cluster = newCluster(size, { ...eager, ...options });
-  for (let id = 1; id < size; id++) await startMember(cluster, id, { leadsFirst: id === 1 });
-  const witness = await startWitness(cluster, size, disk === undefined ? {} : { disk });
-  await cluster.untilLed();
-  await cluster.until(() => witness.raft.confIndex > 0);
-  expect(cluster.leader.id).toBe(1);
-  return { cluster, leader: cluster.node(1), other: cluster.node(2), witness };
-}
-
-async function writeMany(cluster: Cluster, member: Member, count: number): Promise<void> {
-  for (let number = 0; number < count; number++) await cluster.write(member, `${number}`);
-}
+import {
+  eager,
+  joining,
+  lines,
+  startMember,
+  startWitness,
+  witnessed,
+  writeMany,
+} from "./witnessed.ts";
 
 function findingsOf({ replica }: Member) {
   return explain(replica.status());
@@ -105,6 +52,27 @@ describe("the log of a witness", () => {
       expect(cluster.leader).toBe(survivor);
     },
   );
+
+  test("loses nothing after a restart, until a leader has called", async () => {
+    const { cluster, leader } = await witnessed();
+    cluster.links.loses = ({ kind, to }) => kind === "call" && to === 3;
+    const witness = await startWitness(cluster, 3, {}, cluster.kill(3).main);
+    await cluster.until(() => witness.raft.leader === leader.id);
+    await writeMany(cluster, leader, 30);
+    await cluster.run(4000);
+    expect([witness.raft.lastIndex, witness.raft.firstIndex]).toEqual([leader.raft.lastIndex, 1]);
+  });
+
+  test("has the usual tail before what a member lacks", async () => {
+    const tail = { snapshotTailCount: 5, snapshotTailBytes: 1000, snapshotKeepBytesMax: 1000 };
+    const { cluster, leader, other, witness } = await witnessed(3, tail);
+    await writeMany(cluster, leader, 20);
+    await cluster.run(200);
+    cluster.kill(other.id);
+    await writeMany(cluster, leader, 50);
+    await cluster.run(4000);
+    expect(witness.raft.firstIndex).toBe(other.raft.lastIndex - 4);
+  });
 
   test("is reported while it grows, with the time that its disk will last", async () => {
     const disk = new MemoryDisk({ capacityBytes: 4 * 1024 * 1024 });
@@ -168,79 +136,6 @@ describe("the log of a witness", () => {
   });
 });
 
-describe("a witness and the leadership", () => {
-  test.for(["is killed", "falls silent"])(
-    "it does not campaign if the leader %s and the other member is up to date",
-    async (fault) => {
-      const { cluster, leader, other, witness } = await witnessed();
-      await writeMany(cluster, leader, 5);
-      if (fault === "is killed") cluster.kill(leader.id);
-      else cluster.links.silence(leader.id);
-      await cluster.until(() => other.raft.role === "leader");
-      expect(witness.replica.status().counters.elections.started).toBe(0);
-      expect(await cluster.write(other, "next")).toBe("6");
-    },
-  );
-
-  test("it hands over at once to the member that it has brought up to date", async () => {
-    const { cluster, leader, other, witness } = await witnessed();
-    cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === other.id;
-    await writeMany(cluster, leader, 5);
-    cluster.kill(leader.id);
-    cluster.links.loses = undefined;
-    await cluster.within(300, () => other.raft.role === "leader");
-    expect(witness.replica.status().counters.elections.won).toBe(1);
-    expect(await cluster.read(other)).toHaveLength(5);
-  });
-
-  test("it takes no command while it leads", async () => {
-    const { cluster, leader, other, witness } = await witnessed();
-    cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === other.id;
-    await writeMany(cluster, leader, 5);
-    cluster.kill(leader.id);
-    await cluster.until(() => other.raft.leader === witness.id);
-    const call = cluster.propose(other, "next");
-    await cluster.run(2000);
-    expect(witness.raft.lastIndex).toBe(leader.raft.lastIndex + 1);
-    cluster.links.loses = undefined;
-    await cluster.untilSettled([call]);
-    expect(textOf(call.value.result)).toBe("6");
-  });
-
-  test("nobody chooses it, whatever its priority", async () => {
-    const { cluster, leader, other, witness } = await witnessed(3, { handOverTimeoutMs: 1000 });
-    await cluster.done(leader.replica.members.update({ id: witness.id, priority: 100 }));
-    const named = new Watched(other.replica.transferLeadership(witness.id));
-    await cluster.run(20_000);
-    expect(named.code).toBe("invalid_argument");
-    cluster.kill(other.id);
-    const unnamed = new Watched(leader.replica.transferLeadership());
-    await cluster.untilSettled([unnamed]);
-    expect(unnamed.code).toBe("transfer_failed");
-    await cluster.stop(leader.id);
-    await cluster.run(5000);
-    expect(witness.replica.status().counters.elections.started).toBe(0);
-  });
-
-  test("a leader that is removed asks the other member to take over", async () => {
-    const { cluster, leader, other } = await witnessed();
-    // The core would choose the witness, which has more of the log.
-    cluster.links.delayMs.set(other.id, 20);
-    await cluster.done(leader.replica.members.remove(leader.id));
-    await cluster.within(500, () => other.raft.role === "leader");
-  });
-
-  test("it is not called slow for its distance", async () => {
-    const { cluster, leader, witness } = await witnessed();
-    cluster.links.delayMs.set(witness.id, 300);
-    for (let count = 0; count < 600; count++) {
-      await cluster.write(leader, "a");
-      await cluster.run(100);
-    }
-    expect(leader.replica.status().slowMembers).toBeUndefined();
-  });
-});
-
 describe("a witness and snapshots", () => {
   test("one that has fallen behind is sent a snapshot without the state", async () => {
     const { cluster, leader, witness } = await witnessed();
@@ -252,6 +147,44 @@ describe("a witness and snapshots", () => {
       { bytes: 0 },
     ]);
     expect(back.rooms.base.store.newest?.external).toBe(true);
+  });
+
+  test("a member with state refuses such a snapshot", async () => {
+    const { cluster, leader, other } = await witnessed();
+    const disk = cluster.kill(other.id).main;
+    await writeMany(cluster, leader, 50);
+    leader.rooms.witnesses.isWitness = (id) => id !== leader.id;
+    const back = await startMember(cluster, other.id, {}, disk);
+    await cluster.run(2000);
+    const kinds = back.events.map(({ kind }) => kind);
+    expect(kinds).toContain("message-refused");
+    expect(kinds).not.toContain("snapshot-received");
+  });
+
+  test("a new one skips nothing that the old voters alone have committed in a joint change", async () => {
+    const { cluster, leader, other, witness } = await witnessed();
+    const fresh = await startWitness(cluster, 4, joining);
+    await cluster.done(leader.replica.members.add({ id: 4, address: "", as: "learner" }));
+    await cluster.run(1000);
+    // The old voters commit the change together with the commands after it, at one acknowledgement.
+    const { lastIndex } = leader.raft;
+    const cutOff = new Set([other.id, witness.id, fresh.id]);
+    cluster.links.loses = ({ to }) => leader.raft.lastIndex > lastIndex && cutOff.has(to);
+    const replacing = change(leader, { kind: "replace", id: 3, by: { id: 4, address: "" } });
+    await cluster.until(() => leader.raft.lastIndex > lastIndex);
+    for (let count = 0; count < 30; count++) cluster.propose(leader, `${count}`);
+    await cluster.until(() => leader.raft.lastIndex > lastIndex + 30);
+    cutOff.delete(witness.id);
+    await cluster.until(() => leader.raft.firstIndex > lastIndex + 10);
+    cutOff.delete(fresh.id);
+    await cluster.run(5000);
+    expect([fresh.raft.lastIndex, leader.raft.confState.votersOutgoing]).toEqual([
+      lastIndex,
+      [1, 2, 3],
+    ]);
+    cutOff.clear();
+    await cluster.untilSettled([replacing]);
+    expect(replacing.value.confState.voters).toEqual([1, 2, 4]);
   });
 
   test("it sends none to a member that is behind its log", async () => {
@@ -269,6 +202,7 @@ describe("a witness and snapshots", () => {
     await cluster.until(() => learner.raft.leader === 3);
     await cluster.run(3000);
     expect(learner.events.map(({ kind }) => kind)).not.toContain("snapshot-received");
+    expect(cluster.node(3).events.map(({ kind }) => kind)).not.toContain("snapshot-given-up");
     cluster.links.loses = undefined;
     expect(await cluster.read(learner)).toHaveLength(51);
   });
@@ -301,9 +235,9 @@ describe("changes of members", () => {
     const replacing = change(leader, { kind: "replace", id: 3, by: { id: 4, address: "" } });
     await cluster.run(10_000);
     expect(leader.raft.confState.voters).toEqual([1, 2, 3]);
-    expect(leader.replica.status().memberChange?.waiting).toMatchObject({
-      reason: expect.stringContaining("node 2 lacks entries that the witness"),
-    });
+    expect(JSON.stringify(leader.replica.status().memberChange?.waiting)).toContain(
+      "node 2 lacks entries that the witness",
+    );
     cluster.links.loses = undefined;
     await cluster.untilSettled([replacing], 50_000);
     expect(replacing.value.confState.voters).toEqual([1, 2, 4]);
@@ -352,6 +286,22 @@ describe("changes of members", () => {
     const adding = change(cluster.leader, { kind: "add", id: 3, address: "" });
     await cluster.untilSettled([adding]);
     expect(adding.error.message).toMatch(/node 2 runs a version of Quorate without witnesses/);
+  });
+
+  test("a group admits no witness if its companion refuses them, as a store's does", async () => {
+    const answer = (request: Uint8Array) => Promise.resolve(request);
+    const companion = {
+      witnessRefusal: "this group polls its members",
+      start() {},
+      answer,
+      stop() {},
+    };
+    const cluster = newCluster(1, eager);
+    const leader = await startMember(cluster, 1, { companion });
+    await startWitness(cluster, 2, joining);
+    const adding = change(leader, { kind: "add", id: 2, address: "" });
+    await cluster.untilSettled([adding]);
+    expect(adding.error.message).toMatch(/is a witness, but this group polls its members/);
   });
 
   test("an empty witness takes nothing from a leader that does not know them", async () => {

@@ -1,0 +1,129 @@
+// Two members with state and a witness, which is node 3 unless a test says otherwise.
+import { describe, expect, test } from "vitest";
+import { Watched } from "./cluster.ts";
+import { textOf } from "./journal.ts";
+import { change, newCluster } from "./led.ts";
+import { eager, startMember, startWitness, witnessed, writeMany } from "./witnessed.ts";
+
+describe("a witness and the leadership", () => {
+  test.for(["is killed", "falls silent"])(
+    "it does not campaign if the leader %s and the other member is up to date",
+    async (fault) => {
+      const { cluster, leader, other, witness } = await witnessed();
+      await writeMany(cluster, leader, 5);
+      if (fault === "is killed") cluster.kill(leader.id);
+      else cluster.links.silence(leader.id);
+      await cluster.until(() => other.raft.role === "leader");
+      expect(witness.replica.status().counters.elections.started).toBe(0);
+      expect(await cluster.write(other, "next")).toBe("6");
+    },
+  );
+
+  test("it hands over at once to the member that it has brought up to date", async () => {
+    const { cluster, leader, other, witness } = await witnessed();
+    cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === other.id;
+    await writeMany(cluster, leader, 5);
+    cluster.kill(leader.id);
+    cluster.links.loses = undefined;
+    await cluster.within(300, () => other.raft.role === "leader");
+    expect(witness.replica.status().counters.elections.won).toBe(1);
+    expect(await cluster.read(other)).toHaveLength(5);
+  });
+
+  test("it takes no command while it leads", async () => {
+    const { cluster, leader, other, witness } = await witnessed();
+    cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === other.id;
+    await writeMany(cluster, leader, 5);
+    cluster.kill(leader.id);
+    await cluster.until(() => other.raft.leader === witness.id);
+    const call = cluster.propose(other, "next");
+    await cluster.run(2000);
+    expect(witness.raft.lastIndex).toBe(leader.raft.lastIndex + 1);
+    cluster.links.loses = undefined;
+    await cluster.untilSettled([call]);
+    expect(textOf(call.value.result)).toBe("6");
+  });
+
+  test("it makes no change of members while it leads, and steps down if nobody catches up", async () => {
+    const { cluster, leader, other, witness } = await witnessed();
+    cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === other.id;
+    await writeMany(cluster, leader, 5);
+    cluster.kill(leader.id);
+    await cluster.until(() => other.raft.leader === witness.id);
+    const { term } = witness.raft;
+    const removing = change(other, { kind: "remove", id: leader.id });
+    await cluster.run(2000);
+    expect([removing.isSettled, witness.replica.status().memberChange]).toEqual([false, undefined]);
+    await cluster.within(12_000, () => witness.raft.role !== "leader" || witness.raft.term > term);
+  });
+
+  test("it campaigns after two election timeouts if no other voter does", async () => {
+    const { cluster, leader, other, witness } = await witnessed();
+    cluster.links.loses = ({ kind, from }) => kind === "pre-vote" && from === other.id;
+    cluster.kill(leader.id);
+    await cluster.run(1800);
+    expect(witness.replica.status().counters.elections.won).toBe(0);
+    await cluster.within(4000, () => witness.replica.status().counters.elections.won === 1);
+  });
+
+  test("an empty one never campaigns", async () => {
+    const cluster = newCluster(3, eager);
+    cluster.links.loses = ({ kind, from }) => kind === "pre-vote" && from !== 3;
+    for (const id of [1, 2]) await startMember(cluster, id, { leadsFirst: false });
+    const witness = await startWitness(cluster, 3);
+    await cluster.run(10_000);
+    expect(witness.raft.term).toBe(0);
+  });
+
+  test("it ignores a request to take over", async () => {
+    const { cluster, leader, witness } = await witnessed();
+    leader.rooms.members.isWitness = () => false;
+    const transfer = new Watched(leader.replica.transferLeadership(witness.id));
+    await cluster.untilSettled([transfer]);
+    expect([transfer.code, witness.raft.term]).toEqual(["transfer_failed", leader.raft.term]);
+    expect(witness.replica.status().counters.elections.started).toBe(0);
+  });
+
+  test("nobody chooses it, whatever its priority", async () => {
+    const { cluster, leader, other, witness } = await witnessed(3, { handOverTimeoutMs: 1000 });
+    await cluster.done(leader.replica.members.update({ id: witness.id, priority: 100 }));
+    const named = new Watched(other.replica.transferLeadership(witness.id));
+    await cluster.run(20_000);
+    expect(named.code).toBe("invalid_argument");
+    cluster.kill(other.id);
+    const unnamed = new Watched(leader.replica.transferLeadership());
+    await cluster.untilSettled([unnamed]);
+    expect(unnamed.code).toBe("transfer_failed");
+    await cluster.stop(leader.id);
+    await cluster.run(5000);
+    expect(witness.replica.status().counters.elections.started).toBe(0);
+  });
+
+  test("a transfer that names nobody goes to the other member", async () => {
+    const { cluster, leader, other } = await witnessed();
+    await cluster.run(500);
+    expect(await cluster.done(leader.replica.transferLeadership())).toBe(other.id);
+  });
+
+  test("a leader that is removed asks the other member to take over", async () => {
+    // Among voters that are equally far, the core would choose the first.
+    const cluster = newCluster(3, eager);
+    const leader = await startMember(cluster, 1, { leadsFirst: true });
+    await startWitness(cluster, 2);
+    const other = await startMember(cluster, 3, { leadsFirst: false });
+    await cluster.run(3000);
+    expect(cluster.leader).toBe(leader);
+    await cluster.done(leader.replica.members.remove(leader.id));
+    await cluster.within(500, () => other.raft.role === "leader");
+  });
+
+  test("it is not called slow for its distance", async () => {
+    const { cluster, leader, witness } = await witnessed();
+    cluster.links.delayMs.set(witness.id, 300);
+    for (let count = 0; count < 600; count++) {
+      await cluster.write(leader, "a");
+      await cluster.run(100);
+    }
+    expect(leader.replica.status().slowMembers).toBeUndefined();
+  });
+});
