@@ -20,7 +20,8 @@ export interface FailingSeeds extends Fault {
     | "hosts"
     | "state-machines"
     | "overload"
-    | "slowness";
+    | "slowness"
+    | "witness";
   readonly seeds: readonly number[];
 }
 

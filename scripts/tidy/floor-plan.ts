@@ -98,6 +98,7 @@ export const floorPlan: FloorPlan = {
     "whole/state-machines/",
     "whole/overload/",
     "whole/slowness/",
+    "whole/witness/",
     "whole/",
   ],
   node: [

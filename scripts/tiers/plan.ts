@@ -129,6 +129,7 @@ function campaigns(): readonly TierStage[] {
     "state-machines",
     "overload",
     "slowness",
+    "witness",
   ];
   return [
     stage("etcd-compare", "alone", 20, ["node", "conformance/dist/etcd-compare/main.js"], ["go"]),

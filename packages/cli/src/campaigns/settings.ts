@@ -10,7 +10,7 @@ export type Level = (typeof levels)[number];
  * What whole replicas can run. With `deploys`, they are the stores of an application that is deployed, and
  * with `forming`, they also form their group by themselves. With `hosts`, they are the copies of many groups.
  * With `state-machines`, their state machines are slow, hang or fail. With `overload`, they have a
- * bottleneck. With `slowness`, one member or link is slow.
+ * bottleneck. With `slowness`, one member or link is slow. With `witness`, one voter has no state.
  */
 export const services = [
   "registers",
@@ -21,14 +21,15 @@ export const services = [
   "state-machines",
   "overload",
   "slowness",
+  "witness",
 ] as const;
 
 /** Whether the runs of `service` are a few episodes, which the dashboard does not show. */
 export function hasEpisodes(
   service: string | undefined,
-): service is "deploys" | "forming" | "hosts" | "state-machines" | "overload" | "slowness" {
-  return ["deploys", "forming", "hosts", "state-machines", "overload", "slowness"].includes(
-    service ?? "",
+): service is Exclude<(typeof services)[number], "registers" | "store"> {
+  return (
+    service !== "registers" && service !== "store" && services.some((name) => name === service)
   );
 }
 

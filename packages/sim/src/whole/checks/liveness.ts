@@ -311,7 +311,9 @@ class Probes<Query, Answer> {
     for (const isWrite of [true, false]) {
       const number = probeNumberOf(this.#world, isWrite);
       if (number === undefined) continue;
-      for (const node of members) this.#waiting.push({ node, number, isWrite });
+      for (const node of members) {
+        if (!world.isWitness(node)) this.#waiting.push({ node, number, isWrite });
+      }
     }
   }
 

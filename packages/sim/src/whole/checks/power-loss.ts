@@ -49,7 +49,7 @@ function checkKept<Query, Answer>(
 ): void {
   const { hardState, entries, base } = storage;
   world.frameChecker.promises.check(host.id, hardState, entries.at(-1)?.index ?? base.index);
-  if (snapshot?.external !== true) return;
+  if (snapshot?.external !== true || world.isWitness(host.id)) return;
   const { index } = host.durable.synced;
   if (index >= snapshot.snapshot.index) return;
   throw new Violation(

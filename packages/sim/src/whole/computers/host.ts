@@ -1,5 +1,5 @@
 import { isError, type NodeId, RaftError } from "@quorate/core";
-import { openReplica, type Replica } from "@quorate/runtime";
+import { openReplica, type Replica, type WitnessOptions } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Violation } from "../../checking/checker.ts";
 import { InjectedFailure } from "../apps/intercepted-machine.ts";
@@ -92,16 +92,21 @@ export class Host<Query, Answer> extends Computer {
     };
     this.#process = process;
     coverage.count(this.#memory.bytes === 0 ? "start-on-empty-disk" : "start-on-log");
-    openReplica<Query, Answer>({
+    const program = this.#world.isWitness(id) ? undefined : this.#world.newProgram(life, clock);
+    const options: Omit<WitnessOptions, "witness"> = {
       ...replicaOptionsOf(plan, id, this.damage === "apart" ? [id] : this.#world.founders),
-      ...this.#world.newProgram(life, clock),
       disk,
       network: network.network(life),
       buffers: network.buffers,
       clock,
       random,
       onMended: ({ lent }) => this.rotCase?.repaired(lent !== undefined),
-    }).then(
+    };
+    const opening: Promise<Replica<Query, Answer>> =
+      program === undefined
+        ? openReplica({ ...options, witness: true })
+        : openReplica<Query, Answer>({ ...options, ...program });
+    opening.then(
       (replica) => this.#opened(process, replica),
       (error: unknown) => this.#failedToOpen(process, error),
     );

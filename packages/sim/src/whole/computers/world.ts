@@ -29,6 +29,8 @@ export interface HostWorld<Query, Answer> extends ComputerWorld {
   readonly network: FrameNetwork;
   /** The commands that any replica has applied. */
   readonly log: { readonly commands: readonly EntryId[] };
+  /** Whether `node` runs a witness, and so no program. */
+  isWitness(node: NodeId): boolean;
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer>;
   /** A replica has started with this status. */
   started(node: NodeId, status: ReplicaStatus): void;

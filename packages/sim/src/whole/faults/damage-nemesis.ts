@@ -92,7 +92,7 @@ export class DamageNemesis<Query, Answer> {
 const powerFailure = { kind: "crash", how: "power", survivePerMille: 0 } as const;
 
 /** Whether all other members run, and know the disk of `node`. */
-function isKnown<Query, Answer>(world: WholeWorld<Query, Answer>, node: NodeId): boolean {
+export function isKnown<Query, Answer>(world: WholeWorld<Query, Answer>, node: NodeId): boolean {
   return world.born.every((id) => {
     const { replica } = world.host(id);
     const known = replica?.members.list().members.find((member) => member.id === node);

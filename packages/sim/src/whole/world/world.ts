@@ -125,7 +125,7 @@ export class WholeWorld<Query, Answer> {
       plan,
       timeline: this.timeline,
       coverage: this.coverage,
-      host: (node) => this.host(node),
+      host: (node) => (this.isWitness(node) ? nobody : this.host(node)),
       ended: (record) => this.#callEnded(record),
       broken: (error) => this.broken(error),
     });
@@ -219,6 +219,11 @@ export class WholeWorld<Query, Answer> {
   }
 
   // Called by hosts.
+
+  /** A world with witnesses overrides this. It is already called by the constructor. */
+  isWitness(_: NodeId): boolean {
+    return false;
+  }
 
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer> {
     const { node } = life;
@@ -402,6 +407,9 @@ export class WholeWorld<Query, Answer> {
     return `@${this.timeline.now / usPerMs}ms`;
   }
 }
+
+/** A witness runs no program that clients could connect to. */
+const nobody = { replica: undefined, life: undefined, clock: undefined, isPaused: false } as const;
 
 function link(from: NodeId, to: NodeId): Link {
   return { from, to };

@@ -1,0 +1,268 @@
+import { isJoint, isMember, type NodeId } from "@quorate/core";
+import { Violation } from "../../checking/checker.ts";
+import { Draw } from "../../engine/draw.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
+import { checkExplanations } from "../checks/explanations.ts";
+import { checkDisks } from "../checks/power-loss.ts";
+import { drawOperation } from "../faults/draw-operation.ts";
+import { linksOf } from "../faults/partition.ts";
+import { Operator } from "./operator.ts";
+import type { WitnessEpisode, WitnessPlan } from "./plan.ts";
+import type { Traffic, Write } from "./traffic.ts";
+import type { WitnessWorld } from "./world.ts";
+
+/** The free space of a witness whose own log is to fill its disk, in bytes. */
+const smallRoomBytes = 40_000;
+
+/** What may strike while a configuration is joint. */
+const jointFaults = [
+  "power-failure-of-leader",
+  "power-failure",
+  "partition-leader",
+  "partition-random",
+  "pause-leader",
+] as const;
+
+/** Takes a group with a witness through the episodes of a plan. */
+export class WitnessEpisodes {
+  readonly #world: WitnessWorld;
+  readonly #traffic: Traffic;
+  readonly #plan: WitnessPlan;
+  readonly #operator: Operator;
+  readonly #draw: Draw;
+  /** The nodes that lag in this episode. */
+  #lagging: readonly NodeId[] = [];
+
+  constructor(world: WitnessWorld, traffic: Traffic, plan: WitnessPlan) {
+    this.#world = world;
+    this.#traffic = traffic;
+    this.#plan = plan;
+    this.#operator = new Operator(world, traffic);
+    this.#draw = new Draw(plan.seed, 114);
+  }
+
+  async play(): Promise<void> {
+    const world = this.#world;
+    await this.#operator.demandRest();
+    if (this.#plan.hasLearner) await this.#add("learn", false);
+    for (const episode of this.#plan.episodes) {
+      await this.#complete();
+      world.tell(0, () => `episode ${JSON.stringify(episode)}`);
+      await (episode.fillsLog === true ? this.#fillLog() : this.#play(episode));
+      await this.#operator.demandRest();
+      await this.#operator.demandShortLogs();
+    }
+  }
+
+  /** Gives the group back what an earlier episode has removed: two voters with state, and a witness. */
+  async #complete(): Promise<void> {
+    const operator = this.#operator;
+    if (operator.voters(false).length < 2) await this.#add("add", false);
+    if (operator.voters(true).length === 0) await this.#add("add", true);
+    await operator.demandRest();
+  }
+
+  async #add(how: "add" | "learn", isWitness: boolean): Promise<void> {
+    const id = this.#operator.recruit(isWitness);
+    if (id === undefined) return;
+    const role = how === "add" ? "voters" : "learners";
+    await this.#operator.insist(`${how}:${id}`, () => this.#world.group.newest[role].includes(id));
+  }
+
+  async #play({ isRough = false, lag, change, loss }: WitnessEpisode): Promise<void> {
+    const [world, traffic] = [this.#world, this.#traffic];
+    [traffic.isOn, traffic.isRough] = [true, isRough];
+    await world.pass(this.#draw.between(0, 3));
+    const endLag = this.#beginLag(lag);
+    await world.pass(this.#draw.between(2, 10));
+    if (change !== undefined) await this.#change(change);
+    await checkDisks(world);
+    checkExplanations(world);
+    traffic.isRough = false;
+    for (const host of world.hosts) host.traps.length = 0;
+    const lost = loss === undefined ? undefined : this.#lose(loss);
+    endLag();
+    await world.pass(3);
+    traffic.isOn = false;
+    if (lost === undefined) return;
+    if (await this.#survive(lost)) world.count(`loss-of-${loss ?? "leader"}`);
+  }
+
+  /** Keeps as many followers from getting entries as the group can bear, or fewer. Returns what ends that. */
+  #beginLag(lag: WitnessEpisode["lag"]): () => void {
+    const world = this.#world;
+    this.#lagging = [];
+    if (lag === undefined) return () => {};
+    world.count(`lag-${lag}`);
+    const countMax = Math.max(1, Math.floor((world.group.newest.voters.length - 1) / 2));
+    const followers = this.#operator.voters(false).filter((id) => id !== world.leader?.id);
+    const witnesses = lag.startsWith("witness") ? this.#operator.voters(true) : [];
+    const count = this.#draw.between(1, countMax) - witnesses.length;
+    const ids = [...witnesses, ...this.#draw.some(followers, count)];
+    this.#lagging = ids;
+    if (lag === "member-cut") {
+      const links = linksOf(world.ids).filter(({ from, to }) =>
+        [from, to].some((id) => ids.includes(id)),
+      );
+      world.network.cut(links);
+      return () => world.network.uncut(links);
+    }
+    const isFull = lag.endsWith("full");
+    for (const id of ids) {
+      if (isFull) world.host(id).setFull(true);
+      else this.#keepDown(id);
+    }
+    return () => {
+      for (const id of ids) {
+        if (isFull) world.host(id).setFull(false);
+        else this.#bringBack(id);
+      }
+    };
+  }
+
+  /** Asks for a change without waiting for its end, and often lets a fault strike in the middle of it. */
+  async #change(change: NonNullable<WitnessEpisode["change"]>): Promise<void> {
+    const [world, draw] = [this.#world, this.#draw];
+    world.count(`change-${change}`);
+    for (let count = change === "random" ? 4 : 1; count > 0; count--) {
+      if (change === "random") this.#operateAtRandom();
+      else this.#ask(change);
+      const isInJoint = await world.pass(draw.between(2, 8), () => isJoint(world.group.newest));
+      if (!isInJoint || draw.chance(300)) continue;
+      world.count("fault-in-joint");
+      this.#traffic.strike(draw.pick(jointFaults));
+    }
+    await world.pass(draw.pick([0, 0.1, 1, 5]));
+  }
+
+  #ask(change: Exclude<WitnessEpisode["change"], "random" | undefined>): void {
+    const [world, operator] = [this.#world, this.#operator];
+    const isOfWitness = change === "replace-witness";
+    const old = this.#draw.pick([
+      ...operator.voters(isOfWitness),
+      ...(change === "remove" ? operator.voters(true) : []),
+    ]);
+    if (change === "remove") return operator.ask(`remove:${old}`);
+    if (change === "remove-leader") return operator.ask(`remove:${world.leader?.id ?? old}`);
+    const id = operator.recruit(isOfWitness);
+    if (id !== undefined) operator.ask(change === "add" ? `add:${id}` : `replace:${old}:${id}`);
+  }
+
+  #operateAtRandom(): void {
+    const name = this.#draw.pick([
+      "grow",
+      "shrink",
+      "replace",
+      "set",
+      "prefer",
+      "transfer",
+    ] as const);
+    for (const what of drawOperation(this.#world, this.#draw, name)) this.#world.perform(what);
+  }
+
+  #lose(loss: NonNullable<WitnessEpisode["loss"]>): NodeId | undefined {
+    const leader = this.#world.leader?.id;
+    const ids = this.#operator
+      .voters(loss === "witness")
+      .filter((id) => loss === "witness" || (id === leader) === (loss === "leader"))
+      .filter((id) => !this.#lagging.includes(id));
+    const [lost] = this.#draw.some(ids, 1);
+    if (lost !== undefined) this.#keepDown(lost);
+    return lost;
+  }
+
+  /**
+   * The others must serve without `lost`, which is then wiped and replaced. It comes back instead, and the
+   * result is false, if a change has left them without a majority.
+   */
+  async #survive(lost: NodeId): Promise<boolean> {
+    const world = this.#world;
+    const isNeeded = (): boolean => {
+      const left = new Set(world.born.filter((id) => id !== lost));
+      const { newest } = world.group;
+      const believed = [...left].flatMap((id) => {
+        return isMember(newest, id) ? (world.statuses.get(id)?.confState ?? []) : [];
+      });
+      return [newest, ...believed].some((confState) => !isQuorum(confState, left));
+    };
+    await this.#operator.demandService(isNeeded);
+    if (isNeeded()) {
+      this.#bringBack(lost);
+      return false;
+    }
+    world.host(lost).wipe();
+    if (isMember(world.group.newest, lost)) await this.#operator.replace(lost);
+    return true;
+  }
+
+  /** Members die until nothing is committed without the witness. They must stay removable. */
+  async #fillLog(): Promise<void> {
+    const [world, operator] = [this.#world, this.#operator];
+    const [witness] = operator.voters(true);
+    if (witness === undefined) return;
+    const { length } = world.group.newest.voters;
+    const followers = operator.voters(false).filter((id) => id !== world.leader?.id);
+    const dead = this.#draw.some(followers, Math.floor((length - 1) / 2));
+    world.host(witness).setFull(true, smallRoomBytes);
+    await world.pass(this.#draw.between(2, 4));
+    for (const id of dead) this.#keepDown(id);
+    await this.#writeUntilRefused(witness);
+    if (this.#draw.chance(500)) {
+      this.#keepDown(witness);
+      for (let round = this.#draw.between(4, 16); round > 0; round--) {
+        this.#writeSome();
+        await world.pass(1 / 4);
+      }
+      this.#bringBack(witness);
+      await this.#writeUntilRefused(witness);
+    }
+    world.count("witness-log-filled");
+    for (const id of dead) {
+      world.host(id).wipe();
+      if (this.#draw.chance(500)) await operator.replace(id);
+      else await operator.insist(`remove:${id}`, () => !isMember(world.group.newest, id));
+    }
+    await operator.demandService();
+    world.host(witness).setFull(false);
+  }
+
+  async #writeUntilRefused(witness: NodeId): Promise<void> {
+    let writes: readonly Write[] = [];
+    let refusedCount = 0;
+    await this.#operator.until("not-reported", "writes to be refused", () => {
+      if (this.#world.statuses.get(witness)?.state === "full") {
+        throw new Violation(
+          "contract",
+          `commands have filled the disk of node ${witness}, the witness`,
+        );
+      }
+      if (writes.some(({ ending }) => ending.kind === "pending")) return false;
+      if (writes.some(({ ending }) => "code" in ending && ending.code === "disk_full")) {
+        refusedCount += 1;
+      }
+      writes = this.#writeSome();
+      return refusedCount > 20;
+    });
+  }
+
+  /** Makes a few large writes at the leader, if there is one. */
+  #writeSome(): readonly Write[] {
+    const { leader } = this.#world;
+    if (leader === undefined) return [];
+    return Array.from({ length: 4 }, () => this.#traffic.write(leader.id, 1000));
+  }
+
+  /** Cuts the power of a node, and keeps everything else from starting it again. */
+  #keepDown(id: NodeId): void {
+    const host = this.#world.host(id);
+    this.#world.tell(id, () => `n${id} loses its power, and stays down`);
+    host.crash("power", 500);
+    host.isRefused = true;
+  }
+
+  #bringBack(id: NodeId): void {
+    const host = this.#world.host(id);
+    host.isRefused = false;
+    host.start();
+  }
+}

@@ -1,0 +1,137 @@
+import { describeStatus, isJoint, isMember, membersOf, type NodeId, none } from "@quorate/core";
+import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
+import { electionMsOf } from "../plan/plan.ts";
+import { usPerMs } from "../ports/timeline.ts";
+import type { Traffic, Write } from "./traffic.ts";
+import type { WitnessWorld } from "./world.ts";
+
+/** Within this many election timeouts, a group without faults must have done what is asked of it. */
+const boundTimeouts = 300;
+
+/** For this many election timeouts, a witness may lead beside a voter with state that has its whole log. */
+const handOverTimeouts = 8;
+
+/** Waits for a group with a witness, changes its members, and fails if the group does not get there. */
+export class Operator {
+  readonly #world: WitnessWorld;
+  readonly #traffic: Traffic;
+
+  constructor(world: WitnessWorld, traffic: Traffic) {
+    this.#world = world;
+    this.#traffic = traffic;
+  }
+
+  /** The voters with state, or the witnesses among the voters. */
+  voters(areWitnesses: boolean): readonly NodeId[] {
+    const world = this.#world;
+    return world.group.newest.voters.filter((id) => world.isWitness(id) === areWitnesses);
+  }
+
+  /** Starts a new node of the given kind, which waits to be added. */
+  recruit(isWitness: boolean): NodeId | undefined {
+    const world = this.#world;
+    const host = world.hosts.find(({ id, hasRun }) => !hasRun && world.isWitness(id) === isWitness);
+    host?.start();
+    return host?.id;
+  }
+
+  /** Asks the leader for a change, as `wishIn` reads it, and does not wait. */
+  ask(wish: string): void {
+    const node = this.#world.leader?.id;
+    if (node === undefined) return;
+    this.#world.perform({ kind: "change", node, wish, ifNow: 0, timeoutMs: 0 });
+  }
+
+  /** Asks for `wish` again and again, until it `isGranted`. */
+  async insist(wish: string, isGranted: () => boolean): Promise<void> {
+    const { operators, group } = this.#world;
+    await this.until("change-not-finished", wish, () => {
+      if (operators.pending.length > 0 || isJoint(group.newest)) return false;
+      if (!isGranted()) this.ask(wish);
+      return isGranted();
+    });
+  }
+
+  /** Replaces `id` by a new node of its kind, or only removes it if there is none left. */
+  async replace(id: NodeId): Promise<void> {
+    const world = this.#world;
+    const by = this.recruit(world.isWitness(id));
+    const wish = by === undefined ? `remove:${id}` : `replace:${id}:${by}`;
+    await this.insist(wish, () => !isMember(world.group.newest, id));
+  }
+
+  /** Waits until a write succeeds and no change is under way, unless the group `isExcused` from that. */
+  async demandService(isExcused = (): boolean => false): Promise<void> {
+    const world = this.#world;
+    let write: Write | undefined;
+    await this.until("write-not-applied", "a write", () => {
+      if (isExcused() || write?.ending.kind === "applied") return true;
+      const { leader, operators, group } = world;
+      if (leader === undefined || write?.ending.kind === "pending") return false;
+      if (operators.pending.length > 0 || isJoint(group.newest)) return false;
+      write = this.#traffic.write(leader.id);
+      return false;
+    });
+  }
+
+  /** Waits until every member has applied the whole log, and the log of each witness is short. */
+  async demandRest(): Promise<void> {
+    const world = this.#world;
+    await this.demandService();
+    const statuses = () => membersOf(world.group.newest).map((id) => world.statuses.get(id));
+    await this.until("not-converged", "all members to catch up", () => {
+      for (const id of membersOf(world.group.newest)) world.host(id).start();
+      const lastIndex = world.leader?.last.index;
+      return statuses().every((status) => status?.appliedIndex === (lastIndex ?? -1));
+    });
+  }
+
+  /** Waits until the witnesses have dropped all but the entries after their last snapshots. */
+  async demandShortLogs(): Promise<void> {
+    const world = this.#world;
+    await this.until("queue-not-bounded", "the witness to drop its log", () =>
+      this.voters(true).every((id) => {
+        const { firstIndex = none, snapshotIndex = none } = world.statuses.get(id) ?? {};
+        return firstIndex > snapshotIndex;
+      }),
+    );
+  }
+
+  /** Looks a few times in each election timeout whether `what` `isDone`. Throws `WholeLivenessFailure`. */
+  async until(stall: WholeStall, what: string, isDone: () => boolean): Promise<void> {
+    const world = this.#world;
+    const timeoutUs = electionMsOf(world.plan) * usPerMs;
+    const endUs = world.timeline.now + boundTimeouts * timeoutUs;
+    let excusedUs = world.timeline.now;
+    while (!isDone()) {
+      const { now } = world.timeline;
+      if (!this.#couldHandOver()) excusedUs = now;
+      if (now - excusedUs > handOverTimeouts * timeoutUs) {
+        throw this.#failure("leader-not-chosen", "the witness to hand over");
+      }
+      if (now > endUs) throw this.#failure(stall, what);
+      await world.pass(1 / 4);
+    }
+  }
+
+  /** Whether a witness leads, although a sound voter with state has its whole log. */
+  #couldHandOver(): boolean {
+    const world = this.#world;
+    const { leader } = world;
+    if (leader === undefined || !world.isWitness(leader.id)) return false;
+    return this.voters(false).some((id) => {
+      const { replica, isPaused, diskStuckUntil } = world.host(id);
+      const status = world.statuses.get(id);
+      const isSound = replica !== undefined && !isPaused && diskStuckUntil <= world.timeline.now;
+      return isSound && status?.term === leader.term && status.appliedIndex === leader.last.index;
+    });
+  }
+
+  #failure(stall: WholeStall, what: string): WholeLivenessFailure {
+    const { hosts } = this.#world;
+    const states = hosts.flatMap(({ replica }) =>
+      replica ? describeStatus(replica.status()) : [],
+    );
+    return new WholeLivenessFailure(stall, `the operator waits for ${what}\n${states.join("\n")}`);
+  }
+}

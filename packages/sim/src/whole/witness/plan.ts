@@ -1,0 +1,153 @@
+import { flag, listOf, objectOf, oneOf, optional, whole } from "@quorate/wire";
+import { Draw } from "../../engine/draw.ts";
+import { calmWholePlan, drawWholePlan, type WholePlan } from "../plan/plan.ts";
+import type { PlanFormat } from "../scripted/scenario.ts";
+
+/** What keeps followers from getting entries. In a group of five, two members may lag at once. */
+const lags = ["member-down", "member-cut", "member-full", "witness-down", "witness-full"] as const;
+
+/** What an operator asks for. With `random`, several requests of any kind overlap. */
+const changes = [
+  "add",
+  "remove",
+  "remove-leader",
+  "replace-member",
+  "replace-witness",
+  "random",
+] as const;
+
+/** The machine that is lost with its disk. A `follower` has state, and has not lagged. */
+const losses = ["leader", "follower", "witness"] as const;
+
+/** What happens between two moments at which the group is complete and calm, in the order of the fields. */
+export interface WitnessEpisode {
+  /** Whether random faults strike processes, disks, clocks and links, until the lag ends. */
+  readonly isRough?: boolean | undefined;
+  readonly lag?: (typeof lags)[number] | undefined;
+  /** Whether a member dies for good, and writes go on until the witness's small disk is nearly full. */
+  readonly fillsLog?: boolean | undefined;
+  readonly change?: (typeof changes)[number] | undefined;
+  /** The lag ends in the moment of this loss. The others must serve, and then replace the machine. */
+  readonly loss?: (typeof losses)[number] | undefined;
+}
+
+/** A group with a witness, and what happens to it. */
+export interface WitnessPlan {
+  readonly seed: number;
+  /** How many voters with state the group has besides its witness. */
+  readonly members: number;
+  readonly hasLearner: boolean;
+  readonly isDurable: boolean;
+  /** Whether the seed also draws the options of the replicas, and the speeds of disks and links. */
+  readonly drawsOptions: boolean;
+  readonly episodes: readonly WitnessEpisode[];
+}
+
+/** What a run counts, besides what every world of whole replicas does. */
+export type WitnessCoverageKind =
+  | `lag-${(typeof lags)[number]}`
+  | `change-${(typeof changes)[number]}`
+  | `loss-of-${(typeof losses)[number]}`
+  | (typeof happenings)[number];
+
+const happenings = [
+  "witness-led",
+  "witness-log-filled",
+  "fault-in-joint",
+  "if-term-applied",
+  "if-term-refused",
+] as const;
+
+/** Returns all that a run counts. */
+export function witnessCoverageKinds(): readonly WitnessCoverageKind[] {
+  return [
+    ...lags.map((name) => `lag-${name}` as const),
+    ...changes.map((name) => `change-${name}` as const),
+    ...losses.map((name) => `loss-of-${name}` as const),
+    ...happenings,
+  ];
+}
+
+/** How these plans are written down. */
+export function witnessFormat(): PlanFormat<WitnessPlan> {
+  return {
+    service: "witness",
+    calmPlan: {
+      seed: 1,
+      members: 2,
+      hasLearner: false,
+      isDurable: false,
+      drawsOptions: false,
+      episodes: [],
+    },
+    planShape: objectOf<WitnessPlan>({
+      seed: whole,
+      members: oneOf(2, 4),
+      hasLearner: flag,
+      isDurable: flag,
+      drawsOptions: flag,
+      episodes: listOf(
+        objectOf<WitnessEpisode>({
+          isRough: optional(flag),
+          lag: optional(oneOf(...lags)),
+          fillsLog: optional(flag),
+          change: optional(oneOf(...changes)),
+          loss: optional(oneOf(...losses)),
+        }),
+      ),
+    }),
+  };
+}
+
+/** Draws the plan of a seed. */
+export function drawWitnessPlan(seed: number): WitnessPlan {
+  const draw = new Draw(seed, 111);
+  return {
+    seed,
+    members: draw.pick([2, 2, 4]),
+    hasLearner: draw.chance(250),
+    isDurable: draw.chance(300),
+    drawsOptions: draw.chance(600),
+    episodes: Array.from({ length: draw.between(1, 3) }, () => drawEpisode(draw)),
+  };
+}
+
+function drawEpisode(draw: Draw): WitnessEpisode {
+  if (draw.chance(120)) return { fillsLog: true };
+  return {
+    isRough: draw.chance(500),
+    lag: draw.pick([undefined, "member-down", "member-cut", ...lags]),
+    change: draw.pick([undefined, undefined, "replace-witness", "random", ...changes]),
+    loss: draw.pick([undefined, "leader", "leader", ...losses]),
+  };
+}
+
+/** The world of `plan`. Its members drop all that they may, every few entries. */
+export function wholePlanOf(plan: WitnessPlan): WholePlan {
+  const { seed } = plan;
+  const drawn = plan.drawsOptions ? drawWholePlan(seed) : { ...calmWholePlan, earlyElections: 1 };
+  return {
+    ...drawn,
+    seed,
+    nodes: plan.members + 1,
+    spares: 20,
+    memberBits: 2 ** 30 - 1,
+    othersAreFull: 0,
+    // Nothing else keeps a removed node from deposing every leader.
+    checkQuorum: drawn.preVote === 0 ? 1 : drawn.checkQuorum,
+    durableMachine: Number(plan.isDurable),
+    segmentBytes: 2048,
+    reserveBytes: 4096,
+    diskBytes: 0,
+    snapshotEveryCount: Math.min(drawn.snapshotEveryCount, 10),
+    snapshotTailCount: 0,
+    snapshotTailBytes: 0,
+    snapshotKeepBytesMax: new Draw(seed, 112).pick([0, 0, 500, 1_000_000]),
+    // An episode needs several new connections and snapshots, so these must not take long.
+    snapshotBytesPerSecond: 0,
+    snapshotChunkBytes: Math.max(64, drawn.snapshotChunkBytes),
+    snapshotWindowBytes: Math.max(64, drawn.snapshotWindowBytes),
+    lookupMs: 0,
+    narrowPerMille: 0,
+  };
+}

@@ -1,0 +1,55 @@
+import { asError } from "@quorate/core";
+import { checkKvHistory, kvApp } from "../apps/kv-app.ts";
+import { checkCalls } from "../checkers/verdict.ts";
+import { demandWholeLiveness } from "../checks/liveness.ts";
+import { checkDisks } from "../checks/power-loss.ts";
+import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
+import type { RunReport, Writer } from "../scripted/world.ts";
+import { summaryOf } from "../world/summary.ts";
+import { WitnessEpisodes } from "./episodes.ts";
+import {
+  drawWitnessPlan,
+  wholePlanOf,
+  witnessCoverageKinds,
+  witnessFormat,
+  type WitnessPlan,
+} from "./plan.ts";
+import { Traffic } from "./traffic.ts";
+import { WitnessWorld } from "./world.ts";
+
+/** Runs a group with a witness through the episodes of `plan`. Throws what the checkers find. */
+async function runWitness(plan: WitnessPlan, writer?: Writer): Promise<RunReport> {
+  writer?.(JSON.stringify(plan));
+  const world = new WitnessWorld(wholePlanOf(plan), kvApp, { writer });
+  const traffic = new Traffic(world);
+  await new WitnessEpisodes(world, traffic, plan).play();
+  await demandWholeLiveness(world);
+  await checkDisks(world);
+  await checkCalls(kvApp, world.log.clientCommands, world.callers.records);
+  checkKvHistory(world.callers.records);
+  traffic.check();
+  const { simulatedMs, coverage, ...summary } = summaryOf(world);
+  return {
+    ...summary,
+    tickCount: Math.floor(simulatedMs / 100),
+    coverage: new Map<string, number>([...coverage, ...world.counts]),
+  };
+}
+
+/** Runs `seed` once, and returns its failure without repeating it for a trace. */
+export async function runWitnessSeed(seed: number): Promise<{ readonly failure?: Error }> {
+  return runWitness(drawWitnessPlan(seed)).then(
+    () => ({}),
+    (error: unknown) => ({ failure: asError(error) }),
+  );
+}
+
+/** The simulation of groups with a witness, which lose disks and change their members. */
+export function witnessSimulation(): ScriptedSimulation {
+  return scriptedSimulation<WitnessPlan>({
+    ...witnessFormat(),
+    coverageKinds: witnessCoverageKinds(),
+    drawPlan: drawWitnessPlan,
+    run: runWitness,
+  });
+}
