@@ -57,6 +57,8 @@ import { streamMutants } from "./stream-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
 import { versionMutants } from "./version-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
+import { witnessLogMutants } from "./witness/log.ts";
+import { witnessRoleMutants } from "./witness/role.ts";
 
 /** All mutants, in the order in which they are run and shown. */
 export const catalogue: readonly Mutant[] = [
@@ -79,6 +81,8 @@ export const catalogue: readonly Mutant[] = [
   ...changeMutants,
   ...memberMutants,
   ...retirementMutants,
+  ...witnessLogMutants,
+  ...witnessRoleMutants,
   ...readMutants,
   ...followerReadMutants,
   ...writeMutants,

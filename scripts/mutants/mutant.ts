@@ -36,8 +36,9 @@ export interface SimulatedMutant extends Described {
   /**
    * `core`: nodes and hosts in a synchronous world. `whole`: also replicas, the log and the wire format.
    * `store`: whole replicas that run the store. `users`: only those of its seeds that have users.
+   * `witness`: groups with a witness.
    */
-  readonly level: "core" | "whole" | "store" | "users";
+  readonly level: "core" | "whole" | "store" | "users" | "witness";
   /** The number of a search in `docs/internals/exploration.md` that must find it, too. */
   readonly explored: number | false;
 }

@@ -41,7 +41,8 @@ and passes without it. That shows that the bug can be detected, and not how soon
 A run first tries the seed or the test that caught the mutant last time. If that passes, it searches: through
 all test files that the mutant names, or through up to ${defaultSeedCountMax} seeds, beginning with those
 that catch other mutants. Mutants of access control have the level \`users\`, and get only the
-seeds that have users.
+seeds that have users. Those of the level \`witness\` get the seeds of
+[groups with a witness](simulator.md#witnesses).
 
 The command fails if a mutant that breaks safety survives. One that only harms liveness or availability may
 survive, since the simulator demands progress only of a healed cluster, within a generous time. The command

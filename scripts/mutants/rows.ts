@@ -126,6 +126,10 @@ const membership: readonly Row[] = [
   row("M16", "a dead node that is added blocks the leader"),
   row("M17", "a half replicated change blocks elections"),
   row("M18", "a learner votes before it has restored its snapshot"),
+  row("M19", "a witness drops or skips entries that a voter with state needs"),
+  row("M20", "the disk of a witness stops a group"),
+  row("M21", "a witness leads when it need not, or does not when it must"),
+  row("M22", "a witness is taken for a member with state, or joins a group that cannot take it"),
 ];
 
 const clients: readonly Row[] = [
@@ -146,6 +150,7 @@ const clients: readonly Row[] = [
   row("L15", "a command is logged that a member lacks"),
   row("L16", "a command is refused that every working member has"),
   row("L17", "a command passes an earlier one of the same caller"),
+  row("L18", "a command of a deposed leader takes effect in a later term"),
 ];
 
 const store: readonly Row[] = [

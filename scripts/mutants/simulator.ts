@@ -18,6 +18,7 @@ const levels = {
   whole: ["whole/simulate-whole.ts", "runWholeSeed", "registers"],
   store: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
   users: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
+  witness: ["whole/witness/simulate.ts", "runWitnessSeed"],
   explored: ["../test/searches.ts", "runSearch"],
 } as const;
 

@@ -1,0 +1,306 @@
+import type { Mutant } from "../mutant.ts";
+import { group, keeper, runtime, simulated } from "./catchers.ts";
+
+/** Bugs in what a witness keeps, and in the room that this takes. */
+export const witnessLogMutants: readonly Mutant[] = [
+  {
+    id: "M19-lagging-voter-ignored",
+    ...simulated,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/rules.ts`,
+        find: "Math.min(commitIndex, ...matchIndexes)",
+        replace: "commitIndex",
+      },
+    ],
+    why: "The witness drops what is committed, so a write is left on the leader alone.",
+  },
+  {
+    id: "M19-outgoing-voter-ignored",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/rules.ts`,
+        find: "[...each.voters, ...each.votersOutgoing]",
+        replace: "each.voters",
+      },
+    ],
+    why: "The witness drops what a voter of the old half lacks.",
+  },
+  {
+    id: "M19-proposed-voter-ignored",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "[node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])]",
+        replace: "[node.confState]",
+      },
+    ],
+    why: "The witness drops what a new voter lacks, between the check of a change and its commit.",
+  },
+  {
+    id: "M19-told-before-first-commit",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "if (commitIndex < this.#startIndex) return;",
+        replace: "",
+      },
+    ],
+    why: "The witness drops what the voter of a change lacks, which the new leader has not heard of.",
+  },
+  {
+    id: "M19-told-without-delay",
+    ...keeper,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "Math.min(this.#nextIndex, index)",
+        replace: "index",
+      },
+    ],
+    why: "A new voter that follows closely never has all that the witness may drop.",
+  },
+  {
+    id: "M19-compacts-like-a-member",
+    ...simulated,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/snapshots/log-compactor.ts`,
+        find: "this.#compactionIndex(this.droppableIndex(snapshot.index))",
+        replace: "this.#compactionIndex(snapshot.index)",
+      },
+    ],
+    why: "The witness drops whatever its snapshot covers.",
+  },
+  {
+    id: "M19-no-tail",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/snapshots/log-compactor.ts`,
+        find: "this.#compactionIndex(this.droppableIndex(snapshot.index))",
+        replace: "this.droppableIndex(this.#compactionIndex(snapshot.index))",
+      },
+    ],
+    why: "The witness cannot give a member the last batch again, which that doubts after a crash.",
+  },
+  {
+    id: "M19-full-disk-drops-more",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/snapshots/log-compactor.ts`,
+        find: "this.droppableIndex(this.#deps.store.newest?.snapshot.index ?? none)",
+        replace: "this.#deps.store.newest?.snapshot.index ?? none",
+      },
+      {
+        file: `${runtime}/snapshots/snapshotter.ts`,
+        find: "log.frees(compactor.droppableIndex(keepsNeeded ? compactor.unneededIndex(end) : end))",
+        replace: "log.frees(keepsNeeded ? compactor.unneededIndex(end) : end)",
+      },
+    ],
+    why: "A witness with a full disk makes room as a member does.",
+  },
+  {
+    id: "M19-restart-reads-less",
+    ...simulated,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/loop/open-replica.ts`,
+        find: "isWitness === true ? Infinity : keptWithinMemory",
+        replace: "keptWithinMemory",
+      },
+    ],
+    why: "A witness that restarts forgets the entries that its snapshot covers.",
+  },
+  {
+    id: "M19-restart-drops-untold",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "return this.#droppableIndex;",
+        replace: "return this.#isAdmitted ? this.#droppableIndex : Infinity;",
+      },
+    ],
+    why: "A witness that restarts drops its log before a leader has called it.",
+  },
+  {
+    id: "M19-change-does-not-wait",
+    ...simulated,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/members/operation.ts`,
+        find: " && this.#keepsEntries(step)",
+        replace: "",
+      },
+    ],
+    why: "A new witness votes beside a voter that lags, and neither has the latest writes.",
+  },
+  {
+    id: "M19-change-ignores-snapshot",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "this.#toldIndex, snapshot?.index ?? none)",
+        replace: "this.#toldIndex)",
+      },
+    ],
+    why: "A change forgets what a new witness has skipped.",
+  },
+  {
+    id: "M19-change-ignores-dropped",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "this.#startIndex, this.#toldIndex,",
+        replace: "this.#startIndex,",
+      },
+    ],
+    why: "A new voter lacks what the witness has dropped.",
+  },
+  {
+    id: "M19-change-ignores-earlier-terms",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "Math.max(this.#startIndex, this.#toldIndex,",
+        replace: "Math.max(this.#toldIndex,",
+      },
+    ],
+    why: "A new voter lacks what an earlier leader has let the witness drop.",
+  },
+  {
+    id: "M19-change-waits-for-all",
+    ...keeper,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/rules.ts`,
+        find: " && lacking.length + witnessCount >= quorum(voters.length)",
+        replace: "",
+      },
+    ],
+    why: "A group of five cannot change while one voter is down.",
+  },
+  {
+    id: "M19-skips-in-joint",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/snapshots/sender.ts`,
+        find: "witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true",
+        replace: "true",
+      },
+    ],
+    why: "A new witness skips what only the leader and the old witness have.",
+  },
+  {
+    id: "M20-never-told",
+    ...simulated,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "encodeDroppable(this.#toldIndex)",
+        replace: "encodeDroppable(none)",
+      },
+    ],
+    why: "The log of the witness grows although all voters are up.",
+  },
+  {
+    id: "M20-offer-ignored",
+    ...simulated,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;",
+        replace: "if (bytes >= 0) continue;",
+      },
+    ],
+    why: "Commands fill the disk of the witness, and the dead voter can never be removed.",
+  },
+  {
+    id: "M20-offer-not-awaited",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "return this.#needed.some((id) => this.#offerOf(id) === undefined);",
+        replace: "return false;",
+      },
+    ],
+    why: "Each new leader fills the disk of the witness further.",
+  },
+  {
+    id: "M20-silent-witness-forgotten",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "!confState.learners.includes(id));",
+        replace: "!confState.learners.includes(id) && deps.isHeard(id));",
+      },
+    ],
+    why: "What the leader appends while the witness restarts fills its disk afterwards.",
+  },
+  {
+    id: "M20-stuck-voter-counted",
+    ...group,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: " && peer.matchIndex >= this.#dueIndex",
+        replace: "",
+      },
+    ],
+    why: "Commands fill the disk of the witness beside a voter whose disk is stuck.",
+  },
+  {
+    id: "M20-needless-refusal",
+    ...group,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "isNeeded ? this.#witnesses() : []",
+        replace: "this.#witnesses()",
+      },
+    ],
+    why: "A full witness stops commands that the other voters could commit.",
+  },
+  {
+    id: "M20-no-room-made",
+    ...group,
+    property: "LIVE",
+    patches: [
+      { file: `${runtime}/witness/witness.ts`, find: "await deps.freeSpace();", replace: "" },
+    ],
+    why: "Commands are refused for ever, also after the dead voter is removed.",
+  },
+];

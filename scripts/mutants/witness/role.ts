@@ -1,0 +1,341 @@
+import type { Mutant } from "../mutant.ts";
+import { group, keeper, leading, runtime, simulated } from "./catchers.ts";
+
+/** Bugs in when a witness leads and in who takes one, and in the option `ifTerm`. */
+export const witnessRoleMutants: readonly Mutant[] = [
+  {
+    id: "M21-campaigns-at-once",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "!(hasWaited || this.#hasRefused)",
+        replace: "false",
+      },
+    ],
+    why: "The witness wins elections that a voter with state could win.",
+  },
+  {
+    id: "M21-refusal-starts-no-campaign",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "(hasWaited || this.#hasRefused)",
+        replace: "hasWaited",
+      },
+    ],
+    why: "A group waits two election timeouts for the only node that can win.",
+  },
+  {
+    id: "M21-waits-for-a-refusal",
+    ...leading,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "(hasWaited || this.#hasRefused)",
+        replace: "this.#hasRefused",
+      },
+    ],
+    why: "A group has no leader if its voters with state do not campaign.",
+  },
+  {
+    id: "M21-empty-one-campaigns",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "this.#deps.node.lastIndex === none || ",
+        replace: "",
+      },
+    ],
+    why: "A witness founds the group.",
+  },
+  {
+    id: "M21-takes-commands",
+    ...simulated,
+    property: "LIN",
+    patches: [
+      {
+        file: `${runtime}/loop/inbox.ts`,
+        find: " ?? this.#rooms.witnesses.own?.refusal()",
+        replace: "",
+      },
+    ],
+    why: "A witness that leads answers commands with its empty results.",
+  },
+  {
+    id: "M21-changes-members",
+    ...leading,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/members/parts.ts`,
+        find: "const refusal = witnesses().own?.refusal();",
+        replace: "const refusal = undefined;",
+      },
+    ],
+    why: "A witness that leads changes the members, and nobody checks who has which entries.",
+  },
+  {
+    id: "M21-keeps-leading",
+    ...simulated,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/leadership/inquiry.ts`,
+        find: "deps.isWitness(id) ? deps.node.lastIndex : undefined",
+        replace: "undefined",
+      },
+    ],
+    why: "Commands wait, although a voter with state could take over.",
+  },
+  {
+    id: "M21-never-steps-down",
+    ...leading,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "const fruitlessTimeouts = 10;",
+        replace: "const fruitlessTimeouts = Infinity;",
+      },
+    ],
+    why: "A witness that can bring no voter up to date leads for ever.",
+  },
+  {
+    id: "M21-chosen-by-name",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/leadership/leadership.ts`,
+        find: "to !== none && this.#deps.isWitness(to)",
+        replace: "false",
+      },
+    ],
+    why: "Commands wait for a transfer that cannot succeed.",
+  },
+  {
+    id: "M21-chosen-by-the-core",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/leadership/rule.ts`,
+        find: 'const hasWitness = situation.followers.some(({ role }) => role === "witness");',
+        replace: "const hasWitness = false;",
+      },
+    ],
+    why: "The choice of a successor is left to the core, which does not know witnesses.",
+  },
+  {
+    id: "M21-compared",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/leadership/inquiry.ts`,
+        find: 'deps.isWitness(id) ? "witness" : role',
+        replace: "role",
+      },
+    ],
+    why: "The rule for leaders takes the witness for a voter like any other.",
+  },
+  {
+    id: "M21-takes-over",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      { file: `${runtime}/witness/witness.ts`, find: 'kind === "timeout-now" || ', replace: "" },
+    ],
+    why: "A leader of an earlier release hands over to the witness.",
+  },
+  {
+    id: "M22-sends-its-snapshot",
+    ...group,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/snapshots/sender.ts`,
+        find: " || this.#deps.witnesses?.().own !== undefined",
+        replace: "",
+      },
+    ],
+    why: "A witness that leads tries to send a state that it does not have.",
+  },
+  {
+    id: "M22-is-sent-the-state",
+    ...group,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/snapshots/sender.ts`,
+        find: "witnesses?.isWitness(peer) === true",
+        replace: "false",
+      },
+    ],
+    why: "The whole state goes to a machine that has no room for it.",
+  },
+  {
+    id: "M22-member-takes-empty-snapshot",
+    ...group,
+    property: "SMS",
+    patches: [
+      {
+        file: `${runtime}/snapshots/receiver.ts`,
+        find: "isStateless(offer.snapshotId) && this.#deps.isWitness !== true",
+        replace: "false",
+      },
+    ],
+    why: "A member replaces its state by nothing.",
+  },
+  {
+    id: "M22-kind-changes",
+    ...group,
+    property: "SMS",
+    patches: [
+      {
+        file: `${runtime}/loop/open-replica.ts`,
+        find: "if (isOfWitness(incarnation) === isWitness) return;",
+        replace: "return;",
+      },
+    ],
+    why: "A member starts with the directory of a witness.",
+  },
+  {
+    id: "M22-second-witness",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/members/plan.ts`,
+        find: "witnesses.length > Math.max(1, witnessesOf(before).length)",
+        replace: "false",
+      },
+    ],
+    why: "Two witnesses can be a majority without any state.",
+  },
+  {
+    id: "M22-only-a-witness-left",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/members/plan.ts`,
+        find: "stateCount === 0 && witnesses.length > 0",
+        replace: "false",
+      },
+    ],
+    why: "A change removes the last state.",
+  },
+  {
+    id: "M22-entries-from-any-leader",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "this.#isAdmitted || this.#deps.node.lastIndex > none",
+        replace: "true",
+      },
+    ],
+    why: "A leader of an earlier release makes a voter of a witness.",
+  },
+  {
+    id: "M22-earlier-release-ignored",
+    ...group,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "if (older === undefined) return undefined;",
+        replace: "return undefined;",
+      },
+    ],
+    why: "A witness joins a group whose next leader does not know its rules.",
+  },
+  {
+    id: "M22-called-before-answers",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "!mustWait || this.#roundIndex > none",
+        replace: "true",
+      },
+    ],
+    why: "A witness takes entries before a member could say that it runs an earlier release.",
+  },
+  {
+    id: "M22-votes-before-answers",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "if (unknown !== undefined) {",
+        replace: "if (false) {",
+      },
+    ],
+    why: "A witness gets its vote while a member of an earlier release is down.",
+  },
+  {
+    id: "M22-store-takes-one",
+    ...group,
+    property: "LIN",
+    patches: [
+      {
+        file: `${runtime}/witness/parts.ts`,
+        find: "return companion?.witnessRefusal;",
+        replace: "return undefined;",
+      },
+    ],
+    why: "A store counts a witness that knows nothing of its leases.",
+  },
+  {
+    id: "M22-typed-state-asks-it",
+    level: "unit",
+    tests: ["packages/typed/test/witness.test.ts"],
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/versions/parts.ts`,
+        find: ".filter((id) => !witnesses().isWitness(id))",
+        replace: "",
+      },
+    ],
+    why: "Typed state never switches to a newer format, because the witness does not report one.",
+  },
+  {
+    id: "L18-term-not-checked",
+    ...simulated,
+    property: "LIN",
+    patches: [
+      {
+        file: `${runtime}/options/call.ts`,
+        find: " && node.term === ifTerm",
+        replace: "",
+      },
+    ],
+    why: "A command for one term of a leader takes effect in its next one.",
+  },
+  {
+    id: "L18-forwarded-after-all",
+    ...simulated,
+    property: "LIN",
+    patches: [
+      {
+        file: `${runtime}/calls/proposals.ts`,
+        find: "if (proposal.ifTerm !== undefined && this.#refuseIfOutlived(proposal)) return;",
+        replace: "",
+      },
+    ],
+    why: "A deposed leader forwards its late command to its successor.",
+  },
+];
