@@ -62,7 +62,7 @@ export interface LibraryCompanion<Query, Answer> extends Companion<Query, Answer
    */
   checkVoter?(id: NodeId): RaftError | "wait" | undefined;
   /** Why a group with this companion takes no witness, in words that follow "but". */
-  readonly witnessRefusal?: string;
+  readonly witnessRefusal?: string | undefined;
   /**
    * Called when the replica has been closed and another will replace it, since in a group that
    * forms itself one companion outlasts several replicas. The state machine is about to be restored

@@ -59,6 +59,7 @@ export class GroupOverview {
       answer: (request) =>
         isReportQuestion(request) ? this.#answer(request) : (inner?.answer(request) ?? refuse()),
       checkVoter: (id) => inner?.checkVoter?.(id),
+      witnessRefusal: inner?.witnessRefusal,
       stop: () => inner?.stop(),
       onReplacing: () => inner?.onReplacing?.(),
       onReplaced: (isSameGroup) => {
